@@ -51,13 +51,16 @@ function installNeeds(): void {
   writeFileSync(join(project, listed), JSON.stringify({ ...list, packages: Object.fromEntries(needed) }));
 }
 
+/** The site and some tools install packages of their own. */
+const isOwnFile = (path: string): boolean => !path.endsWith("/node_modules");
+
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "my project "));
   // Uses a copy of the tree, since this one's `dist/app` may be in use.
   const tree = join(folder, "tree");
   for (const name of readdirSync(root)) {
     if (!["node_modules", "dist", ".git"].includes(name)) {
-      cpSync(join(root, name), join(tree, name), { recursive: true });
+      cpSync(join(root, name), join(tree, name), { recursive: true, filter: isOwnFile });
     }
   }
   cpSync(await builtApp(), join(tree, "dist/app"), { recursive: true });
@@ -142,7 +145,7 @@ test(
     for (const name of ["src", "tools", "bin", "tsconfig.json", "bunfig.toml", ".gitignore"])
       cpSync(join(root, name), join(repository, name), {
         recursive: true,
-        filter: (path) => !path.endsWith(".test.ts"),
+        filter: (path) => isOwnFile(path) && !path.endsWith(".test.ts"),
       });
     // npm builds in its cache, which finds the dependencies in a parent directory instead of downloading them.
     const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as object;

@@ -29,6 +29,7 @@ import { basename, dirname, join, relative } from "node:path";
 import type { BunPlugin } from "bun";
 import { installedLmdbPlugin } from "./lmdb-plugin.ts";
 import { writeClientTypes } from "./docs/api/client-types.ts";
+import { filesBelow } from "./source-files.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
 
@@ -73,6 +74,15 @@ export async function buildApp({ root, entry, folder, mayLackUi = false, ui }: A
     }
   }
   return join(folder, name);
+}
+
+/** Reports whether the current build began after the last change of a source or a build tool. */
+export function isAppCurrent({ root, folder }: Pick<AppOptions, "root" | "folder">): boolean {
+  const begun = statSync(join(folder, currentBuild(folder) ?? "", "begun"), { throwIfNoEntry: false });
+  const files = [...filesBelow(root, "src"), ...filesBelow(root, "tools")];
+  // A deletion changes only the folder.
+  const inputs = ["package.json", "package-lock.json", ...files, ...new Set(files.map(dirname))];
+  return begun !== undefined && inputs.every((path) => statSync(join(root, path)).mtimeMs <= begun.mtimeMs);
 }
 
 const minify = { syntax: true, whitespace: true, identifiers: false } as const;

@@ -2,16 +2,22 @@
  * Runs all static checks concurrently: types, lint, format, tidiness, architecture, web UI size and unused exports.
  *
  * `npm run check` runs all; `bun tools/check.ts lint tidy` runs the named ones. Exits 1 if any fails.
+ * `--changed` or `--changed=BRANCH` leaves out what the changed files do not need, and the two slowest checks.
  */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { writeClientTypes } from "./docs/api/client-types.ts";
+import { changedFiles, isChangedOption } from "./runner/changed-files.ts";
 
 interface Check {
   readonly name: string;
   /** Program and arguments, run in the repository's root. */
   readonly command: readonly [string, ...string[]];
+  /** With `--changed`, the check runs only if a changed path matches. */
+  readonly watches?: RegExp;
+  /** With `--changed`, the matching paths are its arguments. */
+  readonly takesPaths?: true;
 }
 
 interface Outcome {
@@ -34,14 +40,22 @@ const typeCheck = (project: string, memory: string): Check["command"] => [
   project,
 ];
 
+const code = /\.(?:tsx?|mjs)$/u;
+/** A changed file may be one that the tool's configuration ignores. */
+const allowsNone = "--no-error-on-unmatched-pattern";
+
 const checks: readonly Check[] = [
-  { name: "types", command: typeCheck(".", "all") },
+  { name: "types", command: typeCheck(".", "all"), watches: /^(?!src\/ui\/).*\.(?:ts|mjs)$/u },
   // Only the web UI may use DOM types.
-  { name: "types of the UI", command: typeCheck("src/ui", "ui") },
-  { name: "lint", command: [tool("oxlint")] },
-  { name: "format", command: [tool("oxfmt"), "--check"] },
-  { name: "tidy", command: [process.execPath, "tools/tidy.ts"] },
-  { name: "arch", command: [process.execPath, "tools/arch.ts"] },
+  {
+    name: "types of the UI",
+    command: typeCheck("src/ui", "ui"),
+    watches: /^src\/(?:ui|client|wire|domain|lib)\//u,
+  },
+  { name: "lint", command: [tool("oxlint"), allowsNone], watches: code, takesPaths: true },
+  { name: "format", command: [tool("oxfmt"), "--check", allowsNone], watches: /./u, takesPaths: true },
+  { name: "tidy", command: [process.execPath, "tools/tidy.ts"], watches: /./u },
+  { name: "arch", command: [process.execPath, "tools/arch.ts"], watches: code },
   { name: "size of the UI", command: [process.execPath, "tools/ui-size.ts"] },
   { name: "dead exports", command: [tool("knip"), "--no-progress"] },
 ];
@@ -53,15 +67,24 @@ async function run({ command: [program, ...args] }: Check): Promise<Outcome> {
     child.on("error", reject);
     child.on("close", resolve);
   });
-  const [out, err, code] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
-  return { passed: code === 0, output: `${out}${err}`.trim(), ms: performance.now() - startedAt };
+  const [out, err, exitCode] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
+  return { passed: exitCode === 0, output: `${out}${err}`.trim(), ms: performance.now() - startedAt };
 }
 
-async function main(): Promise<void> {
-  const wanted = new Set(process.argv.slice(2));
-  const chosen = checks.filter(({ name }) => wanted.size === 0 || wanted.has(name));
-  if (chosen.length === 0)
+function narrow(check: Check, changed: readonly string[]): readonly Check[] {
+  const paths = changed.filter((path) => check.watches?.test(path));
+  if (paths.length === 0) return [];
+  return [check.takesPaths ? { ...check, command: [...check.command, ...paths] } : check];
+}
+
+async function main(args: readonly string[]): Promise<void> {
+  const wanted = new Set(args.filter((arg) => !isChangedOption(arg)));
+  const named = checks.filter(({ name }) => wanted.size === 0 || wanted.has(name));
+  if (named.length === 0)
     throw new Error(`no such check; there are: ${checks.map(({ name }) => name).join(", ")}`);
+  const changed = changedFiles(root, args);
+  const chosen = changed === undefined ? named : named.flatMap((check) => narrow(check, changed));
+  if (chosen.length === 0) console.log("no change needs a check");
   writeClientTypes();
   const outcomes = await Promise.all(
     chosen.map(async (check) => ({ name: check.name, ...(await run(check)) })),
@@ -74,4 +97,4 @@ async function main(): Promise<void> {
   if (outcomes.some(({ passed }) => !passed)) process.exitCode = 1;
 }
 
-await main();
+await main(process.argv.slice(2));

@@ -4,7 +4,9 @@
  *     npm test                         all tests but the slow ones
  *     npm run test:slow                the npm packages, the web UI in a browser, the manual, the distributions
  *     npm test -- src/wire cluster/join tests whose path contains one of the words
- *     npm run test:quick               tests of the pure layers, in seconds
+ *     npm test -- --all                both, and the Linux packages and containers, with one build
+ *     npm run test:quick               tests that start no process, without the simulators
+ *     npm run test:changed             tests that uncommitted changes affect; `-- --changed=main`: a whole branch
  *     npm test -- -t "a lock" src      any option, or a single file, runs plain `bun test`
  *
  * A long run also lists the groups that used the most CPU time. The last line is `N passed, N failed, N skipped`.
@@ -14,15 +16,30 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { programVariable } from "../test/support/program.ts";
-import { buildApp } from "./build-app.ts";
+import { buildApp, isAppCurrent } from "./build-app.ts";
 import { buildExecutable } from "./build.ts";
-import { chosenFiles, groupsOf, isPure, isSlow } from "./test-plan.ts";
-import { endTests, runTestGroup, testTimeoutMs, type GroupOutcome, type TestGroup } from "./test-process.ts";
+import { changedFiles, isChangedOption } from "./runner/changed-files.ts";
+import { ImportGraph } from "./runner/import-graph.ts";
+import {
+  affectedBy,
+  groupsOf,
+  isQuick,
+  isSlow,
+  packageFiles,
+  processStarters,
+  testFiles,
+} from "./runner/plan.ts";
+import {
+  endTests,
+  runTestGroup,
+  testTimeoutMs,
+  type GroupOutcome,
+  type TestGroup,
+} from "./runner/process.ts";
+import { conclude, printOutcome } from "./runner/report.ts";
 import { uiPlugin } from "./ui-plugin.ts";
 
 const root = join(import.meta.dirname, "..");
-const quickOption = "--quick";
-const slowOption = "--slow";
 /** Tests wait for other processes, so two extra workers keep all cores busy. */
 const workerCount = availableParallelism() + 2;
 /**
@@ -34,8 +51,6 @@ const runtimeSettings = { BUN_JSC_useFTLJIT: "0", BUN_JSC_thresholdForOptimizeAf
 const shortLifeSettings = { BUN_JSC_thresholdForJITAfterWarmUp: "5000" };
 const idleCheckMs = 500;
 const idleShareMin = 0.25;
-/** Runs with less CPU time get no cost report. */
-const longRunMs = 60_000;
 
 /** Runs `bun test` on the caller's terminal. */
 function runPlainly(args: readonly string[]): Promise<number> {
@@ -53,12 +68,13 @@ function runPlainly(args: readonly string[]): Promise<number> {
  */
 async function buildProgram(isComplete: boolean, folder: string): Promise<Readonly<Record<string, string>>> {
   const entry = join(root, "src/main.ts");
+  const app = { root, folder: join(root, "dist/app") };
   try {
     const ui = await uiPlugin({ quick: true });
     const options = { entry, outFolder: folder, revision: "", buildDate: "", ui };
     const [executable] = await Promise.all([
       isComplete ? buildExecutable(options) : undefined,
-      buildApp({ root, entry, folder: join(root, "dist/app"), ui }),
+      isAppCurrent(app) ? undefined : buildApp({ ...app, entry, ui }),
     ]);
     return executable === undefined ? {} : { [programVariable]: executable };
   } catch (error) {
@@ -71,7 +87,7 @@ async function buildProgram(isComplete: boolean, folder: string): Promise<Readon
 /** Runs all files concurrently and reports each group as it finishes. */
 async function runAll(
   files: readonly string[],
-  { isQuick, isWhole: isComplete }: { readonly isQuick: boolean; readonly isWhole: boolean },
+  { starters, isComplete }: { readonly starters: ReadonlySet<string>; readonly isComplete: boolean },
 ): Promise<readonly GroupOutcome[]> {
   const outcomes: GroupOutcome[] = [];
   const folder = mkdtempSync(join(tmpdir(), "test-results-"));
@@ -79,10 +95,12 @@ async function runAll(
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   const waiting = [...groupsOf(files)];
   let running = 0;
-  const built = isQuick ? Promise.resolve({}) : buildProgram(isComplete, folder);
+  const startsProcess = ({ paths }: TestGroup): boolean => paths.some((path) => starters.has(path));
+  const built = waiting.some(startsProcess) ? buildProgram(isComplete, folder) : Promise.resolve({});
   const run = async (group: TestGroup): Promise<void> => {
-    const program = group.name.startsWith("sim/") ? {} : await built;
-    const env = { ...runtimeSettings, ...(group.name.startsWith("test/") && shortLifeSettings), ...program };
+    const program = startsProcess(group) ? await built : undefined;
+    const isEndToEnd = program !== undefined && group.name.startsWith("test/");
+    const env = { ...runtimeSettings, ...(isEndToEnd && shortLifeSettings), ...program };
     running += 1;
     const outcome = await runTestGroup({ root, group, folder, env });
     running -= 1;
@@ -126,54 +144,41 @@ function idleMeter(): () => number {
   };
 }
 
-function printOutcome({ name, passed, failed, skipped, ms }: GroupOutcome): void {
-  const counts = [`${passed} passed`];
-  if (failed > 0) counts.push(`${failed} failed`);
-  if (skipped > 0) counts.push(`${skipped} skipped`);
-  const seconds = (ms / 1_000).toFixed(1).padStart(6);
-  console.log(`${failed > 0 ? "FAIL" : "ok  "} ${seconds} s  ${name}: ${counts.join(", ")}`);
+function packageTests(): readonly string[] {
+  if (process.getuid?.() === 0 && Bun.which("dpkg") !== null) return packageFiles;
+  console.log("skipped: the Linux packages and containers, which need root and dpkg");
+  return [];
 }
 
-/** Prints the groups that used the most CPU time. */
-function printCostliest(outcomes: readonly GroupOutcome[]): void {
-  const seconds = (ms: number): string => (ms / 1_000).toFixed(1).padStart(6);
-  const totalMs = outcomes.reduce((total, { processorMs }) => total + processorMs, 0);
-  if (totalMs < longRunMs) return;
-  console.log(`\n${seconds(totalMs)} s of processor time, most of it for`);
-  const costliest = outcomes.toSorted((one, other) => other.processorMs - one.processorMs).slice(0, 10);
-  for (const { name, processorMs } of costliest) console.log(`${seconds(processorMs)} s  ${name}`);
-}
-
-/** Prints failures, skip reasons and totals. Returns the exit code. */
-function conclude(outcomes: readonly GroupOutcome[]): number {
-  for (const { name, output } of outcomes.filter(({ failed }) => failed > 0)) {
-    console.log(`\n── ${name}\n${output.trim()}`);
-  }
-  printCostliest(outcomes);
-  const reasons = outcomes.flatMap(({ output }) => output.match(/^skipped: .*$/gmu) ?? []);
-  console.log(["", ...new Set(reasons)].join("\n"));
-  const sum = (of: (one: GroupOutcome) => number): number =>
-    outcomes.reduce((total, one) => total + of(one), 0);
-  const [passed, failed] = [sum((one) => one.passed), sum((one) => one.failed)];
-  console.log(`${passed} passed, ${failed} failed, ${sum((one) => one.skipped)} skipped`);
-  return failed === 0 ? 0 : 1;
+/** Returns the files that the options and words select. */
+function selectFiles(
+  args: readonly string[],
+  words: readonly string[],
+  graph: ImportGraph,
+): readonly string[] {
+  const files = testFiles(root, words);
+  const changed = changedFiles(root, args);
+  if (changed !== undefined) return files.filter(affectedBy(changed, graph));
+  if (args.includes("--all")) return [...(words.length === 0 ? packageTests() : []), ...files];
+  if (args.includes("--slow")) return files.filter(isSlow);
+  if (!args.includes("--quick")) return words.length > 0 ? files : files.filter((path) => !isSlow(path));
+  const starters = processStarters(graph);
+  return files.filter((path) => isQuick(path, starters));
 }
 
 async function main(args: readonly string[]): Promise<number> {
-  const isQuick = args.includes(quickOption);
-  const rest = args.filter((arg) => arg !== quickOption && arg !== slowOption);
+  const rest = args.filter((arg) => !["--quick", "--slow", "--all"].includes(arg) && !isChangedOption(arg));
   if (rest.some((arg) => arg.startsWith("-"))) return runPlainly(rest);
-  const isWanted = (path: string): boolean => {
-    if (isQuick) return isPure(path);
-    return args.includes(slowOption) ? isSlow(path) : rest.length > 0 || !isSlow(path);
-  };
-  const files = chosenFiles(rest).filter(isWanted);
+  const graph = new ImportGraph(root);
+  const files = selectFiles(args, rest, graph);
+  const isChanged = args.some(isChangedOption);
   if (files.length === 0) {
-    console.error(`no test file's path holds ${rest.join(" or ")}`);
-    return 1;
+    console.error(isChanged ? "no change affects a test" : `no test file's path holds ${rest.join(" or ")}`);
+    return isChanged ? 0 : 1;
   }
   if (files.length === 1) return runPlainly(files.map((path) => `./${path}`));
-  return conclude(await runAll(files, { isQuick, isWhole: rest.length === 0 }));
+  const isComplete = rest.length === 0 && !isChanged;
+  return conclude(await runAll(files, { starters: processStarters(graph), isComplete }));
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

@@ -1,22 +1,43 @@
 /** The executable and its man pages, built once for all package tests. */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { writeExecutable, writeTexts } from "../../tools/packages/content.ts";
+import { writeLicenses } from "../../tools/packages/licenses.ts";
 import { uiPlugin } from "../../tools/ui-plugin.ts";
 import { atEnd } from "../support/at-end.ts";
+import { programVariable } from "../support/program.ts";
 
 const root = join(import.meta.dirname, "../..");
 let built: Promise<string> | undefined;
+let copied: string | undefined;
 
-/** Returns the directory, which lasts until the last test has ended. */
+/** Returns the directory, with the test runner's executable if there is one. It lasts until the last test ends. */
 export function builtContent(): Promise<string> {
+  const executable = process.env[programVariable];
+  return executable === undefined ? releaseContent() : Promise.resolve((copied ??= copy(executable)));
+}
+
+/** Like `builtContent`, but always built as for a release, and with the man pages. */
+export function releaseContent(): Promise<string> {
   return (built ??= build());
 }
 
-async function build(): Promise<string> {
+function copy(executable: string): string {
+  const folder = createFolder();
+  copyFileSync(executable, join(folder, "proconsul"));
+  writeLicenses(root, folder);
+  return folder;
+}
+
+function createFolder(): string {
   mkdirSync(join(root, "dist"), { recursive: true });
   const folder = mkdtempSync(join(root, "dist/test-content-"));
   atEnd(() => Promise.resolve(rmSync(folder, { recursive: true, force: true })));
+  return folder;
+}
+
+async function build(): Promise<string> {
+  const folder = createFolder();
   const sources = {
     root,
     cacheFolder: join(root, "dist/build-tools"),

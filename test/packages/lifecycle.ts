@@ -23,7 +23,7 @@ import { freePortRun } from "../../tools/free-ports.ts";
 import { commitTimeS } from "../../tools/packages/content.ts";
 import { findNfpm, makePackage, type Packager } from "../../tools/packages/nfpm.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
-import { builtContent } from "./built-content.ts";
+import { releaseContent } from "./built-content.ts";
 import { followProductionCluster } from "./production-cluster.ts";
 import { Service } from "./service.ts";
 import { SystemRoot } from "./system-root.ts";
@@ -45,7 +45,7 @@ function packageFile(version: string, packager: Packager): string {
 beforeAll(async () => {
   mkdirSync(join(root, "dist"), { recursive: true });
   built = mkdtempSync(join(root, "dist/test-packages-"));
-  const content = await builtContent();
+  const content = await releaseContent();
   for (const version of versions) {
     const target = join(built, version);
     mkdirSync(target);

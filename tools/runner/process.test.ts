@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { runTestGroup } from "./test-process.ts";
+import { runTestGroup } from "./process.ts";
 
 let root = "";
 beforeAll(() => void (root = mkdtempSync(join(tmpdir(), "test-process-"))));

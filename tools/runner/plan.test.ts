@@ -1,0 +1,59 @@
+import { afterAll, expect, test } from "bun:test";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { changedFiles } from "./changed-files.ts";
+import { ImportGraph } from "./import-graph.ts";
+import { affectedBy, isQuick, processStarters, testFiles } from "./plan.ts";
+
+const root = mkdtempSync(join(tmpdir(), "test-plan-"));
+afterAll(() => rmSync(root, { recursive: true }));
+for (const [path, text] of Object.entries({
+  "src/lib/a.ts": "",
+  "src/runtime/spawn.ts": 'import "node:child_process";',
+  "src/runtime/spawn.test.ts": 'import "./spawn.ts";',
+  "src/main/agent.ts": 'import "../runtime/spawn.ts"; await import("../lib/a.ts");',
+  "src/main/agent.test.ts": 'import "./agent.ts";',
+  "src/main/types.test.ts": 'import type { A } from "../lib/a.ts";',
+  "test/support/start.ts": 'import "../../src/lib/a.ts"; Bun.spawn([]);',
+  "test/real.test.ts": 'import "./support/start.ts";',
+})) {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+}
+const graph = new ImportGraph(root);
+const files = testFiles(root);
+
+test("quick tests start no process, also not through a helper", () => {
+  const quick = files.filter((path) => isQuick(path, processStarters(graph)));
+  expect(quick).toEqual(["src/main/agent.test.ts", "src/main/types.test.ts"]);
+});
+
+test.each([
+  ["src/lib/a.ts", ["src/main/agent.test.ts"]],
+  ["src/runtime/spawn.ts", ["src/main/agent.test.ts", "src/runtime/spawn.test.ts"]],
+  ["test/real.test.ts", ["test/real.test.ts"]],
+  ["README.md", []],
+])("a change of %s selects %j", (changed, wanted) => {
+  expect(files.filter(affectedBy([changed], graph))).toEqual(wanted);
+});
+
+test.if(Bun.which("git") !== null)(
+  "changed files are the edited and the new ones, but not the deleted",
+  () => {
+    const git = (...argv: string[]) =>
+      execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.com", ...argv], { cwd: root });
+    git("init", "-q", "-b", "main");
+    git("add", ".");
+    git("commit", "-qm", "first");
+    git("checkout", "-qb", "work");
+    writeFileSync(join(root, "src/lib/a.ts"), ";");
+    git("commit", "-qam", "second");
+    writeFileSync(join(root, "né w.ts"), "");
+    rmSync(join(root, "test/real.test.ts"));
+    expect(changedFiles(root, [])).toBeUndefined();
+    expect(changedFiles(root, ["--changed"])).toEqual(["né w.ts"]);
+    expect(changedFiles(root, ["--changed=main"])).toEqual(["src/lib/a.ts", "né w.ts"]);
+  },
+);

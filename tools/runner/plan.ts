@@ -1,0 +1,111 @@
+/** Selects, groups and orders the test files. */
+import { dirname } from "node:path";
+import { areaOf, pureAreas } from "../layers.ts";
+import { codeFolders, filesBelow, isTestFile } from "../source-files.ts";
+import type { ImportGraph } from "./import-graph.ts";
+import type { TestGroup } from "./process.ts";
+
+/** The npm packages, the web UI in a browser, the manual's commands, the built distributions, and etcd. */
+const slowPrefixes: readonly string[] = [
+  "test/package",
+  "test/ui/",
+  "test/manual",
+  "test/portability",
+  "test/etcd/",
+];
+
+/** These start no process, but each runs seeded inputs for many seconds. */
+const longRunPrefixes: readonly string[] = ["sim/", "test/wake-ups/", "tools/fuzz/"];
+
+/** Tests of the Linux packages and containers. They need root and dpkg, so their names hide them from `bun test`. */
+export const packageFiles: readonly string[] = ["test/packages/lifecycle.ts", "test/packages/containers.ts"];
+
+/** Path prefixes in run order: slowest first, so that the run does not end on one slow file. */
+const order: readonly string[] = [
+  // These do not need the executable, which is still being built.
+  "test/wake-ups/",
+  "sim/cluster",
+  ...slowPrefixes,
+  "test/streams",
+  "test/interop/go-client",
+  "src/runtime/",
+  "test/conformance",
+  "test/cluster/",
+  "tools/torture/",
+  "test/",
+  "tools/",
+  "src/http/",
+  "src/server/",
+  "sim/",
+  "src/raft/",
+  "src/wire/",
+];
+
+const hasPrefix = (path: string, prefixes: readonly string[]): boolean =>
+  prefixes.some((start) => path.startsWith(start));
+
+function rankOf(path: string): number {
+  const rank = order.findIndex((start) => path.startsWith(start));
+  if (rank !== -1) return rank;
+  const area = path.startsWith("src/") ? areaOf(path) : undefined;
+  return area !== undefined && pureAreas.has(area) ? order.length + 1 : order.length;
+}
+
+/** Reports whether the file belongs to `npm run test:slow`. */
+export const isSlow = (path: string): boolean => hasPrefix(path, slowPrefixes);
+
+/**
+ * Returns the files that start a process, or import a helper that does. Product code counts only for its own tests:
+ * an agent in the test's process can run scripts, but rarely does.
+ */
+export function processStarters(graph: ImportGraph): ReadonlySet<string> {
+  const starts = /"node:child_process"|Bun\.spawn|"playwright-core"|await importOverHttp2/u;
+  return graph.dependentsOf(
+    graph.filesMatching(starts),
+    (path) => !path.startsWith("src/") || isTestFile(path),
+  );
+}
+
+/** Reports whether the file belongs to `npm run test:quick`. */
+export function isQuick(path: string, starters: ReadonlySet<string>): boolean {
+  return !starters.has(path) && !isSlow(path) && !hasPrefix(path, longRunPrefixes);
+}
+
+/** Returns the tests whose path contains one of `words`, or all tests if there are none. */
+export function testFiles(root: string, words: readonly string[] = []): readonly string[] {
+  const wanted = words.map((word) => word.replace(/^\.\//u, ""));
+  return codeFolders
+    .flatMap((folder) => filesBelow(root, folder))
+    .filter((path) => /\.test\.tsx?$/u.test(path))
+    .filter((path) => wanted.length === 0 || wanted.some((word) => path.includes(word)));
+}
+
+/** Selects the changed tests, the tests named after a changed file, and the quick ones that import one. */
+export function affectedBy(changed: readonly string[], graph: ImportGraph): (path: string) => boolean {
+  const [dependents, starters] = [graph.dependentsOf(changed), processStarters(graph)];
+  return (path) =>
+    changed.includes(path) ||
+    changed.includes(path.replace(".test.", ".")) ||
+    (dependents.has(path) && isQuick(path, starters));
+}
+
+/**
+ * Groups files into processes, in run order. One source area shares a process, so its imports load once, and one
+ * `test/ui` directory shares a browser. Every other file gets its own process, so its children exit with it.
+ */
+export function groupsOf(files: readonly string[]): readonly TestGroup[] {
+  const groups = new Map<string, string[]>();
+  for (const path of files.toSorted((one, other) => rankOf(one) - rankOf(other))) {
+    const name = groupOf(path);
+    groups.set(name, [...(groups.get(name) ?? []), path]);
+  }
+  return [...groups].map(([name, paths]) => ({ name, paths }));
+}
+
+function groupOf(path: string): string {
+  if (path.startsWith("test/ui/")) return dirname(path);
+  // These wait for sockets and disks, and would take minutes in a row.
+  if (/^src\/runtime\/(?:http|raft-store)\//u.test(path)) return dirname(path);
+  const area = path.startsWith("src/") ? areaOf(path) : undefined;
+  return area === undefined ? path : `src/${area}`;
+}
