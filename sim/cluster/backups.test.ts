@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { runSeedsUntil } from "../../test/support/seed.ts";
 import { runClusterSeed, type ClusterMutation } from "./run.ts";
 
 /** Keeps the runs short. `npm run sim -- cluster --backups` has many more faults. */
@@ -9,9 +10,11 @@ const plan: NonNullable<ClusterMutation["plan"]> = (drawn) => ({
 });
 
 test("backups equal the state at their index", () => {
-  const { failure, backupCount } = runClusterSeed(31, { brief: true, hasBackups: true, mutation: { plan } });
-  expect(failure).toBeUndefined();
-  expect(backupCount).toBeGreaterThan(1);
+  runSeedsUntil(["two backups"], (seed) => {
+    const verdict = runClusterSeed(seed, { brief: true, hasBackups: true, mutation: { plan } });
+    expect(verdict).toMatchObject({ seed, failure: undefined });
+    return [verdict.backupCount > 1 && "two backups"];
+  });
 }, 600_000);
 
 test("a snapshot that lacks the latest writes is caught", () => {
@@ -28,5 +31,7 @@ test("a snapshot that lacks the latest writes is caught", () => {
     machine,
     plan: (drawn) => ({ ...plan(drawn), snapshotThreshold: 16_384 }),
   };
-  expect(runClusterSeed(31, { brief: true, hasBackups: true, mutation }).failure).toContain("backup:");
+  runSeedsUntil(["backup:"], (seed) => [
+    runClusterSeed(seed, { brief: true, hasBackups: true, mutation }).failure,
+  ]);
 }, 600_000);

@@ -1,22 +1,19 @@
 import { expect, test } from "bun:test";
+import { runSeedsUntil } from "../../test/support/seed.ts";
 import { judgeCoordination, type CoordinationRecord, type Hold } from "../histories/coordination.ts";
+import { frequentElections } from "./mutations.ts";
 import { runClusterSeed } from "./run.ts";
 
 test("locks, queues and counters keep their guarantees under leader changes", () => {
   const totals = new Map<string, number>();
-  const activeKinds = (): number => [...totals.values()].filter((count) => count > 5).length;
-  // Any change of timing moves the counts of a seed, so further seeds make up for a quiet one.
-  for (let seed = 13; seed < 33 && activeKinds() < 4; seed += 1) {
-    const { failure, leaderCount, coordination } = runClusterSeed(seed, {
-      brief: true,
-      hasCoordination: true,
-    });
-    expect(failure, `seed ${seed}`).toBeUndefined();
-    if (leaderCount < 2) continue;
-    for (const [kind, count] of Object.entries(coordination))
+  runSeedsUntil(["activity of every kind"], (seed) => {
+    const verdict = runClusterSeed(seed, { brief: true, hasCoordination: true, mutation: frequentElections });
+    expect(verdict).toMatchObject({ seed, failure: undefined });
+    if (verdict.leaderCount < 2) return [];
+    for (const [kind, count] of Object.entries(verdict.coordination))
       totals.set(kind, (totals.get(kind) ?? 0) + count);
-  }
-  expect(activeKinds()).toBe(4);
+    return [[...totals.values()].filter((count) => count > 5).length === 4 && "activity of every kind"];
+  });
 }, 600_000);
 
 const first: Hold = {

@@ -1,9 +1,12 @@
 import { expect, test } from "bun:test";
+import { runSeedsUntil } from "../../test/support/seed.ts";
+import { frequentElections } from "./mutations.ts";
 import { runClusterSeed } from "./run.ts";
 
 test("renewed leases stay, abandoned ones go, and external checks are taken over", () => {
-  const verdict = runClusterSeed(18, { brief: true, hasLeases: true });
-  expect(verdict.failure).toBeUndefined();
-  expect(verdict.renewalCount).toBeGreaterThan(50);
-  expect(verdict.leaderCount).toBeGreaterThan(1);
+  runSeedsUntil(["renewals under two leaders"], (seed) => {
+    const verdict = runClusterSeed(seed, { brief: true, hasLeases: true, mutation: frequentElections });
+    expect(verdict).toMatchObject({ seed, failure: undefined });
+    return [verdict.renewalCount > 50 && verdict.leaderCount > 1 && "renewals under two leaders"];
+  });
 }, 600_000);

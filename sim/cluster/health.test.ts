@@ -1,12 +1,15 @@
 import { expect, test } from "bun:test";
+import { runSeedsUntil } from "../../test/support/seed.ts";
 import { judgeHealth } from "../histories/health-clients.ts";
+import { frequentElections } from "./mutations.ts";
 import { runClusterSeed } from "./run.ts";
 
 test("the health history has what watchers saw, and the share holds, under leader changes", () => {
-  const verdict = runClusterSeed(18, { brief: true, hasHealth: true });
-  expect(verdict.failure).toBeUndefined();
-  expect(verdict.leaderCount).toBeGreaterThan(1);
-  expect(verdict.transitionCount).toBeGreaterThan(5);
+  runSeedsUntil(["transitions under two leaders"], (seed) => {
+    const verdict = runClusterSeed(seed, { brief: true, hasHealth: true, mutation: frequentElections });
+    expect(verdict).toMatchObject({ seed, failure: undefined });
+    return [verdict.transitionCount > 5 && verdict.leaderCount > 1 && "transitions under two leaders"];
+  });
 }, 600_000);
 
 test("the judge finds a lost transition, a wrong time, a gap and an answer below the share", () => {

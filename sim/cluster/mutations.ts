@@ -1,8 +1,4 @@
-/**
- * Injected bugs that prove that the cluster simulation detects failures.
- *
- * Each mutation must fail within `seedsMax` seeds.
- */
+/** Injected bugs that prove that the cluster simulation detects failures. */
 import { aclWrites } from "../../src/fsm/acl-writes.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
 import type { Member, MemberPool } from "../../src/ports/members.ts";
@@ -18,32 +14,30 @@ export interface NamedMutation {
   readonly hasStorageFaults?: boolean;
   /** The failure that counts. Defaults to any. */
   readonly failure?: RegExp;
-  /** First seed to try. Defaults to 1; set it to skip seeds known to miss the bug or catch it late. */
-  readonly firstSeed?: number;
-  /** Seed budget: at least twice the measured number. */
-  readonly seedsMax: number;
 }
+
+/** Injects no bug: makes the leader of a small cluster change in most seeds. */
+export const frequentElections: ClusterMutation = {
+  plan: (plan) => ({ ...plan, serverCount: 3, transferRate: 300 }),
+};
+
+const frequentCrashes = { serverCount: 3, agentCount: 0, crashRate: 800, downMs: 300, rollMs: 400 };
 
 export const clusterMutations: readonly NamedMutation[] = [
   {
     name: "a deposed leader goes on beyond its lease",
     harm: "default reads show what was overwritten long ago",
-    mutation: { servesReadsLocally: (host) => host.hasLed },
-    firstSeed: 18,
-    seedsMax: 40,
+    mutation: { servesReadsLocally: (host) => host.hasLed, ...frequentElections },
   },
   {
     name: "any server answers default reads",
     harm: "a client does not see what it has just written",
     mutation: { servesReadsLocally: () => true },
-    seedsMax: 10,
   },
   {
     name: "disks say that they have synced before they have",
     harm: "acknowledged writes are lost in a crash",
-    mutation: { plan: (plan) => ({ ...plan, disk: { ...plan.disk, lies: true } }) },
-    firstSeed: 16,
-    seedsMax: 40,
+    mutation: { plan: (plan) => ({ ...plan, ...frequentCrashes, disk: { ...plan.disk, lies: true } }) },
   },
   {
     name: "the leader takes a live server for one that left",
@@ -52,15 +46,15 @@ export const clusterMutations: readonly NamedMutation[] = [
       pool: (host, pool) => (host.index === 0 ? pool : reportAsLeft(pool, "server-1")),
       healMsMax: 60_000,
     },
-    firstSeed: 16,
-    seedsMax: 20,
   },
   {
     name: "the leader overlooks members that fail and come back",
     harm: "the catalog sends clients to who is dead",
-    mutation: { pool: (_host, pool) => freezeMembers(pool) },
-    firstSeed: 16,
-    seedsMax: 10,
+    mutation: {
+      pool: (_host, pool) => freezeMembers(pool),
+      plan: (plan) => ({ ...plan, leaveRate: 300 }),
+      healMsMax: 60_000,
+    },
   },
   {
     name: "a change wakes no blocking read",
@@ -71,8 +65,6 @@ export const clusterMutations: readonly NamedMutation[] = [
         return machine;
       },
     },
-    firstSeed: 23,
-    seedsMax: 10,
   },
   {
     name: "some changes of policies do not count",
@@ -81,13 +73,11 @@ export const clusterMutations: readonly NamedMutation[] = [
       plan: (plan) => ({ ...plan, hasAcls: true }),
       machine: (_host, machine) => skipPolicyWrites(machine),
     },
-    seedsMax: 10,
   },
   {
     name: "one server applies a command otherwise",
     harm: "states differ from then on",
     mutation: { machine: (host, machine) => (host.index === 1 ? skipCommands(machine) : machine) },
-    seedsMax: 10,
   },
   {
     name: "a wiped server's vote counts in full",
@@ -98,8 +88,6 @@ export const clusterMutations: readonly NamedMutation[] = [
     },
     hasStorageFaults: true,
     failure: /election safety|leader completeness|state machine safety/u,
-    firstSeed: 29,
-    seedsMax: 60,
   },
   {
     name: "stores verify no checksums",
@@ -110,7 +98,6 @@ export const clusterMutations: readonly NamedMutation[] = [
     },
     hasStorageFaults: true,
     failure: /state machine safety/u,
-    seedsMax: 10,
   },
 ];
 

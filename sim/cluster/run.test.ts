@@ -1,13 +1,8 @@
 import { describe, expect, test } from "bun:test";
+import { runSeedsUntil, testSeed } from "../../test/support/seed.ts";
 import { clusterMutations } from "./mutations.ts";
-import { runClusterSeed, type ClusterVerdict } from "./run.ts";
+import { runClusterSeed, type ClusterRunOptions, type ClusterVerdict } from "./run.ts";
 
-/**
- * Together these cover every fault kind, three to five servers, and ACLs on and off. `npm run sim -- cluster` runs many
- * more, plus the regression seeds. Code changes can alter what a seed does: if a fault kind goes missing, pick another
- * seed that has it.
- */
-const freshSeeds = [6, 18, 31, 35, 38];
 const faultKinds = [
   "crash",
   "full disk",
@@ -19,53 +14,59 @@ const faultKinds = [
   "return",
   "transfer",
 ];
-/** A short seed with ACLs enabled. */
-const replayed = 15;
 
-test(`seeds ${freshSeeds.join(", ")} pass, in brief, and do something`, () => {
-  const sum = { watches: 0, operations: 0, applied: 0, digests: 0, leaders: 0, aclChecks: 0 };
-  const faults = new Set<string>();
-  for (const seed of freshSeeds) {
-    const verdict = runClusterSeed(seed, { brief: true });
+/** Each seed has every kind of fault, and often. `npm run sim -- cluster` draws the rates instead. */
+const rates = {
+  crashRate: 100,
+  cutRate: 80,
+  oneWayCutRate: 80,
+  stallRate: 80,
+  leaveRate: 60,
+  transferRate: 100,
+  diskFullRate: 80,
+};
+
+test("seeds pass, in brief, under every kind of fault, with and without ACLs", () => {
+  runSeedsUntil([...faultKinds, "load", "election", "ACLs on", "ACLs off"], (seed) => {
+    const verdict = runClusterSeed(seed, {
+      brief: true,
+      mutation: { plan: (plan) => ({ ...plan, ...rates }) },
+    });
     expect(verdict).toMatchObject({ seed, failure: undefined });
-    sum.operations += verdict.operationCount;
-    sum.watches += verdict.watchCount;
-    sum.applied += verdict.appliedCount;
-    sum.digests += verdict.digestCount;
-    sum.leaders += verdict.leaderCount;
-    sum.aclChecks += verdict.aclCheckCount;
-    for (const kind of Object.keys(verdict.faults)) faults.add(kind);
-  }
-  expect([...faults].toSorted()).toEqual(faultKinds);
-  expect(sum.operations).toBeGreaterThan(100 * freshSeeds.length);
-  expect(sum.watches).toBeGreaterThan(20 * freshSeeds.length);
-  expect(sum.applied).toBeGreaterThan(100 * freshSeeds.length);
-  expect(sum.digests).toBeGreaterThan(2 * freshSeeds.length);
-  expect(sum.leaders).toBeGreaterThan(freshSeeds.length);
-  expect(sum.aclChecks).toBeGreaterThan(2 * freshSeeds.length);
+    const { operationCount, watchCount, appliedCount, digestCount, aclCheckCount } = verdict;
+    return [
+      ...Object.keys(verdict.faults),
+      operationCount > 100 && watchCount > 20 && appliedCount > 100 && digestCount > 2 && "load",
+      verdict.leaderCount > 1 && "election",
+      aclCheckCount > 10 && "ACLs on",
+      aclCheckCount === 0 && "ACLs off",
+    ];
+  });
 }, 600_000);
 
 test("a seed replays identically, with or without logging", () => {
+  const options: ClusterRunOptions = {
+    brief: true,
+    hasAcls: true,
+    mutation: { plan: (plan) => ({ ...plan, serverCount: 3, durationMs: 5_000 }) },
+  };
   const play = (): { readonly lines: readonly string[]; readonly verdict: ClusterVerdict } => {
     const lines: string[] = [];
-    const verdict = runClusterSeed(replayed, { brief: true, log: (line) => lines.push(line) });
+    const verdict = runClusterSeed(testSeed, { ...options, log: (line) => lines.push(line) });
     return { lines, verdict };
   };
   const first = play();
   expect(first.lines.length).toBeGreaterThan(100);
   expect(play()).toEqual(first);
-  expect(runClusterSeed(replayed, { brief: true })).toEqual(first.verdict);
+  expect(runClusterSeed(testSeed, options)).toEqual(first.verdict);
 }, 600_000);
 
 describe("an injected bug is caught", () => {
   test.each(clusterMutations)(
     "$name ($harm)",
-    ({ mutation, firstSeed = 1, seedsMax, hasStorageFaults = false, failure = /./u }) => {
-      const end = firstSeed + seedsMax;
-      let seed = firstSeed;
+    ({ mutation, hasStorageFaults = false, failure = /./u }) => {
       const options = { brief: true, mutation, hasStorageFaults };
-      while (seed < end && !failure.test(runClusterSeed(seed, options).failure ?? "")) seed += 1;
-      expect(seed).toBeLessThan(end);
+      runSeedsUntil([failure], (seed) => [runClusterSeed(seed, options).failure]);
     },
     600_000,
   );

@@ -1,11 +1,12 @@
 import { describe, expect, test } from "bun:test";
+import { runSeedsUntil, testSeed } from "../../test/support/seed.ts";
 import { expectedDetectionMs, expectedRounds, spread } from "./statistics.ts";
 import { runScenario, type ScenarioPlan } from "./scenarios.ts";
 
 const plan: ScenarioPlan = {
   scenario: "join",
   nodeCount: 50,
-  seed: 1,
+  seed: testSeed,
   lossPercent: 0,
   deadPercent: 30,
   watchMs: 60_000,
@@ -54,18 +55,22 @@ describe("a pool of 50 simulated nodes", () => {
   });
 
   test("with a tenth of its nodes stalling declares fewer healthy nodes dead with Lifeguard than without", () => {
-    // This seed shows the effect within 100 s; others need longer for a pool this small.
-    const stalls = { ...plan, scenario: "stall", nodeCount: 60, seed: 7, watchMs: 100_000 } as const;
-    const [guarded, plain] = [runScenario(stalls), runScenario({ ...stalls, lifeguard: false })];
-    expect([guarded.failures, plain.failures]).toEqual([[], []]);
-    expect(plain.falselyDeadHealthy).toBeGreaterThan(4);
-    expect(guarded.falselyDeadHealthy * 4).toBeLessThan(plain.falselyDeadHealthy);
+    const dead = { guarded: 0, plain: 0 };
+    runSeedsUntil(["enough to compare"], (seed) => {
+      const stalls = { ...plan, scenario: "stall", nodeCount: 60, seed, watchMs: 100_000 } as const;
+      const [guarded, plain] = [runScenario(stalls), runScenario({ ...stalls, lifeguard: false })];
+      expect([guarded.failures, plain.failures]).toEqual([[], []]);
+      dead.guarded += guarded.falselyDeadHealthy;
+      dead.plain += plain.falselyDeadHealthy;
+      return [dead.plain > 4 && "enough to compare"];
+    });
+    expect(dead.guarded * 4).toBeLessThan(dead.plain);
   });
 
   test("is deterministic for a seed", () => {
     const small = { ...plan, nodeCount: 40, lossPercent: 10 };
     expect(runScenario(small)).toEqual(runScenario(small));
-    expect(runScenario({ ...small, seed: 2 }).lines).not.toEqual(runScenario(small).lines);
+    expect(runScenario({ ...small, seed: testSeed + 1 }).lines).not.toEqual(runScenario(small).lines);
   });
 });
 

@@ -1,8 +1,4 @@
-/**
- * Injected bugs, one broken Raft rule each, that prove that the simulator detects failures.
- *
- * Each mutation must fail within `seedsMax` seeds.
- */
+/** Injected bugs, one broken Raft rule each, that prove that the simulator detects failures. */
 import { term } from "../../src/domain/log-index.ts";
 import { defaultRules, type Rules } from "../../src/raft/core/rules.ts";
 
@@ -12,21 +8,15 @@ export interface Mutation {
   /** Production impact. */
   readonly harm: string;
   readonly rules: Rules;
-  /** First seed to try. Defaults to 1; set it to skip seeds known to miss the bug. */
-  readonly firstSeed: number;
-  /** Seed budget: at least twice the measured number. */
-  readonly seedsMax: number;
 }
 
 interface MutationPlan {
   readonly harm: string;
-  readonly firstSeed?: number;
-  readonly seedsMax?: number;
   readonly rules: Partial<Rules>;
 }
 
-function mutation(name: string, { harm, firstSeed = 1, seedsMax = 100, rules }: MutationPlan): Mutation {
-  return { name, harm, firstSeed, seedsMax, rules: { ...defaultRules, ...rules } };
+function mutation(name: string, { harm, rules }: MutationPlan): Mutation {
+  return { name, harm, rules: { ...defaultRules, ...rules } };
 }
 
 /** Every mutation, in the order of `Rules`. */
@@ -41,7 +31,6 @@ export const mutations: readonly Mutation[] = [
   }),
   mutation("votes twice in a term", {
     harm: "two leaders in a term",
-    firstSeed: 7,
     rules: { mayVote: () => true },
   }),
   mutation("forgets its vote in a crash", {
@@ -50,7 +39,6 @@ export const mutations: readonly Mutation[] = [
   }),
   mutation("wins an election with any two votes", {
     harm: "two leaders in a term",
-    firstSeed: 7,
     rules: { electionIsWon: (granted, voters) => granted.size >= Math.min(2, voters.length) },
   }),
   mutation("trusts a server that has lost its log", {
@@ -93,7 +81,6 @@ export const mutations: readonly Mutation[] = [
   }),
   mutation("commits an old term's entry by counting", {
     harm: "the case of figure 8: a committed entry is overwritten",
-    seedsMax: 200,
     rules: { mayCommitByCounting: () => true },
   }),
   mutation("applies what is not committed", {
@@ -102,14 +89,10 @@ export const mutations: readonly Mutation[] = [
   }),
   mutation("lets configuration changes overlap", {
     harm: "two majorities that do not meet",
-    firstSeed: 5,
-    seedsMax: 200,
     rules: { mayChangeConfiguration: () => true },
   }),
   mutation("changes the configuration before an entry of its term is committed", {
     harm: "two majorities that do not meet (the error in the thesis, corrected in 2015)",
-    firstSeed: 39,
-    seedsMax: 200,
     rules: { mayChangeConfiguration: (o) => o.commitIndex >= o.configurationIndex },
   }),
   mutation("proves a read without asking anybody", {

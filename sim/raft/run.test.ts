@@ -1,10 +1,11 @@
 import { describe, expect, test } from "bun:test";
+import { runSeedsUntil, testSeed, testSeeds } from "../../test/support/seed.ts";
 import keptSeeds from "../seeds.json" with { type: "json" };
 import { mutations } from "./mutations.ts";
 import { runRaftSeed } from "./run.ts";
 
 /** `npm run sim` runs a thousand. */
-const freshSeeds = 25;
+const seedCount = 25;
 
 test("the regression seeds pass", () => {
   expect(keptSeeds.raft.length).toBeGreaterThan(0);
@@ -12,9 +13,9 @@ test("the regression seeds pass", () => {
     expect(runRaftSeed(seed)).toMatchObject({ seed, failure: undefined });
 });
 
-test(`seeds 1 to ${freshSeeds} pass, and do something`, () => {
+test(`${seedCount} seeds pass, and do something`, () => {
   const sum = { applied: 0, acknowledged: 0, reads: 0, leaders: 0 };
-  for (let seed = 1; seed <= freshSeeds; seed += 1) {
+  for (const seed of testSeeds(seedCount)) {
     const verdict = runRaftSeed(seed);
     expect(verdict).toMatchObject({ seed, failure: undefined });
     sum.applied += verdict.appliedCount;
@@ -22,16 +23,16 @@ test(`seeds 1 to ${freshSeeds} pass, and do something`, () => {
     sum.reads += verdict.readCount;
     sum.leaders += verdict.leaderCount;
   }
-  expect(sum.applied).toBeGreaterThan(100 * freshSeeds);
-  expect(sum.acknowledged).toBeGreaterThan(100 * freshSeeds);
-  expect(sum.reads).toBeGreaterThan(20 * freshSeeds);
-  expect(sum.leaders).toBeGreaterThan(2 * freshSeeds);
+  expect(sum.applied).toBeGreaterThan(100 * seedCount);
+  expect(sum.acknowledged).toBeGreaterThan(100 * seedCount);
+  expect(sum.reads).toBeGreaterThan(20 * seedCount);
+  expect(sum.leaders).toBeGreaterThan(2 * seedCount);
 }, 600_000);
 
 test("a seed replays identically", () => {
   const play = (): string[] => {
     const lines: string[] = [];
-    runRaftSeed(7, { log: (line) => lines.push(line) });
+    runRaftSeed(testSeed, { log: (line) => lines.push(line) });
     return lines;
   };
   const first = play();
@@ -40,7 +41,7 @@ test("a seed replays identically", () => {
 });
 
 test("logging does not affect the run", () => {
-  expect(runRaftSeed(11, { log: () => undefined })).toEqual(runRaftSeed(11));
+  expect(runRaftSeed(testSeed, { log: () => undefined })).toEqual(runRaftSeed(testSeed));
 });
 
 describe("a core with a broken rule is caught", () => {
@@ -49,12 +50,7 @@ describe("a core with a broken rule is caught", () => {
   });
   test.each(mutations)(
     "$name ($harm)",
-    ({ rules, firstSeed, seedsMax }) => {
-      const end = firstSeed + seedsMax;
-      let seed = firstSeed;
-      while (seed < end && runRaftSeed(seed, { rules }).failure === undefined) seed += 1;
-      expect(seed).toBeLessThan(end);
-    },
+    ({ rules }) => runSeedsUntil([/./u], (seed) => [runRaftSeed(seed, { rules }).failure]),
     600_000,
   );
 });

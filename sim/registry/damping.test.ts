@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import { testSeeds } from "../../test/support/seed.ts";
 import { runDampingSeed } from "./damping.ts";
 
-test.each([1, 2, 3, 4])("a damped check is held, and released in the catalog: seed %i", (seed) => {
+test.each(testSeeds(4))("a damped check is held, and released in the catalog: seed %i", (seed) => {
   expect(runDampingSeed(seed)).toBeGreaterThan(1);
 });

@@ -13,8 +13,6 @@ export interface Mutation {
   readonly name: string;
   /** Matches the violation that the bug causes. */
   readonly harm: RegExp;
-  /** A seed that is known to catch it; the test tries later ones if the code has changed. */
-  readonly firstSeed: number;
   /** Patches a class of the agent until it is disposed. */
   readonly patch?: () => Disposable;
   readonly options?: RunOptions;
@@ -24,25 +22,21 @@ export const registryMutations: readonly Mutation[] = [
   {
     name: "a service's file is written only after those of its checks have been waited for",
     harm: /restart: service/,
-    firstSeed: 3,
     patch: lateServiceFiles,
   },
   {
     name: "a call overtakes an earlier one whose token is still being resolved",
     harm: /in memory/,
-    firstSeed: 3,
     patch: () => reordered(() => []),
   },
   {
     name: "reloads that overlap have no order",
     harm: /in memory.*configured/,
-    firstSeed: 16,
     patch: () => reordered((keys) => keys.filter((key) => key !== configurationKey && !key.includes("cfg-"))),
   },
   {
     name: "a call that changes nothing is acknowledged before the earlier one is on disk",
     harm: /after a restart/,
-    firstSeed: 10,
     patch: () =>
       patched(
         DefinitionFiles.prototype,
@@ -56,7 +50,6 @@ export const registryMutations: readonly Mutation[] = [
   {
     name: "a lagging server's answer marks a changed check as in sync",
     harm: /in the catalog.*(check|status)/,
-    firstSeed: 13,
     options: {
       rpc: afterStaleReads(({ state }, { HealthChecks }) => {
         for (const remote of HealthChecks ?? []) {
@@ -69,7 +62,6 @@ export const registryMutations: readonly Mutation[] = [
   {
     name: "a lagging server's answer marks a changed service as in sync",
     harm: /in the catalog.*: service/,
-    firstSeed: 33,
     options: {
       rpc: afterStaleReads(({ state }, { NodeServices }) => {
         for (const remote of NodeServices?.Services ?? []) {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { runSeedsUntil, testSeed, testSeeds } from "../../test/support/seed.ts";
 import { registryMutations } from "./mutations.ts";
 import { runRegistrySeed, type Verdict } from "./run.ts";
 
@@ -8,7 +9,7 @@ const timeoutMs = 120_000;
 test(
   `${seedCount} seeds pass, and meet every kind of fault`,
   () => {
-    const verdicts = Array.from({ length: seedCount }, (_, at) => runRegistrySeed(1 + at));
+    const verdicts = testSeeds(seedCount).map((seed) => runRegistrySeed(seed));
     expect(verdicts.filter(({ failure }) => failure !== undefined)).toEqual([]);
     for (const kind of [
       "acknowledged",
@@ -29,7 +30,7 @@ test(
   () => {
     const play = (): readonly [Verdict, readonly string[]] => {
       const lines: string[] = [];
-      return [runRegistrySeed(3, { log: (line) => lines.push(line) }), lines];
+      return [runRegistrySeed(testSeed, { log: (line) => lines.push(line) }), lines];
     };
     expect(play()).toEqual(play());
   },
@@ -38,13 +39,9 @@ test(
 
 test.each([...registryMutations])(
   "catches a bug: $name",
-  ({ harm, firstSeed, patch, options }) => {
+  ({ harm, patch, options }) => {
     using _patched = patch?.();
-    let failure = "";
-    for (let seed = firstSeed; seed < firstSeed + 300 && !harm.test(failure); seed += 1) {
-      failure = runRegistrySeed(seed, options).failure ?? "";
-    }
-    expect(failure).toMatch(harm);
+    runSeedsUntil([harm], (seed) => [runRegistrySeed(seed, options).failure]);
   },
   timeoutMs,
 );

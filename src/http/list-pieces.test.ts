@@ -79,5 +79,5 @@ test("the JSON is right after any changes", async () => {
       }
     },
   );
-  await fc.assert(property, { numRuns: 100, seed: 1 });
+  await fc.assert(property, { numRuns: 100 });
 });

@@ -36,7 +36,6 @@ describe("pagination", () => {
           expect(seen).toEqual(keys.toSorted((a, b) => (a < b ? -1 : 1)));
         },
       ),
-      { seed: 1 },
     );
   });
 

@@ -1,5 +1,6 @@
 /** SWIM and Serf together: a gossip pool must converge, with and without packet loss. */
 import { describe, expect, test } from "bun:test";
+import { testSeed } from "../support/seed.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { GossipStack, type StackNode } from "../support/gossip-stack.ts";
 
@@ -35,8 +36,8 @@ function startPool(seed: number, arrivePercent: number, count: number): GossipSt
 /** From ten nodes on, the retransmit limit is high enough for gossip alone to reach every node. */
 const size = 10;
 const cases = [
-  { seed: 1, arrivePercent: 100 },
-  { seed: 4, arrivePercent: 80 },
+  { seed: testSeed, arrivePercent: 100 },
+  { seed: testSeed, arrivePercent: 80 },
 ];
 
 describe.each(cases)(

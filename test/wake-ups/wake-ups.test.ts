@@ -6,6 +6,7 @@
  * `WAKE_UP_SEEDS=50 npx bun test test/wake-ups` tries more seeds.
  */
 import { expect, test } from "bun:test";
+import { testSeeds } from "../support/seed.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { Values } from "../../tools/state-differential/values.ts";
 import { Writes } from "../../tools/state-differential/writes.ts";
@@ -14,7 +15,7 @@ import { blockingRoutes, probesOf, routeOf, streamTopics, unprobed } from "./pro
 import { World } from "./world.ts";
 import { AimedWrites, prepare, type Step } from "./writes.ts";
 
-const seeds = Array.from({ length: Number(process.env["WAKE_UP_SEEDS"] ?? 1) }, (_, at) => at + 1);
+const seeds = testSeeds(Number(process.env["WAKE_UP_SEEDS"] ?? 1));
 const randomStepCount = 180;
 
 /** Routes whose result no write can change. */

@@ -1,5 +1,6 @@
 /** 100 fixed inputs per target; `npm run fuzz` tries millions of new ones. */
 import { describe, expect, test } from "bun:test";
+import { testSeed } from "../../test/support/seed.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { makeInput } from "./mutate.ts";
 import { fuzzTargets } from "./registry.ts";
@@ -19,7 +20,11 @@ describe("on any input", () => {
   test.each(fuzzTargets.map((plan) => [plan.name, plan] as const))(
     "%s accepts or rejects it without crashing",
     async (_name, plan) => {
-      const limits = { seed: 1, seconds: 20, inputsMax: plan.form === "course" ? coursesMax : inputsMax };
+      const limits = {
+        seed: testSeed,
+        seconds: 20,
+        inputsMax: plan.form === "course" ? coursesMax : inputsMax,
+      };
       const { crashes, inputCount } = await fuzz(plan, limits);
       expect(crashes.map(({ what }) => what)).toEqual([]);
       expect(inputCount).toBeGreaterThan(0);

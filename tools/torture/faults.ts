@@ -75,11 +75,12 @@ export interface FaultDeps {
 /** Injects faults one at a time until `isOver`, which gets their number. Each is undone before the next. */
 export async function injectFaults(deps: FaultDeps, isOver: (count: number) => boolean): Promise<void> {
   const { rng, names, storage } = deps;
-  for (let count = 0; ;) {
+  for (let count = 0, round = 0; ; round += 1) {
     await Bun.sleep(draw(rng, quietMs));
     if (isOver(count)) return;
     storage.restartExited();
-    const name = names[rng.below(names.length)];
+    // The first rounds take each fault in turn, so that a short run has them all.
+    const name = names[round < names.length ? round : rng.below(names.length)];
     // Always drawn, so that enabling or disabling a fault kind does not change the rest.
     const candidates = await chooseVictims(deps);
     if (name === undefined || (isStorageFault(name) && storage.isBlocked(name))) continue;

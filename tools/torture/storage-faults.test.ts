@@ -3,13 +3,22 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { testSeed } from "../../test/support/seed.ts";
 import { runCommand } from "../../test/support/cluster.ts";
 import { have } from "../../test/support/needs.ts";
 import { straceMissing } from "./failed-syncs.ts";
 import { storageFaultNames } from "./storage-faults.ts";
 
-/** This seed fails the journal's syncs, damages a stopped server, wipes two, and damages a running one. */
-const words = ["--seed", "127033", "--rounds", "4", "--minutes", "5", "--faults", storageFaultNames.join()];
+const words = [
+  "--seed",
+  String(testSeed),
+  "--rounds",
+  "4",
+  "--minutes",
+  "5",
+  "--faults",
+  storageFaultNames.join(),
+];
 
 test.if(have("strace", straceMissing()))(
   "three servers lose nothing to failed syncs, damage and wipes",

@@ -18,7 +18,7 @@ import { damageRaftFile, wipe } from "./raft-files.ts";
 import type { Servers } from "./servers.ts";
 
 /** `damage` hits stopped servers, and `live-damage` a running one. */
-export const storageFaultNames = ["damage", "live-damage", "wipe", "sync"] as const;
+export const storageFaultNames = ["sync", "damage", "wipe", "live-damage"] as const;
 export type StorageFaultName = (typeof storageFaultNames)[number];
 
 /** Frequent snapshots and a short log, so that snapshots exist, matter at a start, and are sent. */
@@ -206,7 +206,8 @@ export class StorageFaults {
 
   async #failSyncs(number: number, rng: Rng): Promise<void> {
     const servers = this.#servers;
-    const target = rng.chance(1, 2) ? "journal" : "files";
+    // Only the journal is certain to be synced while the fault lasts.
+    const target = this.#counts["failed syncs"] === 0 || rng.chance(1, 2) ? "journal" : "files";
     const pid = must(servers.pid(number), "a started server has a process");
     this.#mayExit.set(number, servers.endpoint(number).incarnation);
     const count = await failSyncs({ pid, logFolder: this.#logFolder(number) }, target, failingMs);

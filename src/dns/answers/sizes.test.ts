@@ -50,7 +50,7 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
         }
       },
     ),
-    { numRuns: 100, seed: 1 },
+    { numRuns: 100 },
   );
 });
 
@@ -110,5 +110,5 @@ test("trimming keeps as many answers as fit, however their sizes vary", () => {
     );
     expect(trim(request, { ...request, answers }, options).message.answers).toHaveLength(fitting.length);
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });

@@ -80,7 +80,7 @@ describe("the NXDOMAIN fast path", () => {
         const expected = await slow(local, hints);
         expect(Buffer.from(answer).toString("hex")).toBe(Buffer.from(expected).toString("hex"));
       }),
-      { numRuns: 1_000, seed: 1 },
+      { numRuns: 1_000 },
     );
     expect(answered).toBeGreaterThan(5);
   });

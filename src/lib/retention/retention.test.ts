@@ -22,7 +22,6 @@ test("maps share one budget, and release each value once", () => {
       for (const map of maps) map.clear();
       expect([retention.bytes, held.size]).toEqual([0, 0]);
     }),
-    { seed: 1 },
   );
 });
 

@@ -4,6 +4,7 @@
  * targets driver bugs such as misrouted results and duplicated or skipped entries.
  */
 import { expect, test } from "bun:test";
+import { testSeeds } from "../../../test/support/seed.ts";
 import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { seededRng, type Rng } from "../../lib/rng.ts";
 import { chunkBytes } from "./chunking.ts";
@@ -13,7 +14,7 @@ import { TestCluster, text, until, type Member } from "./testing/kit.ts";
 
 const turns = 150;
 /** RAFT_CHAOS_SEEDS sets how many seeds are played. */
-const seeds = Array.from({ length: Number(process.env["RAFT_CHAOS_SEEDS"] ?? 8) }, (_, at) => at + 1);
+const seeds = testSeeds(Number(process.env["RAFT_CHAOS_SEEDS"] ?? 8));
 
 interface Ledger {
   readonly acknowledged: string[];

@@ -77,7 +77,6 @@ test.each([
         if (outcome !== "unread") expect(readIncrementally(scope)).toEqual(checkServiceNodes(scope, query));
       }
     }),
-    { seed: 1 },
   );
 });
 
@@ -122,6 +121,5 @@ test("a lookup by address equals a scan of all instances", () => {
           listInstances(store).filter(({ node, row }) => (row.Address || node.Address) === wanted),
         );
     }),
-    { seed: 1 },
   );
 });

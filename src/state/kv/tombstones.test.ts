@@ -32,7 +32,7 @@ test("the index of a listing never decreases, and rises when the listing changes
       }
     }
   };
-  fc.assert(fc.property(fc.array(op, { maxLength: 30, size: "max" }), holds), { seed: 1, numRuns: 300 });
+  fc.assert(fc.property(fc.array(op, { maxLength: 30, size: "max" }), holds), { numRuns: 300 });
 });
 
 test.each([

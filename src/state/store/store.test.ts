@@ -89,7 +89,7 @@ test("a table's reads match its rows, and wake exactly when their result changes
         }
       }
     }),
-    { seed: 1, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 

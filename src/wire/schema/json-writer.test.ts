@@ -34,7 +34,6 @@ test("strings, raw text and literals are written as `quoteJson` renders them", (
         jsonText((writer, all) => writer.array(all, (_, one) => writer.literal(jsonLiteral(one))), quoted),
       ).toBe(wanted);
     }),
-    { seed: 1 },
   );
 });
 
@@ -66,6 +65,5 @@ test("pretty text is indented as by `JSON.stringify`", () => {
     fc.property(values, (value) => {
       expect(jsonText(write, value)).toBe(`${JSON.stringify(value, null, 4)}\n`);
     }),
-    { seed: 1 },
   );
 });

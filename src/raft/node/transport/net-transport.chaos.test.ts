@@ -3,6 +3,7 @@
  * write. Targets mismatched responses, lanes that never reconnect and partial snapshots.
  */
 import { expect, test } from "bun:test";
+import { testSeeds } from "../../../../test/support/seed.ts";
 import { LeadershipLostError, NotLeaderError } from "../../../ports/consensus.ts";
 import { seededRng } from "../../../lib/rng.ts";
 import { openNetEnd, type NetEnd } from "../testing/net-end.ts";
@@ -11,7 +12,7 @@ import { RaftRefusedError, RaftShutdownError } from "../refusal.ts";
 import { SteadyClock, TestCluster, text, until } from "../testing/kit.ts";
 
 const turns = 60;
-const seeds = Array.from({ length: Number(process.env["RAFT_CHAOS_SEEDS"] ?? 3) }, (_, at) => at + 1);
+const seeds = testSeeds(Number(process.env["RAFT_CHAOS_SEEDS"] ?? 3));
 
 function propose(node: RaftNode, command: string, ledger: { acknowledged: string[]; waiting: number }): void {
   ledger.waiting += 1;
