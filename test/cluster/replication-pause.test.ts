@@ -35,7 +35,10 @@ test("a federated site keeps its objects until a command has saved them", async 
       { explain: outputs([site]) },
     );
   await paused(0);
-  await api.json("PUT acl/policy", { Name: "own", Rules: 'key_prefix "" { policy = "write" }' });
+  await api.json("PUT acl/policy", {
+    Name: "own",
+    Rules: 'key_prefix "" { policy = "write" } agent_prefix "" { policy = "read" }',
+  });
   const user = await api.withNewToken({ Policies: [{ Name: "own" }] });
   await api.json("PUT namespace", { Name: "team" });
   await api.json("PUT acl/policy?ns=team", { Name: "tenant" });
@@ -49,6 +52,9 @@ test("a federated site keeps its objects until a command has saved them", async 
   expect(await api.send("GET agent/diagnose")).toMatch(
     /replication-paused.*policy \\"own\\", token .*service-intentions/u,
   );
+  const unprivileged = await user.send("GET agent/diagnose");
+  expect(unprivileged).toContain("paused for 3 objects");
+  expect(unprivileged).not.toMatch(/\\"own|token [\da-f]{8}|service-intentions/u);
   await until("a log line", () => /replication is paused.*own/u.test(site.output()));
   await api.json("PUT namespace", { Name: "team" });
   await api.until("GET operator/replication", /tenant\\" in namespace/u);

@@ -2,17 +2,32 @@
 import type { QuorumService } from "../../agent/settings.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quorumApi } from "../../wire/api/quorum.ts";
-import { QuorumDiagnosis, ReadyVerdict, StopVerdict } from "../../wire/structs/quorum.ts";
+import { operatorReplicationPause } from "../../wire/rpc/operator-methods.ts";
+import { DCSpecificRequest } from "../../wire/structs/common.ts";
+import {
+  QuorumDiagnosis,
+  ReadyVerdict,
+  replicationPausedKind,
+  StopVerdict,
+} from "../../wire/structs/quorum.ts";
+import { tokenOf } from "../read-params.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf, type Guard } from "../table-routes.ts";
-import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 const durationMaxMs = 600_000;
 const defaultHoldMs = 60_000;
+const namedObjectsMax = 40;
 
 export function createQuorumRoutes(guard: Guard, quorum: QuorumService): readonly Route[] {
-  const diagnose = async (request: RoutedRequest): Promise<HttpResponse> =>
-    jsonResponse(request, renderJson(QuorumDiagnosis, await quorum.diagnose()));
+  const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
+    const diagnosis = await quorum.diagnose();
+    const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);
+    const names = paused === undefined ? "" : await describePausedObjects(request, context);
+    const Findings =
+      diagnosis.Findings?.map((one) => (one === paused ? { ...one, Fact: one.Fact + names } : one)) ?? null;
+    return jsonResponse(request, renderJson(QuorumDiagnosis, { ...diagnosis, Findings }));
+  };
   const ready = async (request: RoutedRequest): Promise<HttpResponse> => {
     const verdict = await quorum.readiness();
     return { ...jsonResponse(request, renderJson(ReadyVerdict, verdict)), status: verdict.Ready ? 200 : 503 };
@@ -39,6 +54,15 @@ export function createQuorumRoutes(guard: Guard, quorum: QuorumService): readonl
     },
     guard,
   );
+}
+
+/** The servers' reports need no token, and so have only a count. Returns "" if the caller cannot list the objects. */
+async function describePausedObjects(request: RoutedRequest, context: HttpContext): Promise<string> {
+  const args = DCSpecificRequest.make({ Datacenter: context.datacenter, Token: tokenOf(request) });
+  const pause = await context.rpc.call(operatorReplicationPause, args, request.signal).catch(() => undefined);
+  const names = pause?.Objects ?? [];
+  const rest = names.length > namedObjectsMax ? ` and ${names.length - namedObjectsMax} more` : "";
+  return names.length === 0 ? "" : ` Paused: ${names.slice(0, namedObjectsMax).join(", ")}${rest}.`;
 }
 
 function durationMsOf({ query }: RoutedRequest, name: "wait" | "hold"): number | undefined {

@@ -1,5 +1,5 @@
 /** Finds problems of single servers and between servers, with or without a leader. Pure. */
-import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, newestLogFirst, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
@@ -208,14 +208,12 @@ function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingS
 }
 
 function replicationFindings({ leader }: ClusterFacts): readonly QuorumFinding[] {
-  const pause = leader?.Report.ReplicationPause ?? null;
-  if (pause === null || pause.Count === 0) return [];
-  const named = pause.Objects ?? [];
-  const rest = pause.Count > named.length ? ` and ${pause.Count - named.length} more` : "";
+  const count = leader?.Report.PausedObjects ?? 0;
+  if (count === 0) return [];
   return [
-    finding("warning", "replication-paused", [
-      `Replication is paused for objects that did not come from the current cluster in ${pause.PrimaryDatacenter}: ${named.join(", ")}${rest}.`,
-      `If ${pause.PrimaryDatacenter} was rebuilt, restore its snapshot. Otherwise create there what you still need. Then "proconsul operator resume-replication FILE" saves a snapshot and deletes or overwrites the rest.`,
+    finding("warning", replicationPausedKind, [
+      `Replication is paused for ${count} ${count === 1 ? "object" : "objects"} that did not come from the current cluster in the primary datacenter.`,
+      `With a management token, "proconsul operator resume-replication -dry-run" lists them. If the primary was rebuilt, restore its snapshot. Otherwise create there what you still need. Then "proconsul operator resume-replication FILE" saves a snapshot and deletes or overwrites the rest.`,
     ]),
   ];
 }

@@ -34,9 +34,6 @@ import {
 import type { Scope } from "../../state/store/scope.ts";
 import type { ReplicationGuard } from "../federation/guard/guard.ts";
 
-/** Number of paused objects of each kind that a report names. */
-const pausedObjectsMax = 10;
-
 /** Quorum operations of an agent. They need no leader, and never reject. */
 export interface QuorumService {
   diagnose(): Promise<QuorumDiagnosis>;
@@ -123,14 +120,13 @@ export class ServerQuorum implements QuorumService {
       this.#deps.lostWrites?.(),
     ]);
     const report = this.#report();
-    const pause =
-      report.Role === "leader" ? this.#deps.replicationGuard?.status(pausedObjectsMax) : undefined;
+    const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status() : undefined;
     return {
       ...report,
       Unreachable,
       Refused: refusedServers(this.#deps),
       LostWrites,
-      ReplicationPause: pause ?? null,
+      PausedObjects: pause?.Count ?? 0,
     };
   }
 

@@ -23,7 +23,7 @@ export function reportUsage(context: RootContext, leases: () => number): Disposa
 
 function reportReplication({ metrics, consensus, replicationGuard }: RootContext): void {
   if (replicationGuard === undefined) return;
-  const count = consensus.status().role === "leader" ? replicationGuard.status(0).Count : 0;
+  const count = consensus.status().role === "leader" ? replicationGuard.status().Count : 0;
   metrics.gauge("leader.replication.paused_objects", count);
 }
 

@@ -3,7 +3,9 @@ import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
-import { ReplicationPause } from "./operator.ts";
+
+/** Kind of the finding to which the HTTP API adds the names of the objects. */
+export const replicationPausedKind = "replication-paused";
 
 /** Record of a recovery. The recovered cluster's log begins after `Index` and `Term`. */
 export const RecoveryMarker = struct("RecoveryMark", {
@@ -51,7 +53,7 @@ export const ServerReport = struct("ServerReport", {
   Stop: str,
   ShuttingDown: bool,
   Leaves: bool,
-  ReplicationPause: ptr(ReplicationPause),
+  PausedObjects: uint,
   ExternalLog: str,
   ExternalLogError: str,
   ExternalLogLostEntries: bool,

@@ -30,7 +30,9 @@ const asRoot = { Datacenter: "dc1", Token: rootSecret };
 async function cluster(digit: number): Promise<AclWorld> {
   let count = 0;
   const uuid = (): string => `${digit}0000000-0000-4000-8000-${String((count += 1)).padStart(12, "0")}`;
-  const world = await AclWorld.open({ uuid });
+  const world = new AclWorld({ uuid });
+  await world.clock.pass(digit);
+  await world.maintenance.start();
   await ensureHistoryId(world.context, { isRestored: false });
   return world;
 }
@@ -131,19 +133,27 @@ test.each([false, true])(
   },
 );
 
-test("a rebuilt primary causes a pause, which its restore ends", async () => {
-  const [main, site] = [await cluster(1), new AclWorld()];
-  const token = await populate(main);
-  (await follow(site, main)).stop();
-  const paused = await follow(site, await cluster(3));
-  expect([contentsOf(site), paused.guard.status().Objects]).toEqual([contentsOf(main), labelsOf(token)]);
-  paused.stop();
-  await ensureHistoryId(main.context, { isRestored: true });
-  const { guard } = await follow(site, main);
-  await revoke(main.server, token);
-  await site.clock.pass(2000);
-  expect([contentsOf(site), guard.status().Count]).toEqual([contentsOf(main), 0]);
-});
+test.each([
+  [false, false],
+  [true, true],
+  [false, true],
+  [true, false],
+])(
+  "a rebuilt primary causes a pause, which its restore ends; Consul before: %p, after: %p",
+  async (wasConsul, isConsul) => {
+    const [main, site] = [await cluster(1), new AclWorld()];
+    const token = await populate(main);
+    (await follow(site, main, { isConsul: wasConsul })).stop();
+    const paused = await follow(site, await cluster(3), { isConsul });
+    expect([contentsOf(site), paused.guard.status().Objects]).toEqual([contentsOf(main), labelsOf(token)]);
+    paused.stop();
+    await ensureHistoryId(main.context, { isRestored: true });
+    const { guard } = await follow(site, main, { isConsul });
+    await revoke(main.server, token);
+    await site.clock.pass(2000);
+    expect([contentsOf(site), guard.status().Count]).toEqual([contentsOf(main), 0]);
+  },
+);
 
 test("a site's intentions, anonymous permissions and policies are not overwritten", async () => {
   const [main, site] = [await cluster(1), await cluster(2)];

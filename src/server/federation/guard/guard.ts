@@ -16,6 +16,7 @@ import { RpcError, type Rpc } from "../../../wire/rpc/method.ts";
 import { operatorHistoryOrigin } from "../../../wire/rpc/operator-methods.ts";
 import { DCSpecificRequest } from "../../../wire/structs/common.ts";
 import { replicationPauseChangedText, type ReplicationPause } from "../../../wire/structs/operator.ts";
+import { fetchBootstrapId, isRebuilt, type PrimaryIdentity } from "./identity.ts";
 import {
   fingerprintOf,
   guardedKinds,
@@ -85,22 +86,25 @@ export class ReplicationGuard {
   async review(round: GuardedRound): Promise<ReadonlySet<string> | undefined> {
     const { consensus, primaryDatacenter: datacenter } = this.#deps;
     const { kind } = round;
-    const origin = await this.#fetchOrigin(round);
+    const identity = await this.#identify(round);
     return this.#writing.run(async () => {
       round.signal.throwIfAborted();
       const record = this.#record(kind);
-      const isRebuilt = origin !== "" && record.origin !== "" && origin !== record.origin;
-      if (record.datacenter !== datacenter || isRebuilt) {
+      if (record.datacenter !== datacenter || isRebuilt(record, identity)) {
         const foreign = new Set(round.compare().map(({ id }) => fingerprintOf(id)));
-        await writeProvenance(consensus, kind, { datacenter, origin, foreign });
+        await writeProvenance(consensus, kind, { ...identity, datacenter, foreign });
         return undefined;
       }
       const objects = (record.foreign.size === 0 ? [] : round.compare())
         .map((one) => ({ ...one, fingerprint: fingerprintOf(one.id) }))
         .filter(({ fingerprint, outcome }) => outcome !== "shared" && record.foreign.has(fingerprint));
       const foreign = new Set(objects.map(({ fingerprint }) => fingerprint));
-      const next = { datacenter, origin: origin || record.origin, foreign };
-      if (next.origin !== record.origin || foreign.size < record.foreign.size)
+      const next = { ...identity, datacenter, origin: identity.origin || record.origin, foreign };
+      if (
+        next.origin !== record.origin ||
+        next.bootstrapId !== record.bootstrapId ||
+        foreign.size < record.foreign.size
+      )
         await writeProvenance(consensus, kind, next);
       const held = objects.filter(({ outcome }) => outcome === "lost");
       this.#report(kind, new Map(held.map(({ fingerprint, label }) => [fingerprint, label])));
@@ -108,18 +112,18 @@ export class ReplicationGuard {
     });
   }
 
-  /** Lists the held objects, at most `perKindMax` of each kind. Only the leader's list is current. */
-  status(perKindMax = Infinity): ReplicationPause {
-    const kinds = guardedKinds.map((kind) => {
+  /** Lists the held objects. Only the leader's list is current. */
+  status(): ReplicationPause {
+    const held = guardedKinds.flatMap((kind) => {
       const { foreign } = this.#record(kind);
       return [...(this.#held.get(kind) ?? [])].filter(([fingerprint]) => foreign.has(fingerprint));
     });
-    const fingerprints = kinds.flat().map(([fingerprint]) => fingerprint);
+    const fingerprints = held.map(([fingerprint]) => fingerprint);
     return {
       ID: fingerprints.length === 0 ? "" : fingerprintOf(fingerprints.join(",")),
       PrimaryDatacenter: this.#deps.primaryDatacenter,
       Count: fingerprints.length,
-      Objects: kinds.flatMap((held) => held.slice(0, perKindMax).map(([, label]) => label)),
+      Objects: held.map(([, label]) => label),
     };
   }
 
@@ -127,7 +131,7 @@ export class ReplicationGuard {
   release(id: string): Promise<void> {
     const { consensus, log } = this.#deps;
     return this.#writing.run(async () => {
-      const { ID, Count } = this.status(0);
+      const { ID, Count } = this.status();
       if (ID !== id) throw new RpcError(replicationPauseChangedText);
       if (Count === 0) return;
       for (const [kind, held] of this.#held) {
@@ -143,6 +147,15 @@ export class ReplicationGuard {
   #record(kind: GuardedKind): Provenance {
     const { store, primaryDatacenter } = this.#deps;
     return readProvenance(store, kind) ?? inferProvenance(store, kind, primaryDatacenter);
+  }
+
+  /** Fetches the bootstrap ID from any primary, since Consul may replace it later. */
+  async #identify(round: GuardedRound): Promise<PrimaryIdentity> {
+    const { primary, primaryDatacenter } = this.#deps;
+    const origin = await this.#fetchOrigin(round);
+    const { origin: knownOrigin, bootstrapId } = this.#record(round.kind);
+    if (origin !== "" && origin === knownOrigin && bootstrapId !== "") return { origin, bootstrapId };
+    return { origin, bootstrapId: await fetchBootstrapId(primary, primaryDatacenter, round.signal) };
   }
 
   /** Returns "" if the primary's leader runs Consul or an older release. */

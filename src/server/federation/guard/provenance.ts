@@ -12,15 +12,14 @@ import { getSystemMetadata } from "../../../state/cluster/system-metadata.ts";
 import { readFederationStates } from "../../../state/mesh/federation-states.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../../wire/structs/operator.ts";
+import type { PrimaryIdentity } from "./identity.ts";
 
 export const guardedKinds = ["policies", "roles", "tokens", "entries"] as const;
 export type GuardedKind = (typeof guardedKinds)[number];
 
-export interface Provenance {
+export interface Provenance extends PrimaryIdentity {
   /** The primary datacenter; "" if all objects were written locally. */
   readonly datacenter: string;
-  /** The origin of the primary's history ID; "" if its servers do not report one. */
-  readonly origin: string;
   /** Fingerprints of the objects that predate this primary, and that it has never listed. */
   readonly foreign: ReadonlySet<string>;
 }
@@ -35,18 +34,19 @@ export function fingerprintOf(id: string): string {
 export function readProvenance(scope: Scope, kind: GuardedKind): Provenance | undefined {
   const text = getSystemMetadata(scope, keyOf(kind));
   if (text === undefined) return undefined;
-  const [datacenter = "", origin = "", ...foreign] = text.split(",");
-  return { datacenter, origin, foreign: new Set(foreign) };
+  const [datacenter = "", identity = "", ...foreign] = text.split(",");
+  const [origin = "", bootstrapId = ""] = identity.split("|");
+  return { datacenter, origin, bootstrapId, foreign: new Set(foreign) };
 }
 
 export async function writeProvenance(
   consensus: Proposer,
   kind: GuardedKind,
-  { datacenter, origin, foreign }: Provenance,
+  { datacenter, origin, bootstrapId, foreign }: Provenance,
 ): Promise<void> {
   const Entry = SystemMetadataEntry.make({
     Key: keyOf(kind),
-    Value: [datacenter, origin, ...foreign].join(","),
+    Value: [datacenter, `${origin}|${bootstrapId}`, ...foreign].join(","),
   });
   await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
 }
@@ -60,14 +60,19 @@ export function inferProvenance(scope: Scope, kind: GuardedKind, primaryDatacent
     states.some(({ PrimaryModifyIndex, ModifyIndex }) => PrimaryModifyIndex !== ModifyIndex);
   // Only a datacenter that has bootstrapped its ACLs can have ACL objects of its own.
   const isReplica = hasReplicated || (kind !== "entries" && scope.maxIndex(bootstrapIndex) === 0);
-  return { datacenter: isReplica ? primaryDatacenter : "", origin: "", foreign: new Set() };
+  return { datacenter: isReplica ? primaryDatacenter : "", origin: "", bootstrapId: "", foreign: new Set() };
 }
 
 /** Marks all objects as local in a former secondary that has become a primary datacenter. */
 export async function resetProvenance(consensus: Proposer, scope: Scope): Promise<void> {
   for (const kind of guardedKinds) {
     if ((readProvenance(scope, kind)?.datacenter ?? "") === "") continue;
-    await writeProvenance(consensus, kind, { datacenter: "", origin: "", foreign: new Set() });
+    await writeProvenance(consensus, kind, {
+      datacenter: "",
+      origin: "",
+      bootstrapId: "",
+      foreign: new Set(),
+    });
   }
 }
 

@@ -50,7 +50,7 @@ WasOverdue: True if the server has returned from an outage longer than server_re
 Stop: 'waiting' or 'granted' during a request to stop.
 ShuttingDown: True after a signal or a request to leave.
 Leaves: True if the announced stop also gives up the vote.
-ReplicationPause: The objects for which replication is paused; null except on the leader of a secondary datacenter.
+PausedObjects: Number of objects for which replication is paused; 0 except on the leader of a secondary datacenter.
 ExternalLog: Store that holds the log in place of the servers, if any.
 ExternalLogError: Reason why the server cannot use that store.
 ExternalLogLostEntries: True if that store has lost entries, which the server may still have in memory.
