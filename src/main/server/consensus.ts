@@ -13,9 +13,9 @@ import { afterIo } from "../../runtime/clock.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
-import { StateStore } from "../../state/store/store.ts";
+import type { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf } from "./former-cluster.ts";
-import { withCommitWatch } from "./lost-writes.ts";
+import { publishTermStarts, withCommitWatch } from "./lost-writes.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
 import { fetchPeerPositions } from "./quorum.ts";
@@ -42,11 +42,9 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const start = async (stores: Stores, damage?: string): Promise<RaftNode> => {
     await applyPendingRecovery(deps, stores, machineOf);
     const opened: { node?: RaftNode } = {};
-    const store = withCommitWatch(deps, stores, {
-      status: () => opened.node?.status(),
-      scratchMachine: () => machineOf(new StateStore()),
-    });
-    opened.node = await startRaft(deps, driven, { stores: { ...stores, store }, damage });
+    const watched = withCommitWatch(deps, stores, { status: () => opened.node?.status(), machineOf });
+    opened.node = await startRaft(deps, driven, { stores: watched, damage });
+    publishTermStarts(deps, opened.node, driven.store);
     return opened.node;
   };
   if (host !== undefined) return start(host.stores);

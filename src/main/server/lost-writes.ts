@@ -4,43 +4,48 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { StateMachine } from "../../ports/consensus.ts";
+import type { Consensus, StateMachine } from "../../ports/consensus.ts";
 import { CommitWatchingStore, type CommitWatchDeps } from "../../raft/node/commit-watch.ts";
-import type { LogStore } from "../../raft/node/log-store.ts";
 import { replayAll } from "../../raft/node/recovery.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
+import { historyIdOf } from "../../server/leader/history-id.ts";
+import { recordTermStarts } from "../../server/quorum/term-starts.ts";
+import { StateStore } from "../../state/store/store.ts";
 import { writeArchive } from "../../wire/snapshot/archive.ts";
 import type { ServerDeps } from "./server-deps.ts";
+import { withSnapshotWatch } from "./snapshot-watch.ts";
 
 /** A diagnosis must not wait for a stalled disk. */
 const listTimeoutMs = 500;
 
 interface WatchedNode extends Pick<CommitWatchDeps, "status"> {
-  scratchMachine(): StateMachine;
+  machineOf(store: StateStore): StateMachine;
 }
 
 function raftFolderOf({ config: { dataDir }, host }: ServerDeps): string | undefined {
   return dataDir === undefined || host !== undefined ? undefined : join(dataDir, "raft");
 }
 
-/** Returns the log store for the node. It is the plain one if the log is not on disk. */
+/** Returns the stores for the node. They are the plain ones if the log is not on disk. */
 export function withCommitWatch(
   deps: ServerDeps,
   stores: Stores,
-  { status, scratchMachine }: WatchedNode,
-): LogStore {
+  { status, machineOf }: WatchedNode,
+): Stores {
   const { clock } = deps;
   const { store } = stores;
   const log = deps.log.named("server.raft");
   const raft = raftFolderOf(deps);
-  if (raft === undefined) return store;
-  const save = async (from: number): Promise<void> => {
+  if (raft === undefined) return stores;
+  const save = async (from: number, historyId?: string): Promise<void> => {
     const [Index, Term] = [store.lastIndex, store.termAt(store.lastIndex) ?? 0];
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
     // The marker trails the commit index, so later entries may have been acknowledged too.
-    const machine = scratchMachine();
+    const scratch = new StateStore();
+    const machine = machineOf(scratch);
     await replayAll({ ...stores, machine });
+    if (historyId !== undefined && historyId !== historyIdOf(scratch)) return;
     const state = sizedChunks(Array.from(machine.snapshot(), (chunk) => new Uint8Array(chunk)));
     const archive = await writeArchive(archiveTools, state, {
       position: { ID, Index, Term, ConfigurationIndex: 0, Configuration: { Servers: [] } },
@@ -55,12 +60,23 @@ export function withCommitWatch(
     });
   };
   try {
-    return new CommitWatchingStore({ store, clock, status, save, marker: openCommitMarker(raft) });
+    const watching = new CommitWatchingStore({ store, clock, status, save, marker: openCommitMarker(raft) });
+    const snapshots = withSnapshotWatch(stores.snapshots, {
+      save,
+      committedAtRisk: (end) => watching.committedAtRisk(end),
+    });
+    return { ...stores, store: watching, snapshots };
   } catch (error) {
     // A server must start on a full disk too.
     log.warn("failed to open the commit marker", { error: messageOf(error) });
-    return store;
+    return stores;
   }
+}
+
+/** Lets other servers check this one's snapshots. The subscription ends when the node closes. */
+export function publishTermStarts(deps: ServerDeps, consensus: Consensus, store: StateStore): void {
+  if (raftFolderOf(deps) !== undefined)
+    recordTermStarts({ consensus, store, log: deps.log.named("server.raft") });
 }
 
 /** Lists the saved archives. Never rejects. */

@@ -79,6 +79,14 @@ export class CommitWatchingStore implements LogStore {
     await Promise.all([this.#deps.marker.close(), this.#store.close()]);
   }
 
+  /** Returns the newest committed entry, if a snapshot with this end is of a later term and would replace the log. */
+  committedAtRisk(end: LogEnd): LogEnd | undefined {
+    const committed = this.#committed;
+    if (committed === undefined || end.term <= committed.term) return undefined;
+    const replacesLog = this.#readableTermAt(end.index) !== end.term;
+    return replacesLog && this.#isCommitted(committed.index) ? committed : undefined;
+  }
+
   /** The marker counts only while the log has its entry: a recovery, a repair or a salvage may have replaced it. */
   #isCommitted(index: LogIndex): boolean {
     const committed = this.#committed;

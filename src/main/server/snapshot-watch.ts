@@ -1,0 +1,42 @@
+/** Notices when a leader's snapshot lacks entries that this server knows to be committed. */
+import type { LogEnd } from "../../raft/core/entry.ts";
+import type { Chunks, SnapshotStore } from "../../raft/node/snapshot-store.ts";
+import { findTermStarts, overwrites, type TermStarts } from "../../server/quorum/term-starts.ts";
+import { RecordSplitter } from "../../wire/snapshot/record-splitter.ts";
+
+export interface SnapshotWatchDeps {
+  /** Returns the newest committed entry, if a snapshot with this end may lack it. */
+  committedAtRisk(end: LogEnd): LogEnd | undefined;
+  /** Saves the state, unless `historyId` is given and the state has another. */
+  save(from: number, historyId?: string): Promise<void>;
+}
+
+/** Saves the state before such a snapshot becomes durable. If that fails, the write fails and the leader retries. */
+export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchDeps): SnapshotStore {
+  async function* inspect(chunks: Chunks, end: LogEnd, committed: LogEnd): AsyncGenerator<Uint8Array> {
+    const splitter = new RecordSplitter();
+    let terms: TermStarts | undefined;
+    for await (const chunk of chunks) {
+      terms ??= findTermStarts(splitter.push(chunk));
+      yield chunk;
+    }
+    terms ??= findTermStarts(splitter.end());
+    const start = terms?.starts.find((one) => overwrites(one, committed));
+    if (overwrites(end, committed)) await deps.save((start ?? end).index);
+    else if (start !== undefined) await deps.save(start.index, terms?.historyId);
+  }
+  return {
+    ...(snapshots.integrity !== undefined && { integrity: snapshots.integrity }),
+    newest: (skipped) => snapshots.newest(skipped),
+    open: (end) => snapshots.open(end),
+    remove: (end) => snapshots.remove(end),
+    write: (metadata, chunks, crc) => {
+      const committed = deps.committedAtRisk(metadata);
+      return snapshots.write(
+        metadata,
+        committed === undefined ? chunks : inspect(chunks, metadata, committed),
+        crc,
+      );
+    },
+  };
+}
