@@ -447,7 +447,7 @@ test.skipIf(!hasEtcd)(
     await write(nodes.leader, ["a", "b"]);
     const { lastIndex, compactedIndex } = node.status();
     expect(compactedIndex).toBe(0);
-    await node.compactLog(lastIndex);
+    await node.compactLog?.(lastIndex);
     await until("the snapshot", () => (node.status().compactedIndex ?? 0) >= lastIndex);
   },
   60_000,

@@ -31,7 +31,7 @@ test.each([
   const metadata = {
     index: logIndex(index),
     term: term(4),
-    configuration: [],
+    configuration: { servers: [] },
     configurationIndex: logIndex(1),
   };
   await snapshots.write(metadata, stateMachine(store).snapshot());
