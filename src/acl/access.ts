@@ -21,13 +21,16 @@ export interface AccessSettings {
   readonly ttlMs: { readonly token: number; readonly policy: number; readonly role: number };
 }
 
+/** `urgent` compiles long rules without a break, for a caller that would otherwise use outdated permissions. */
+export type Urgency = "urgent" | undefined;
+
 /** Resolves token secrets; "" is the anonymous token. All methods throw or reject with `PermissionDeniedError`. */
 export interface Access {
   readonly settings: AccessSettings;
   /** Records the permission checks of tokens; absent if recording is unsupported. */
   readonly recorder?: AclRecorder;
   /** Resolves synchronously from local state. Returns `undefined` if an RPC or a wait is needed. */
-  authorizerNow(secret: string): Authorizer | undefined;
+  authorizerNow(secret: string, urgency?: Urgency): Authorizer | undefined;
   authorizer(secret: string): Promise<Authorizer>;
   /** Ends the cache TTL of a namespace's tokens, except one that the servers have just accepted. */
   expire?(namespace: string, validSecret: string): void;

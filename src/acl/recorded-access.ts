@@ -1,5 +1,5 @@
 /** Wraps token resolution to record the permission checks of selected tokens. */
-import type { Access, AccessSettings } from "./access.ts";
+import type { Access, AccessSettings, Urgency } from "./access.ts";
 import type { Authorizer } from "./authorizer.ts";
 import type { AclRecorder } from "./recorder.ts";
 
@@ -14,8 +14,8 @@ export class RecordedAccess implements Access {
     this.#access = access;
   }
 
-  authorizerNow(secret: string): Authorizer | undefined {
-    const authorizer = this.#access.authorizerNow(secret);
+  authorizerNow(secret: string, urgency?: Urgency): Authorizer | undefined {
+    const authorizer = this.#access.authorizerNow(secret, urgency);
     return authorizer && this.recorder.watched(authorizer);
   }
 

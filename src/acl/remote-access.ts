@@ -17,7 +17,8 @@ import { allowAll, type Authorizer } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
-import { rulesLimitText } from "./rules-limit.ts";
+import { rulesLimitText, hasLongRules } from "./rules-limit.ts";
+import { completeWork, SlicedResult, type SlicedWork } from "../lib/async/sliced-work.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
@@ -121,7 +122,10 @@ export class RemoteAccess implements Access {
     const { clock, log, settings, role } = this.#deps;
     const generation = this.#generation;
     try {
-      const found = resolved(await this.#read(secret), settings);
+      const reply = await this.#read(secret);
+      const work = resolved(reply, settings);
+      const isLong = reply.Token !== null && hasLongRules(reply.Token, expandedLookup(reply));
+      const found = isLong ? await new SlicedResult(clock, work).done() : completeWork(work);
       this.#store(secret, { ...found, generation });
       return found.authorizer;
     } catch (error) {
@@ -194,15 +198,15 @@ export class RemoteAccess implements Access {
 class ForeignTokenError extends PermissionDeniedError {}
 
 /** Builds the token's authorizer for this datacenter. Throws `PermissionDeniedError` if it is not valid here. */
-function resolved(
+function* resolved(
   { Token: token, SourceDatacenter, ...info }: AclTokenResponse,
   settings: AccessSettings,
-): Pick<CacheEntry, "authorizer" | "expiresMs" | "hasRoles"> {
+): SlicedWork<Pick<CacheEntry, "authorizer" | "expiresMs" | "hasRoles">> {
   if (token === null) throw unknownToken();
   if (token.Local && SourceDatacenter !== settings.datacenter)
     throw new ForeignTokenError(`This is a local token in datacenter ${quoteGo(SourceDatacenter)}`);
   return {
-    authorizer: tokenAuthorizer(token, expandedLookup(info), settings),
+    authorizer: yield* tokenAuthorizer(token, expandedLookup(info), settings),
     expiresMs: tokenExpirationMs(token),
     hasRoles: (info.ExpandedRoles ?? []).length > 0,
   };

@@ -1,5 +1,5 @@
 /**
- * Bounds the rules of a token outside the default namespace, because compiling them holds up all other requests.
+ * Bounds the rules of a token outside the default namespace, because each agent that sees it compiles them.
  *
  * A write is checked against the rows that it links to. These can grow later, so resolving a token checks again.
  */
@@ -9,6 +9,8 @@ import type { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { GrantHolder } from "./synthetic-policies.ts";
 
 const rulesBytesMax = 128 * 1024;
+/** Rules of this size compile in a few milliseconds. */
+export const unslicedBytesMax = 8 * 1024;
 /** Charged for each link, identity and templated policy. */
 const grantBytes = 256;
 
@@ -38,14 +40,19 @@ export function requireBoundedRules(token: AclToken, rows: LinkedRows): void {
     throw new PermissionDeniedError(`${rulesLimitText}: shorten the policies of ${token.AccessorID}`);
 }
 
+/** Reports whether a token's rules are compiled in slices. */
+export function hasLongRules(token: AclToken, rows: LinkedRows): boolean {
+  return namespaceOf(token) !== "" && isOversized(token, rows, unslicedBytesMax);
+}
+
 const refusal = (): RpcError => new RpcError(`${quotaExceededText}: ${rulesLimitText}`);
 
 /** Reads no further row once the limit is exceeded. */
-function isOversized(holder: Holder, rows: LinkedRows): boolean {
+function isOversized(holder: Holder, rows: LinkedRows, bytesMax = rulesBytesMax): boolean {
   let total = 0;
   for (const bytes of grantSizes(holder, rows)) {
     total += grantBytes + bytes;
-    if (total > rulesBytesMax) return true;
+    if (total > bytesMax) return true;
   }
   return false;
 }

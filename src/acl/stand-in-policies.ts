@@ -14,6 +14,7 @@ import { policiesIn } from "./rules/namespace-rules.ts";
 import { renderRules } from "./rules/render.ts";
 import { type GrantHolder, policyRow, type ScopedPolicy, templatedPoliciesOf } from "./synthetic-policies.ts";
 import { expandedLookup, policiesOf } from "./token-authorizer.ts";
+import { completeWork } from "../lib/async/sliced-work.ts";
 
 /**
  * The ID covers the datacenters, because agents cache policies by ID for all tokens. It is a UUID, because a Consul
@@ -43,7 +44,9 @@ export function defaultNamespacePolicy(
   const hasDefaults = info.NamespaceDefaultPolicyIDs !== null || info.NamespaceDefaultRoleIDs !== null;
   if (namespaceOf(token) === "" && !hasDefaults && !sources.some(({ HasBlocks }) => HasBlocks))
     return undefined;
-  const merged = mergeRules(policiesIn(policiesOf(token, expandedLookup(info), datacenter), ""));
+  const merged = mergeRules(
+    policiesIn(completeWork(policiesOf(token, expandedLookup(info), datacenter)), ""),
+  );
   const rules = renderRules([...new Set([...merged.values()].flat().map(({ rule }) => rule))]);
   const isScoped = sources.some(({ Datacenters }) => (Datacenters ?? []).length > 0);
   const description = "permissions in the default namespace";

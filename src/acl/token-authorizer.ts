@@ -4,16 +4,17 @@ import type { ExpandedTokenInfo } from "../wire/structs/acl-requests.ts";
 import { type AclLink, type AclPolicy, type AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { AccessSettings } from "./access.ts";
 import type { Authorizer, AuthorizerLinks } from "./authorizer.ts";
-import { ruleAuthorizer } from "./rules/authorizer.ts";
+import { ruleAuthorizerSliced } from "./rules/authorizer.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
-import { parseStoredRules } from "./rules/parse.ts";
+import { parseStoredRulesSliced } from "./rules/parse.ts";
 import type { PolicyRules, RuleSet } from "./rules/rule-set.ts";
 import { syntheticPoliciesOf } from "./synthetic-policies.ts";
 import { requireBoundedRules, type LinkedRows } from "./rules-limit.ts";
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
 
 export interface PolicyLookup extends LinkedRows {
   /** Returns a policy's rules from a cache, so that its tokens do not each parse them. */
-  readonly rulesOf?: ((policy: AclPolicy) => RuleSet) | undefined;
+  readonly rulesOf?: ((policy: AclPolicy) => SlicedWork<RuleSet>) | undefined;
   /** IDs of the policies and roles that all tokens of the token's namespace have. */
   readonly defaults?: AuthorizerLinks | undefined;
 }
@@ -25,6 +26,16 @@ export function expandedLookup(info: ExpandedTokenInfo): PolicyLookup {
     role: byId(info.ExpandedRoles),
     defaults: { policies: info.NamespaceDefaultPolicyIDs ?? [], roles: info.NamespaceDefaultRoleIDs ?? [] },
   };
+}
+
+/** Reads all rows of a token now, so that sliced work sees one state. */
+export function pinnedLookup(token: AclToken, rows: PolicyLookup): PolicyLookup {
+  const holders = rows.defaults === undefined ? [token] : [token, defaultsHolder(rows.defaults)];
+  const roles = holders.flatMap(({ Roles }) => links(Roles)).flatMap(({ ID }) => rows.role(ID) ?? []);
+  const policies = [...holders, ...roles]
+    .flatMap(({ Policies }) => links(Policies))
+    .flatMap(({ ID }) => rows.policy(ID) ?? []);
+  return { ...rows, policy: byId(policies), role: byId(roles) };
 }
 
 function byId<T extends { readonly ID: string }>(
@@ -39,7 +50,7 @@ function byId<T extends { readonly ID: string }>(
 type Scope = Pick<AccessSettings, "datacenter" | "defaultPolicy" | "keyListPolicy">;
 
 /** Builds a token's authorizer for this datacenter. Throws like `requireBoundedRules`. */
-export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scope): Authorizer {
+export function* tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scope): SlicedWork<Authorizer> {
   requireBoundedRules(token, rows);
   const { defaultPolicy, keyListPolicy } = scope;
   const linked = { policies: [] as string[], roles: [] as string[] };
@@ -55,12 +66,12 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
       return rows.role(id);
     },
   };
-  const policies = policiesOf(token, tracking, scope.datacenter);
+  const policies = yield* policiesOf(token, tracking, scope.datacenter);
   // The ID of a synthetic policy is derived from its rules.
   const revision = policies
     .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${rows.policy(id)?.ModifyIndex ?? 0}`)
     .join();
-  return ruleAuthorizer({
+  return yield* ruleAuthorizerSliced({
     accessor: token.AccessorID,
     tokenNamespace: namespaceOf(token),
     revision,
@@ -72,10 +83,14 @@ export function tokenAuthorizer(token: AclToken, rows: PolicyLookup, scope: Scop
 }
 
 /** Returns a token's effective policies in a datacenter, deduplicated. */
-export function policiesOf(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicyRules[] {
-  const own = ownPolicies(token, rows, datacenter);
+export function* policiesOf(
+  token: AclToken,
+  rows: PolicyLookup,
+  datacenter: string,
+): SlicedWork<readonly PolicyRules[]> {
+  const own = yield* ownPolicies(token, rows, datacenter);
   if (rows.defaults === undefined) return own;
-  const inherited = ownPolicies(defaultsHolder(rows.defaults), rows, datacenter);
+  const inherited = yield* ownPolicies(defaultsHolder(rows.defaults), rows, datacenter);
   return [...own, ...inherited.map((policy) => ({ ...policy, isDefault: true }))];
 }
 
@@ -86,46 +101,45 @@ export function defaultsHolder({ policies, roles }: AuthorizerLinks): AclToken {
 }
 
 /** A link to another namespace grants nothing. */
-function ownPolicies(token: AclToken, rows: PolicyLookup, datacenter: string): readonly PolicyRules[] {
+function* ownPolicies(
+  token: AclToken,
+  rows: PolicyLookup,
+  datacenter: string,
+): SlicedWork<readonly PolicyRules[]> {
   const roles = links(token.Roles)
     .flatMap(({ ID: id }) => rows.role(id) ?? [])
     .filter((role) => namespaceOf(role) === namespaceOf(token));
   const found = new Map<string, PolicyRules>();
   for (const holder of [token, ...roles]) {
-    for (const policy of policiesOfHolder(holder, rows, datacenter)) found.set(policy.id, policy);
+    for (const policy of yield* policiesOfHolder(holder, rows, datacenter)) found.set(policy.id, policy);
   }
   return [...found.values()];
 }
 
-function policiesOfHolder(
+function* policiesOfHolder(
   holder: AclToken | AclRole,
   rows: PolicyLookup,
   datacenter: string,
-): readonly PolicyRules[] {
+): SlicedWork<readonly PolicyRules[]> {
   const isHere = (datacenters: readonly string[] | null): boolean =>
     datacenters === null || datacenters.length === 0 || datacenters.includes(datacenter);
   const namespace = namespaceOf(holder);
   const written = links(holder.Policies)
     .flatMap(({ ID: id }) => rows.policy(id) ?? [])
-    .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters))
-    .map((policy) => ({
+    .filter((policy) => namespaceOf(policy) === namespace && isHere(policy.Datacenters));
+  const found: PolicyRules[] = [];
+  for (const policy of written)
+    found.push({
       id: policy.ID,
       name: policy.Name,
       namespace,
-      rules: rows.rulesOf?.(policy) ?? parseStoredRules(policy.Rules, policy.HasBlocks),
+      rules: yield* rows.rulesOf?.(policy) ?? parseStoredRulesSliced(policy.Rules, policy.HasBlocks),
       isGlobal: builtInPolicies.some((one) => one.id === policy.ID),
-    }));
-  const synthetic = syntheticPoliciesOf(holder)
-    .filter(({ datacenters }) => isHere(datacenters))
-    .map(({ id, name, description, rules, isGlobal = false }) => ({
-      id,
-      name,
-      description,
-      namespace,
-      isGlobal,
-      rules: parseStoredRules(rules),
-    }));
-  return [...written, ...synthetic];
+    });
+  for (const { id, name, description, rules, datacenters, isGlobal = false } of syntheticPoliciesOf(holder))
+    if (isHere(datacenters))
+      found.push({ id, name, description, namespace, isGlobal, rules: yield* parseStoredRulesSliced(rules) });
+  return found;
 }
 
 function links(given: readonly AclLink[] | null): readonly AclLink[] {

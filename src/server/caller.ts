@@ -43,7 +43,7 @@ export class TokenCaller implements Caller {
 
   get authorizer(): Authorizer {
     if (this.#access === undefined) return allowAll;
-    this.#lastAuthorizer = this.#access.authorizerNow(this.secret) ?? this.#lastAuthorizer;
+    this.#lastAuthorizer = this.#access.authorizerNow(this.secret, "urgent") ?? this.#lastAuthorizer;
     if (this.#lastAuthorizer === undefined)
       throw this.#refusal instanceof Error ? this.#refusal : unknownToken();
     this.#firstAuthorizer ??= this.#lastAuthorizer;

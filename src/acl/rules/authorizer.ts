@@ -2,10 +2,11 @@
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { namespacedResources, type Permission, type Resource, resources } from "../../wire/acl/permission.ts";
 import type { Authorizer, AuthorizerLinks } from "../authorizer.ts";
-import { mergeRules } from "./merge.ts";
+import { mergeRulesSliced } from "./merge.ts";
 import { distinctNamespaces, namespaceLevel, policiesIn, representativeOf } from "./namespace-rules.ts";
 import type { Level, PolicyRules } from "./rule-set.ts";
 import { grants, RuleTable } from "./rule-table.ts";
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 export interface RuleAuthorizerInput {
   readonly accessor: string;
@@ -17,11 +18,23 @@ export interface RuleAuthorizerInput {
   readonly defaultPolicy: "allow" | "deny";
   /** `acl.enable_key_list_policy`: listing keys needs `key:list`, which everybody has otherwise. */
   readonly keyListPolicy: boolean;
+  /** Rules that are already merged, by member of `distinctNamespaces`. */
+  readonly merged?: ReadonlyMap<string, RuleTables>;
 }
 
 /** Merges the policies once. Each check is then an allocation-free lookup. */
 export function ruleAuthorizer(input: RuleAuthorizerInput): Authorizer {
   return new RuleAuthorizer(input);
+}
+
+/** Merges the rules of one namespace ahead of the first check. */
+export function* ruleAuthorizerSliced(
+  input: RuleAuthorizerInput,
+  namespace = input.tokenNamespace ?? "",
+): SlicedWork<RuleAuthorizer> {
+  const home = representativeOf(distinctNamespaces(input.policies), namespace);
+  const tables = yield* ruleTables(policiesIn(input.policies, home));
+  return new RuleAuthorizer({ ...input, merged: new Map([[home, tables]]) });
 }
 
 export interface Need {
@@ -40,17 +53,16 @@ export const needs: Readonly<Record<Permission, Need>> = Object.fromEntries([
 /** Rules by resource. `mesh` and `peering` fall back to the `operator` rules. */
 type RuleTables = Readonly<Record<Resource, RuleTable>>;
 
-function ruleTables(policies: readonly PolicyRules[]): RuleTables {
-  const merged = mergeRules(policies);
+function* ruleTables(policies: readonly PolicyRules[]): SlicedWork<RuleTables> {
+  const merged = yield* mergeRulesSliced(policies);
   const operator = merged.get("operator") ?? [];
-  const rulesOf = (resource: Resource): RuleTable => {
+  const tables: Partial<Record<Resource, RuleTable>> = {};
+  for (const resource of resources) {
     const inherited = resource === "mesh" || resource === "peering" ? operator : [];
-    return new RuleTable(merged.get(resource) ?? inherited);
-  };
-  return Object.fromEntries(resources.map((resource) => [resource, rulesOf(resource)])) as Record<
-    Resource,
-    RuleTable
-  >;
+    tables[resource] = new RuleTable(merged.get(resource) ?? inherited);
+    yield;
+  }
+  return tables as RuleTables;
 }
 
 /** Bound authorizers that one token retains (FIFO eviction). They share their rule tables. */
@@ -86,7 +98,7 @@ export class RuleAuthorizer implements Authorizer {
     this.#bindings = bindings ?? {
       root: this,
       distinct: distinctNamespaces(policies),
-      tables: new Map(),
+      tables: new Map(input.merged),
       bound: new Map(),
     };
     this.tokenNamespace = input.tokenNamespace ?? "";
@@ -164,7 +176,7 @@ export class RuleAuthorizer implements Authorizer {
 
   #tablesIn(representative: string): RuleTables {
     return getOrCreate(this.#bindings.tables, representative, () =>
-      ruleTables(policiesIn(this.#input.policies, representative)),
+      completeWork(ruleTables(policiesIn(this.#input.policies, representative))),
     );
   }
 

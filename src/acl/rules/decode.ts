@@ -6,6 +6,7 @@
  */
 import type { HclItem, HclNode, HclTree } from "../../wire/hcl/syntax.ts";
 import { blocks, type NamedBlock, type PlainBlock } from "./blocks.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** An unvalidated rule. Missing fields are empty. */
 export type RawRule =
@@ -18,13 +19,18 @@ export type RawRule =
     };
 
 /** Decodes the rules in the order of `blocks`, ignoring unknown items. Throws `HclError`. */
-export function decodeRawRules(tree: HclTree): readonly RawRule[] {
+export function* decodeRawRules(tree: HclTree): SlicedWork<readonly RawRule[]> {
   const decoder = new Decoder(tree);
-  return blocks.flatMap((block): readonly RawRule[] => {
-    if (block.kind === "named") return decoder.named(block);
-    const policy = decoder.text(tree.items, block.word, "root");
-    return policy === "" ? [] : [{ block, policy }];
-  });
+  const words = new Set(tree.items.map(({ keys }) => keys[0]?.value.toLowerCase()));
+  const rules: RawRule[] = [];
+  for (const block of blocks.filter(({ word }) => words.has(word))) {
+    if (block.kind === "named") yield* forEachSliced(decoder.named(block), (rule) => rules.push(rule));
+    else {
+      const policy = decoder.text(tree.items, block.word, "root");
+      if (policy !== "") rules.push({ block, policy });
+    }
+  }
+  return rules;
 }
 
 /** Decodes the `policy` attribute of a namespace block; "" without one. Throws `HclError`. */
@@ -60,19 +66,18 @@ class Decoder {
     return this.#tree.fail(nodePosition(node), `${path}: unknown type for string ${goTypes[node.kind]}`);
   }
 
-  named(block: NamedBlock): readonly RawRule[] {
+  *named(block: NamedBlock): Iterable<RawRule> {
     const { labelled, direct } = find(this.#tree.items, block.word);
     const path = `root.${block.word}`;
-    const rules = labelled.map((item, index) => this.#rule(block, item, `${path}[${index}]`));
+    for (const [index, item] of labelled.entries()) yield this.#rule(block, item, `${path}[${index}]`);
     for (const node of direct) {
       if (node.kind === "literal") this.#tree.fail(node.at, `unknown slice type: ${goTypes.literal}`);
       if (node.kind === "list") {
         node.items.forEach((item, index) => this.#failNameless(block, item, `${path}[${index}]`));
       } else {
-        rules.push(...node.items.map((item, index) => this.#rule(block, item, `${path}[${index}]`)));
+        for (const [index, item] of node.items.entries()) yield this.#rule(block, item, `${path}[${index}]`);
       }
     }
-    return rules;
   }
 
   /** Rejects list items: they lack the name that a rule requires. */

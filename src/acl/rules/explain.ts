@@ -2,13 +2,20 @@
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { isNamespaced, type Permission } from "../../wire/acl/permission.ts";
 import type { AclNamedRule, AclVerdict } from "../../wire/structs/acl-explanation.ts";
-import { needs, RuleAuthorizer, type Need, type RuleAuthorizerInput } from "./authorizer.ts";
+import {
+  needs,
+  type RuleAuthorizer,
+  ruleAuthorizerSliced,
+  type Need,
+  type RuleAuthorizerInput,
+} from "./authorizer.ts";
 import { isPlain } from "./blocks.ts";
 import type { MergedRule } from "./merge.ts";
 import { fitsNamespace, policiesIn } from "./namespace-rules.ts";
 import { renderBlock, renderRule, renderRules } from "./render.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 import { grants } from "./rule-table.ts";
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** A permission check. Key names are byte strings. */
 export interface PermissionQuery {
@@ -19,13 +26,17 @@ export interface PermissionQuery {
 }
 
 export function explain(input: RuleAuthorizerInput, request: PermissionQuery): AclVerdict {
+  return completeWork(explainSliced(input, request));
+}
+
+function* explainSliced(input: RuleAuthorizerInput, request: PermissionQuery): SlicedWork<AclVerdict> {
   const query = normalizeQuery(request);
   const { permission, name, names } = query;
-  const authorizer = new RuleAuthorizer(input);
+  const authorizer = yield* ruleAuthorizerSliced(input, "");
   const isAllowed = decide(authorizer, query);
   const isPartly = !isAllowed && names === "all" && authorizer.maySome(permission, name);
   const deciding = needsNoRule(input, permission) ? undefined : decidingRule(authorizer, query, isAllowed);
-  const missing = isAllowed ? undefined : missingRules(input, query);
+  const missing = isAllowed ? undefined : yield* missingRules(input, query);
   return {
     Right: permission,
     Name: shown(permission, name),
@@ -39,14 +50,14 @@ export function explain(input: RuleAuthorizerInput, request: PermissionQuery): A
 }
 
 /** Like `explain`, for a request in a namespace. */
-export function explainIn(
+export function* explainIn(
   input: RuleAuthorizerInput,
   request: PermissionQuery,
   requested: string,
-): AclVerdict {
+): SlicedWork<AclVerdict> {
   const namespace = isNamespaced(request.permission) ? requested : "";
   const policies = policiesIn(input.policies, namespace).map(({ id, name, rules }) => ({ id, name, rules }));
-  const verdict = explain({ ...input, policies }, request);
+  const verdict = yield* explainSliced({ ...input, policies }, request);
   if (namespace === (input.tokenNamespace ?? "") || !isNamespaced(request.permission)) return verdict;
   return {
     ...verdict,
@@ -94,7 +105,7 @@ interface Missing {
 }
 
 /** Computes the rules to add, and the deny rules to remove because nothing can override them. */
-function missingRules(input: RuleAuthorizerInput, query: PermissionQuery): Missing {
+function* missingRules(input: RuleAuthorizerInput, query: PermissionQuery): SlicedWork<Missing> {
   const isBlocking = (rule: Rule): boolean => isBlockingDeny(rule, query);
   const blockingRules = input.policies.flatMap((policy) =>
     policy.rules.rules.filter(isBlocking).map((rule) => named(policy, rule)),
@@ -103,7 +114,7 @@ function missingRules(input: RuleAuthorizerInput, query: PermissionQuery): Missi
     ...policy,
     rules: { rules: policy.rules.rules.filter((rule) => !isBlocking(rule)) },
   }));
-  const authorizer = new RuleAuthorizer({ ...input, policies });
+  const authorizer = yield* ruleAuthorizerSliced({ ...input, policies }, "");
   if (decide(authorizer, query)) return { rules: [], blockingRules };
   return { rules: grantingRules(authorizer, query), blockingRules };
 }

@@ -8,6 +8,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Resource } from "../../wire/acl/permission.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
+import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** An effective rule and its source policy. */
 export interface MergedRule {
@@ -22,19 +23,26 @@ const precedence: Readonly<Record<Level, number>> = { read: 0, list: 1, write: 2
 
 /** Returns the effective rules by resource. */
 export function mergeRules(policies: readonly PolicyRules[]): ReadonlyMap<Resource, readonly MergedRule[]> {
+  return completeWork(mergeRulesSliced(policies));
+}
+
+export function* mergeRulesSliced(
+  policies: readonly PolicyRules[],
+): SlicedWork<ReadonlyMap<Resource, readonly MergedRule[]>> {
   const merged = new Merger();
   for (const policy of policies) {
-    for (const rule of policy.rules.rules) {
+    yield;
+    yield* forEachSliced(policy.rules.rules, (rule) => {
       merged.add(rule.resource, { ...common(policy, rule), level: rule.level });
       if (rule.resource === "service" && rule.intentions !== undefined) {
         merged.add("intention", { ...common(policy, rule), level: rule.intentions });
       }
-    }
+    });
   }
   // Without an explicit intention rule, derive one from the merged service rule.
-  for (const service of merged.of("service")) {
+  yield* forEachSliced(merged.of("service"), (service) => {
     if (!merged.has("intention", service)) merged.add("intention", { ...service, level: implied(service) });
-  }
+  });
   return merged.all();
 }
 

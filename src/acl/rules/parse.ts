@@ -2,7 +2,7 @@
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { positionAt } from "../../lib/text/text-position.ts";
-import { nestedMax, parseHclTree, type HclTree } from "../../wire/hcl/syntax.ts";
+import { nestedMax, parseHclTreeSliced, type HclTree } from "../../wire/hcl/syntax.ts";
 import { parseJsonTree } from "../../wire/hcl/json-syntax.ts";
 import { unstorableText } from "../../wire/rpc/error-text.ts";
 import type { NamedBlock } from "./blocks.ts";
@@ -12,6 +12,7 @@ import { fitsNamespace } from "./namespace-rules.ts";
 import { renderRule } from "./render.ts";
 import { type Level, levels, type NamespaceBlock, type Rule, type RuleSet } from "./rule-set.ts";
 import { type Section, sectionsOf } from "./sections.ts";
+import { completeWork, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Invalid policy rules. The message matches Consul's. */
 export class RulesError extends ProconsulError {
@@ -23,11 +24,16 @@ export class RulesError extends ProconsulError {
  * `sentinel`, are ignored unless they deny something. `namespace` is the policy's own. Throws `RulesError`.
  */
 export function parseRules(source: string, namespace = ""): RuleSet {
+  return completeWork(parseRulesSliced(source, namespace));
+}
+
+export function* parseRulesSliced(source: string, namespace: string): SlicedWork<RuleSet> {
   if (isNestedTooDeep(source))
     throw new RulesError(`${unstorableText}: ACL rules are nested deeper than ${nestedMax} levels`);
-  const { rules, tree, sections } = read(source, true);
+  yield;
+  const { rules, tree, sections } = yield* read(source, true);
   if (tree.problem !== undefined) throw new RulesError(`Failed to parse ACL rules: ${tree.problem}`);
-  const [lost] = lostInSections(sections);
+  const lost = yield* findLostRule(sections);
   if (lost === undefined) {
     if (namespace !== "") checkConfined(rules, namespace);
     return rules;
@@ -42,20 +48,27 @@ export function parseRules(source: string, namespace = ""): RuleSet {
  * only with `honorsBlocks`: a server that ignored them stored the other policies. Throws `RulesError`.
  */
 export function parseStoredRules(source: string, honorsBlocks = false): RuleSet {
-  return read(source, honorsBlocks).rules;
+  return completeWork(parseStoredRulesSliced(source, honorsBlocks));
 }
 
-function* lostInSections(sections: readonly Section[]): Generator<LostRule, void> {
+export function* parseStoredRulesSliced(source: string, honorsBlocks = false): SlicedWork<RuleSet> {
+  return (yield* read(source, honorsBlocks)).rules;
+}
+
+function* findLostRule(sections: readonly Section[]): SlicedWork<LostRule | undefined> {
   for (const { partition, namespace, items } of sections) {
+    yield;
     const policies = items.filter(({ keys }) => keys[0]?.value.toLowerCase() === "policy");
     // consul-k8s grants access to the partition's own definition, which has no effect here.
     const grantsPartition =
       partition !== undefined &&
       policies.every(({ value }) => value.kind === "literal" && value.value === "write");
     const own = namespace !== undefined || grantsPartition ? policies : [];
-    if (own[1] !== undefined) yield { at: own[1].value.at, reason: '"policy" is set twice' };
-    yield* lostRules(items.filter((item) => item !== own[0]));
+    if (own[1] !== undefined) return { at: own[1].value.at, reason: '"policy" is set twice' };
+    const [lost] = lostRules(items.filter((item) => item !== own[0]));
+    if (lost !== undefined) return lost;
   }
+  return undefined;
 }
 
 /** Refuses the rules that would reach beyond a policy's namespace. */
@@ -96,12 +109,15 @@ interface ParsedRules {
   readonly sections: readonly Section[];
 }
 
-function read(source: string, honorsBlocks: boolean): ParsedRules {
+function* read(source: string, honorsBlocks: boolean): SlicedWork<ParsedRules> {
   const text = source.startsWith("\ufeff") ? source.slice(1) : source;
   try {
-    const tree = text.trimStart().startsWith("{") ? { ...parseJsonTree(text), text } : parseHclTree(text);
+    const tree = text.trimStart().startsWith("{")
+      ? { ...parseJsonTree(text), text }
+      : yield* parseHclTreeSliced(text);
+    yield;
     const sections = honorsBlocks ? sectionsOf(tree) : [{ items: tree.items }];
-    return { rules: decodeSections(tree, sections), tree, sections };
+    return { rules: yield* decodeSections(tree, sections), tree, sections };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new RulesError(`Failed to parse ACL rules: ${error.message}`, { cause: error });
@@ -109,7 +125,7 @@ function read(source: string, honorsBlocks: boolean): ParsedRules {
 }
 
 /** The only partition is `default`, so the rules in a partition block count as if they stood outside. */
-function decodeSections(tree: HclTree, sections: readonly Section[]): RuleSet {
+function* decodeSections(tree: HclTree, sections: readonly Section[]): SlicedWork<RuleSet> {
   const outside: (readonly Rule[])[] = [];
   const blocks: NamespaceBlock[] = [];
   for (const { partition, namespace, items } of sections) {
@@ -118,7 +134,8 @@ function decodeSections(tree: HclTree, sections: readonly Section[]): RuleSet {
       !(partition.isPrefix ? "default".startsWith(partition.name) : partition.name === "default")
     )
       tree.fail(partition.at, 'admin partitions are not supported: the only partition is "default"');
-    const rules = decodeRawRules({ ...tree, items }).map(checked);
+    yield;
+    const rules = yield* mapSliced(decodeRawRules({ ...tree, items }), checked);
     if (namespace === undefined) {
       outside.push(rules);
       continue;

@@ -1,7 +1,7 @@
 /**
  * ACL resolution for the agent's own endpoints. Resolves the recovery token locally and all others through the servers.
  */
-import type { Access, AccessSettings } from "../../acl/access.ts";
+import type { Access, AccessSettings, Urgency } from "../../acl/access.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { AclRecorder } from "../../acl/recorder.ts";
 import { ruleAuthorizer } from "../../acl/rules/authorizer.ts";
@@ -23,8 +23,8 @@ export class AgentAccess implements Access {
     this.#recovery = recoveryAuthorizer(servers.settings.nodeName);
   }
 
-  authorizerNow(secret: string): Authorizer | undefined {
-    return this.#isRecovery(secret) ? this.#recovery : this.#servers.authorizerNow(secret);
+  authorizerNow(secret: string, urgency?: Urgency): Authorizer | undefined {
+    return this.#isRecovery(secret) ? this.#recovery : this.#servers.authorizerNow(secret, urgency);
   }
 
   async authorizer(secret: string): Promise<Authorizer> {

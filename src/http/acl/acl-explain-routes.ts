@@ -27,6 +27,7 @@ import { readParams } from "../read-params.ts";
 import { jsonResponse, parseJson, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { allSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 const bodyBytesMax = 64 * 1024;
 /** Same limit as Consul's `/v1/internal/acl/authorize`. */
@@ -55,12 +56,15 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
         const read = tokenRead(request, context);
         const access = accessOf(agent);
         const ways = alternativesOf(agent, requested);
-        const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
+        const reply = await context.rpc.call(aclTokenRead, read);
+        const ruleInput = await context.renderings.runSliced(authorizerInput(access, read, reply));
         return jsonResponse(
           request,
           renderJson(
             AclExplanation,
-            explainOne({ ruleInput, namespace: request.namespace }, requested, ways),
+            await context.renderings.runSliced(
+              explainOne({ ruleInput, namespace: request.namespace }, requested, ways),
+            ),
           ),
         );
       },
@@ -79,9 +83,14 @@ async function explainMany(
   const requested = parseRequests(await request.body(bodyBytesMax));
   if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
   const ways = requested.map((one) => alternativesOf(agent, one));
-  const ruleInput = authorizerInput(access, read, await context.rpc.call(aclTokenRead, read));
-  const explanations = requested.map((one, index) =>
-    explainOne({ ruleInput, namespace: request.namespace }, one, ways[index] ?? []),
+  const reply = await context.rpc.call(aclTokenRead, read);
+  const ruleInput = await context.renderings.runSliced(authorizerInput(access, read, reply));
+  const explanations = await context.renderings.runSliced(
+    allSliced(
+      requested.map((one, index) =>
+        explainOne({ ruleInput, namespace: request.namespace }, one, ways[index] ?? []),
+      ),
+    ),
   );
   return jsonResponse(request, renderJson(explanationsJson, explanations));
 }
@@ -148,16 +157,16 @@ function tokenRead(request: RoutedRequest, context: HttpContext): TokenRead {
   };
 }
 
-function authorizerInput(
+function* authorizerInput(
   { settings }: Access,
   { Datacenter }: Pick<TokenRead, "Datacenter">,
   reply: AclTokenResponse,
-): RuleAuthorizerInput {
+): SlicedWork<RuleAuthorizerInput> {
   if (reply.Token === null) throw new HttpError(404, "Supplied token does not exist");
   return {
     accessor: reply.Token.AccessorID,
     tokenNamespace: namespaceOf(reply.Token),
-    policies: policiesOf(reply.Token, expandedLookup(reply), Datacenter).map(withShownName),
+    policies: (yield* policiesOf(reply.Token, expandedLookup(reply), Datacenter)).map(withShownName),
     defaultPolicy: reply.AgentACLDefaultPolicy === "allow" ? "allow" : "deny",
     keyListPolicy: settings.keyListPolicy,
   };
@@ -174,20 +183,20 @@ function withShownName(policy: PolicyRules): PolicyRules {
 }
 
 /** Explains the first alternative that is allowed, or else the first one. */
-function explainOne(
+function* explainOne(
   {
     ruleInput,
     namespace,
   }: { readonly ruleInput: RuleAuthorizerInput; readonly namespace: string | undefined },
   requested: ExplainRequest,
   ways: AclAlternatives,
-): AclExplanation {
+): SlicedWork<AclExplanation> {
   const inPath = /[?&](?:ns|namespace)=([^&]+)/u.exec(requested.Path)?.[1];
   const target = foldNamespace(
     requested.TargetNamespace || inPath || namespace || ruleInput.tokenNamespace || "",
   );
-  const evaluated = ways.map((way) =>
-    way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)),
+  const evaluated = yield* allSliced(
+    ways.map((way) => allSliced(way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)))),
   );
   const verdicts =
     evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];

@@ -99,7 +99,12 @@ export function* mapSliced<T, U>(
 }
 
 export function* concatSliced<T>(parts: readonly SlicedWork<readonly T[]>[]): SlicedWork<T[]> {
-  const lists: (readonly T[])[] = [];
-  for (const part of parts) lists.push(yield* part);
-  return ([] as T[]).concat(...lists);
+  return ([] as T[]).concat(...(yield* allSliced(parts)));
+}
+
+/** Runs the parts in order. */
+export function* allSliced<T>(parts: readonly SlicedWork<T>[]): SlicedWork<T[]> {
+  const results: T[] = [];
+  for (const part of parts) results.push(yield* part);
+  return results;
 }

@@ -9,12 +9,13 @@ import {
   unknownToken,
   type Access,
   type AccessSettings,
+  type Urgency,
 } from "../../acl/access.ts";
 import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import type { RemoteAccess } from "../../acl/remote-access.ts";
 import type { RuleSet } from "../../acl/rules/rule-set.ts";
 import { tokenExpirationMs } from "../../acl/token-expiration.ts";
-import { tokenAuthorizer } from "../../acl/token-authorizer.ts";
+import { tokenAuthorizer, pinnedLookup, type PolicyLookup } from "../../acl/token-authorizer.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { namespaceDefaults } from "../../state/acl/namespace-acls.ts";
 import { aclPolicies, aclRoles, aclTokens, findTokenBySecret, grantsTopic } from "../../state/acl/tables.ts";
@@ -26,7 +27,9 @@ import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { AclToken, type AclPolicy } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
-import { parseStoredRules } from "../../acl/rules/parse.ts";
+import { parseStoredRulesSliced } from "../../acl/rules/parse.ts";
+import { completeWork, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
 
 export interface LocalAccessDeps {
   readonly store: Scope;
@@ -57,10 +60,20 @@ interface CacheEntry extends Disposable {
   readonly expiresMs: number | null;
 }
 
+interface TokenSource {
+  readonly secret: string;
+  readonly token: AclToken;
+  /** The rows that the token's permissions depend on. */
+  readonly watch: WatchSet;
+}
+
 export class LocalAccess implements Access {
   readonly settings: AccessSettings;
   readonly #deps: LocalAccessDeps;
   readonly #known = new Map<string, CacheEntry>();
+  /** Tokens with long rules that are being compiled. */
+  readonly #compiling = new Map<string, Promise<void>>();
+  #lastCompilation = Promise.resolve();
   /** By stored row, so an entry ends with an update or the deletion of its policy. */
   readonly #parsed = new WeakMap<object, RuleSet>();
 
@@ -81,9 +94,10 @@ export class LocalAccess implements Access {
     });
   }
 
-  authorizerNow(given: string): Authorizer | undefined {
+  authorizerNow(given: string, urgency?: Urgency): Authorizer | undefined {
     const secret = normalizeSecret(given);
-    const known = this.#known.get(secret) ?? this.#resolveAndCache(secret);
+    const known = this.#known.get(secret) ?? this.#resolveAndCache(secret, urgency);
+    if (known === "compiling") return undefined;
     if (known === undefined) return this.#deps.primary?.authorizerNow(given);
     if (known.expiresMs !== null && known.expiresMs <= this.#deps.clock.wallMs()) throw unknownToken();
     return known.authorizer;
@@ -92,12 +106,14 @@ export class LocalAccess implements Access {
   async authorizer(given: string): Promise<Authorizer> {
     const now = this.authorizerNow(given);
     if (now !== undefined) return now;
+    const compiling = this.#compiling.get(normalizeSecret(given));
+    if (compiling !== undefined) return compiling.then(() => this.authorizer(given));
     if (this.#deps.primary === undefined) throw unknownToken();
     return this.#deps.primary.authorizer(given);
   }
 
   /** Resolves a token and caches it until a source row changes. Returns `undefined` if the primary must be asked. */
-  #resolveAndCache(secret: string): CacheEntry | undefined {
+  #resolveAndCache(secret: string, urgency?: Urgency): CacheEntry | "compiling" | undefined {
     const { store } = this.#deps;
     if (serverSecret(store) === secret) return serverTokenEntry;
     const token = findTokenBySecret(store, secret) ?? this.#handleUnknownSecret(secret);
@@ -111,8 +127,38 @@ export class LocalAccess implements Access {
       rulesOf: (policy: AclPolicy) => this.#rulesOf(policy),
       defaults: namespaceDefaults(scope),
     };
-    const authorizer = tokenAuthorizer(token, rows, this.settings);
-    const watching = store.watches.watch(watch, () => this.#known.delete(secret));
+    const source = { secret, token, watch };
+    if (urgency === "urgent" || !hasLongRules(token, rows))
+      return this.#cache(source, completeWork(tokenAuthorizer(token, rows, this.settings)));
+    if (!this.#compiling.has(secret)) this.#compileSliced(source, rows);
+    return "compiling";
+  }
+
+  /** Caches nothing if a source row changes meanwhile. */
+  #compileSliced(source: TokenSource, rows: PolicyLookup): void {
+    const { store, clock } = this.#deps;
+    const { secret, token, watch } = source;
+    requireBoundedRules(token, rows);
+    const work = tokenAuthorizer(token, pinnedLookup(token, rows), this.settings);
+    let isOutdated = false;
+    const watching = store.watches.watch(watch, () => void (isOutdated = true));
+    // One token at a time, since a changed policy can outdate many.
+    const compiling = this.#lastCompilation
+      .then(async () => {
+        await new Promise<void>((resolve) => void clock.after(0, resolve));
+        const authorizer = await new SlicedResult(clock, work).done();
+        if (!isOutdated && !this.#known.has(secret)) this.#cache(source, authorizer);
+      })
+      .finally(() => {
+        watching[Symbol.dispose]();
+        this.#compiling.delete(secret);
+      });
+    this.#compiling.set(secret, compiling);
+    this.#lastCompilation = compiling.catch(() => undefined);
+  }
+
+  #cache({ secret, token, watch }: TokenSource, authorizer: Authorizer): CacheEntry {
+    const watching = this.#deps.store.watches.watch(watch, () => this.#known.delete(secret));
     const known: CacheEntry = {
       authorizer,
       expiresMs: tokenExpirationMs(token),
@@ -123,12 +169,15 @@ export class LocalAccess implements Access {
     return known;
   }
 
-  #rulesOf(policy: AclPolicy): RuleSet {
-    const row =
-      aclPolicies.table.get(this.#deps.store.in(namespaceOf(policy)), policy.ID.toLowerCase()) ?? policy;
+  *#rulesOf(policy: AclPolicy): SlicedWork<RuleSet> {
+    const scope = this.#deps.store.in(namespaceOf(policy));
+    // The stored row can be newer than the policy that a sliced compilation has read.
+    const stored = aclPolicies.get(scope, policy.ID);
+    const isCurrent = stored?.Rules === policy.Rules && stored.HasBlocks === policy.HasBlocks;
+    const row = (isCurrent ? aclPolicies.table.get(scope, policy.ID.toLowerCase()) : undefined) ?? policy;
     let rules = this.#parsed.get(row);
     if (rules === undefined)
-      this.#parsed.set(row, (rules = parseStoredRules(policy.Rules, policy.HasBlocks)));
+      this.#parsed.set(row, (rules = yield* parseStoredRulesSliced(policy.Rules, policy.HasBlocks)));
     return rules;
   }
 

@@ -3,7 +3,7 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { policyHash } from "../../acl/hashes.ts";
 import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
 import { policyNameProblem } from "../../acl/rules/names.ts";
-import { parseRules } from "../../acl/rules/parse.ts";
+import { parseRules, parseRulesSliced } from "../../acl/rules/parse.ts";
 import { aclPolicies } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -26,7 +26,9 @@ import {
   timed,
 } from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { checkPolicySize } from "../../acl/rules-limit.ts";
+import { checkPolicySize, unslicedBytesMax } from "../../acl/rules-limit.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
+import type { RuleSet } from "../../acl/rules/rule-set.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function byId(scope: Scope, id: string): AclPolicy | undefined {
@@ -84,7 +86,11 @@ const set = endpoint({
     requireAcls(server);
     if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicySet, request);
     requirePermission(caller.authorizer, "acl:write");
-    const policy = checked({ server, scope: caller.scope }, request.Policy);
+    const { scope } = caller;
+    const parsed = isLong(scope, request.Policy)
+      ? await parseSliced({ server, scope }, request.Policy)
+      : undefined;
+    const policy = checked({ server, scope }, request.Policy, parsed);
     const hashed = { ...policy, Hash: policyHash(policy) };
     return timed(server, "policy.upsert", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.setPolicies, { Policies: [hashed] });
@@ -94,8 +100,19 @@ const set = endpoint({
   },
 });
 
+function isLong(scope: Scope, { ID, Rules }: AclPolicy): boolean {
+  return (
+    scope.namespace !== "" && Rules.length > unslicedBytesMax && Rules !== aclPolicies.get(scope, ID)?.Rules
+  );
+}
+
+function parseSliced({ server, scope }: ScopedContext, policy: AclPolicy): Promise<RuleSet> {
+  checkPolicySize(scope.namespace, policy);
+  return new SlicedResult(server.clock, parseRulesSliced(policy.Rules, scope.namespace)).done();
+}
+
 /** Validates a policy and assigns its ID. Throws `RpcError`, or `RulesError` for invalid rules. */
-function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy {
+function checked({ server, scope }: ScopedContext, given: AclPolicy, parsed?: RuleSet): AclPolicy {
   const { Name, Rules } = given;
   if (Name === "") throw new RpcError("Invalid Policy: no Name is set");
   const problem = policyNameProblem(Name);
@@ -109,7 +126,9 @@ function checked({ server, scope }: ScopedContext, given: AclPolicy): AclPolicy 
   // Unchanged rules are not revalidated, so a policy with legacy rules can still be renamed or edited.
   const before = aclPolicies.get(scope, given.ID);
   const HasBlocks =
-    Rules === before?.Rules ? before.HasBlocks : parseRules(Rules, scope.namespace).blocks !== undefined;
+    Rules === before?.Rules
+      ? before.HasBlocks
+      : (parsed ?? parseRules(Rules, scope.namespace)).blocks !== undefined;
   if (HasBlocks && before?.HasBlocks !== true && scope.namespace === "")
     requireCurrentDatacenters(server, "A namespace or partition block");
   // The state machine compares ids as text.

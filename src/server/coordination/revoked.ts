@@ -35,7 +35,7 @@ export function revokedWaiters(
   );
 }
 
-/** Returns `undefined` if this server cannot tell. */
+/** Returns `undefined` if this server cannot tell, or still compiles the rules. The caller polls. */
 function resolve(access: Access, scope: Scope, accessor: string): Authorizer | "revoked" | undefined {
   const token = findToken(scope, accessor);
   // Without token replication, a secondary datacenter lacks all global tokens, including the anonymous one.

@@ -6,6 +6,7 @@
  */
 import { HclError } from "./hcl-error.ts";
 import { HclLexer, type HclToken } from "./lexer.ts";
+import { completeWork, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Nesting limit, against stack overflow. */
 export const nestedMax = 200;
@@ -40,25 +41,34 @@ export interface HclTree {
 
 /** Parses a text. Offsets refer to the returned `text`, whose line ends are LF. Throws `HclError`. */
 export function parseHclTree(text: string): HclTree & { readonly text: string } {
+  return completeWork(parseHclTreeSliced(text));
+}
+
+export function* parseHclTreeSliced(text: string): SlicedWork<HclTree & { readonly text: string }> {
   // In a file without LF, treat CR as the line end. Otherwise the first comment would hide the rest.
   const normal = text.includes("\n") ? text.replaceAll("\r\n", "\n") : text.replaceAll("\r", "\n");
   const lexer = new HclLexer(normal);
-  return { text: normal, items: new Parser(lexer).file(), fail: (at, reason) => lexer.fail(at, reason) };
+  return {
+    text: normal,
+    items: yield* new Parser(lexer).file(),
+    fail: (at, reason) => lexer.fail(at, reason),
+  };
 }
 
 class Parser {
   readonly #lexer: HclLexer;
   #token: HclToken;
   #depth = 0;
+  #valueCount = 0;
 
   constructor(lexer: HclLexer) {
     this.#lexer = lexer;
     this.#token = this.#lexer.next();
   }
 
-  file(): readonly HclItem[] {
+  *file(): SlicedWork<readonly HclItem[]> {
     const items: HclItem[] = [];
-    while (this.#token.kind !== "EOF") items.push(this.#item());
+    while (this.#token.kind !== "EOF") items.push(yield* this.#item());
     return items;
   }
 
@@ -68,7 +78,7 @@ class Parser {
     return token;
   }
 
-  #item(): HclItem {
+  *#item(): SlicedWork<HclItem> {
     const keys = this.#keys();
     const token = this.#token;
     if (token.kind !== "ASSIGN" && token.kind !== "LBRACE") {
@@ -76,7 +86,7 @@ class Parser {
       this.#lexer.fail(token.at, `key '${names}' expected start of object ('{') or assignment ('=')`);
     }
     if (token.kind === "ASSIGN") this.#advance();
-    const value = this.#value();
+    const value = yield* this.#value();
     if (this.#token.kind === "COMMA") this.#advance();
     return { keys, value };
   }
@@ -108,12 +118,14 @@ class Parser {
     return this.#lexer.fail(token.at, `expected: IDENT | STRING | ASSIGN | LBRACE got: ${token.kind}`);
   }
 
-  #value(): HclNode {
+  *#value(): SlicedWork<HclNode> {
+    this.#valueCount += 1;
+    if (this.#valueCount % stepsPerYield === 0) yield;
     const token = this.#token;
     // Advance only past a valid token: for `a = web"`, the error should name the word, not the quote.
     if (startsValue(token)) this.#advance();
-    if (token.kind === "LBRACE") return this.#nested(token.at, () => this.#object(token.at));
-    if (token.kind === "LBRACK") return this.#nested(token.at, () => this.#list(token.at));
+    if (token.kind === "LBRACE") return yield* this.#nested(token.at, this.#object(token.at));
+    if (token.kind === "LBRACK") return yield* this.#nested(token.at, this.#list(token.at));
     if ("value" in token && token.kind !== "IDENT") {
       return { kind: "literal", at: token.at, token: token.kind, value: token.value, text: token.text };
     }
@@ -130,22 +142,22 @@ class Parser {
     }
   }
 
-  #nested(at: number, parse: () => HclNode): HclNode {
+  *#nested(at: number, parsing: SlicedWork<HclNode>): SlicedWork<HclNode> {
     this.#depth += 1;
     if (this.#depth > nestedMax) this.#lexer.fail(at, `nested deeper than ${nestedMax} levels`);
-    const node = parse();
+    const node = yield* parsing;
     this.#depth -= 1;
     return node;
   }
 
-  #object(at: number): HclNode {
+  *#object(at: number): SlicedWork<HclNode> {
     const items: HclItem[] = [];
-    while (this.#token.kind !== "RBRACE") items.push(this.#item());
+    while (this.#token.kind !== "RBRACE") items.push(yield* this.#item());
     this.#advance();
     return { kind: "object", at, items };
   }
 
-  #list(at: number): HclNode {
+  *#list(at: number): SlicedWork<HclNode> {
     const items: HclNode[] = [];
     let needsComma = false;
     for (;;) {
@@ -164,7 +176,7 @@ class Parser {
       }
       if (!startsValue(token))
         this.#lexer.fail(token.at, `unexpected token while parsing list: ${token.kind}`);
-      items.push(this.#value());
+      items.push(yield* this.#value());
       // Consul does not require a comma after a nested list, and files rely on that.
       needsComma = token.kind !== "LBRACK";
     }
