@@ -5,13 +5,16 @@ import type { Rpc } from "../wire/rpc/method.ts";
 import { CatalogReader } from "./catalog-reader.ts";
 import { instance } from "./testing/catalog.ts";
 import { testSettings } from "./testing/kit.ts";
+import { RequestCalls } from "../wire/rpc/namespaces.ts";
 
 /** A follower that lags by `lastContactMs`, and an up-to-date leader. */
 function world(lastContactMs: number) {
   const asked: boolean[] = [];
+  const followUps: boolean[] = [];
   const counted: string[] = [];
   const rpc: Rpc = {
-    call: (_, request) => {
+    call: ({ isFollowUp = false }, request) => {
+      followUps.push(isFollowUp);
       const { AllowStale } = request as { readonly AllowStale: boolean };
       asked.push(AllowStale);
       const LastContact = AllowStale ? lastContactMs * 1e6 : 0;
@@ -20,7 +23,7 @@ function world(lastContactMs: number) {
   };
   const metrics = { ...noMetrics, count: (name: string) => void counted.push(name) };
   const reader = new CatalogReader({ rpc, log: silentLog, metrics, token: () => "" });
-  return { asked, counted, reader };
+  return { asked, followUps, counted, reader };
 }
 
 const web = { service: "web", tag: "", variant: "plain", datacenter: "dc1", peer: "" } as const;
@@ -42,9 +45,16 @@ describe("a read of the catalog", () => {
   ])("that is $what", async ({ lastContactMs, allowStale, asks, node, counts }) => {
     const { asked, counted, reader } = world(lastContactMs);
     const settings = { ...testSettings, allowStale, maxStaleMs: 9_000 };
-    const found = await reader.instances({ settings, sources: undefined }, web);
+    const found = await reader.instances({ settings, sources: undefined, calls: new RequestCalls() }, web);
     expect(found.map(({ Node }) => Node?.Node ?? "")).toEqual([node]);
     expect(asked).toEqual([...asks]);
     expect(counted).toEqual(counts === 0 ? [] : ["dns.stale_queries"]);
   });
+});
+
+test("only the first read of a query counts toward a namespace's rate", async () => {
+  const { followUps, reader } = world(0);
+  const reading = { settings: testSettings, sources: undefined, calls: new RequestCalls() };
+  for (const tag of ["v1", ""]) await reader.instances(reading, { ...web, tag, namespace: "team" });
+  expect(followUps).toEqual([false, true]);
 });

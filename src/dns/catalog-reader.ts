@@ -9,7 +9,7 @@ import {
   healthServiceNodes,
 } from "../wire/rpc/methods.ts";
 import { internalServiceGateways } from "../wire/rpc/mesh-methods.ts";
-import { inNamespace } from "../wire/rpc/namespaces.ts";
+import { inNamespace, type RequestCalls } from "../wire/rpc/namespaces.ts";
 import { catalogGatewayServices } from "../wire/rpc/operator-methods.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
 import { ServiceSpecificRequest, type CheckServiceNode, type Node } from "../wire/structs/catalog.ts";
@@ -31,6 +31,7 @@ export interface ReaderDeps {
 /** Per-query context of a catalog read. */
 export interface ReadContext {
   readonly settings: DnsSettings;
+  readonly calls: RequestCalls;
   /** Tracks the reads as dependencies if the answer may be cached. */
   readonly sources: AnswerDependencies | undefined;
 }
@@ -54,7 +55,7 @@ export class CatalogReader {
     );
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
     const healthy = healthyInstances(
-      await this.#read(reading, inNamespace(method, wanted.namespace ?? ""), request),
+      await this.#read(reading, reading.calls.address(method, wanted.namespace ?? ""), request),
       settings.onlyPassing,
     );
     return isImplicit ? selectByTag(healthy, wanted.tag) : healthy;
@@ -90,7 +91,7 @@ export class CatalogReader {
       const request = ServiceSpecificRequest.make({ ...options, ServiceName: localName(gateway) });
       const { Services } = await this.#read(
         reading,
-        inNamespace(catalogGatewayServices, namespacePart(gateway)),
+        reading.calls.address(catalogGatewayServices, namespacePart(gateway)),
         request,
       );
       const served = (Services ?? []).filter(

@@ -40,6 +40,7 @@ import { shuffled } from "./answers/shuffled.ts";
 import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 import { maxAnswers, trim, type DnsNetwork } from "./answers/trim.ts";
 import { withKeptAsPassing } from "../wire/summaries/healthy.ts";
+import { RequestCalls } from "../wire/rpc/namespaces.ts";
 
 interface QueryContext {
   readonly settings: DnsSettings;
@@ -53,6 +54,7 @@ interface QueryContext {
   readonly source: string;
   /** Tracks dependencies if the answer may be cached. */
   readonly sources: AnswerDependencies | undefined;
+  readonly calls: RequestCalls;
 }
 
 /** Server errors that map to NXDOMAIN. */
@@ -159,6 +161,7 @@ export class DnsResolver {
       depth: aliasDepthMax,
       source: subnetAddress(request) ?? address,
       sources,
+      calls: new RequestCalls(),
     });
     const needsSoa = found.code === rcode.nameError || found.isEmpty;
     const full: DnsMessage = {

@@ -22,7 +22,7 @@ import {
 } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
-import { parseWireName, inNamespace } from "../wire/rpc/namespaces.ts";
+import { parseWireName, inNamespace, asFollowUp } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { confineToDefault } from "./default-namespace.ts";
@@ -215,10 +215,10 @@ export class RequestStream {
     );
   }
 
-  #methodOf({ ServiceMethod, Tenants }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
+  #methodOf({ ServiceMethod, Tenants, FollowUp }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
     const { name, namespace } = parseWireName(ServiceMethod);
     const method = this.#methodNamed(name);
-    return method && inNamespace(method, namespace ?? Tenants);
+    return method && asFollowUp(inNamespace(method, namespace ?? Tenants), FollowUp);
   }
 
   #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {

@@ -18,7 +18,7 @@ import { pauseOrChange } from "../lib/async/pause.ts";
 import { mayRetry, noPathToDatacenter, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
-import { inNamespace } from "../wire/rpc/namespaces.ts";
+import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import type { RpcService } from "../rpc/service.ts";
@@ -168,7 +168,7 @@ export class Server implements RpcService {
     const caller = this.#callerOf(method, request, { signal });
     return (await this.#serve(
       endpoint,
-      { method: inNamespace(endpoint.method, method.namespace), request: this.#withinMaxStale(request) },
+      { method: addressedLike(endpoint.method, method), request: this.#withinMaxStale(request) },
       caller,
     )) as R;
   }
@@ -198,7 +198,7 @@ export class Server implements RpcService {
     const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
     const reply = (await this.#serve(
       endpoint,
-      { method: inNamespace(endpoint.method, method.namespace), request, onDependency },
+      { method: addressedLike(endpoint.method, method), request, onDependency },
       caller,
     )) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
@@ -241,10 +241,11 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     const { request } = call;
+    const { namespace, isFollowUp } = call.method;
     if (!caller.isKnown && endpoint.ignoresToken?.(request) !== true) await caller.learn();
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
-        return await this.#namespaces.handle({ endpoint, request, caller }, call.method.namespace);
+        return await this.#namespaces.handle({ endpoint, request, caller, isFollowUp }, namespace);
       } catch (error) {
         // The request had no effect, so it can be retried at the next leader.
         const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
@@ -345,7 +346,8 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
-      return this.#namespaces.handle({ endpoint, request: call.request, caller }, call.method.namespace);
+      const { namespace, isFollowUp } = call.method;
+      return this.#namespaces.handle({ endpoint, request: call.request, caller, isFollowUp }, namespace);
     }
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());

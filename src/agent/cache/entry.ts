@@ -17,6 +17,7 @@ import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import { estimateBytes } from "./reply-size.ts";
 import type { Revision } from "./token-revisions.ts";
+import { asFollowUp } from "../../wire/rpc/namespaces.ts";
 
 /** Wait time of the refresh query. */
 const queryTimeMs = 600_000;
@@ -215,7 +216,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
         ? clock.after(connectedAfterMs, () => (this.#lostContactAtMs = undefined))
         : undefined;
     try {
-      const reply = await rpc.call(method, this.#buildRequest(), signal);
+      // No caller has asked for a background refresh.
+      const isFollowUp = isRefreshed && this.#index > 0 && Boolean(method.namespace);
+      const reply = await rpc.call(asFollowUp(method, isFollowUp), this.#buildRequest(), signal);
       signal.throwIfAborted();
       this.#store(this.#type.toCached(reply));
       this.#isWithheld = false;

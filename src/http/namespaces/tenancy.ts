@@ -19,7 +19,7 @@ import { metricsProxyPath } from "../../wire/api/catalog.ts";
 import { tenancyOf } from "../../wire/api/tenancy.ts";
 import { olderServerText } from "../../wire/rpc/error-text.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
-import { tokenNamespace, inNamespace, cacheTypeIn } from "../../wire/rpc/namespaces.ts";
+import { tokenNamespace, RequestCalls, cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/codec.ts";
 import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { str } from "../../wire/schema/scalars.ts";
@@ -147,9 +147,10 @@ function boundContext(request: RoutedRequest, context: HttpContext, namer: Defau
     namespace ??
     (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));
   const bound: { -readonly [Name in keyof HttpContext]: HttpContext[Name] } = { ...context };
+  const calls = new RequestCalls();
   bound.rpc = {
     call: (method, args, signal) => {
-      const calling = rpc.call(inNamespace(method, namespaceOf(method)), args, signal);
+      const calling = rpc.call(calls.address(method, namespaceOf(method)), args, signal);
       return namesDefault(request) ? calling.then((reply) => namer.name(method.reply, reply)) : calling;
     },
   };

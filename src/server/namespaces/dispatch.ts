@@ -21,14 +21,19 @@ import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
 import { rateClassOf, type RateClass } from "./rate-class.ts";
 
-type TokenCall = EndpointCall & { readonly caller: TokenCaller };
+type TokenCall = EndpointCall & { readonly caller: TokenCaller; readonly isFollowUp?: true | undefined };
+
+type BucketName = RateClass | `${RateClass} follow-up`;
+
+/** Average number of further calls per request. The sender marks them, so they need a bound too. */
+const followUpsMax = 16;
 
 export class NamespaceDispatcher {
   readonly #root: RootContext;
   /** By stored row, so an entry ends with an update or the deletion of its namespace. */
   readonly #contexts = new WeakMap<Namespace, RootContext>();
   /** By name, so that an update of a namespace does not refill its rate. */
-  readonly #buckets = new Map<string, Map<RateClass, TokenBucket>>();
+  readonly #buckets = new Map<string, Map<BucketName, TokenBucket>>();
 
   constructor(root: RootContext) {
     this.#root = root;
@@ -66,7 +71,7 @@ export class NamespaceDispatcher {
   }
 
   /** Counts a request against the namespace's rate, and returns its context. */
-  #admit({ endpoint, request, caller }: TokenCall, namespace: string): RootContext {
+  #admit({ endpoint, request, caller, isFollowUp }: TokenCall, namespace: string): RootContext {
     const root = this.#root;
     const row = getNamespace(caller.scope, namespace);
     if (row === undefined) return contextIn(root, namespace);
@@ -80,18 +85,22 @@ export class NamespaceDispatcher {
     const rateClass = rateClassOf(endpoint.method, request, {
       isMember: caller.tokenNamespace === namespace,
     });
-    if (this.#bucketOf(row.Name, rateClass, rate).take(root.clock.monotonicMs())) return context;
+    const bucket =
+      isFollowUp === true
+        ? this.#bucketOf(row.Name, `${rateClass} follow-up`, followUpsMax * rate)
+        : this.#bucketOf(row.Name, rateClass, rate);
+    if (bucket.take(root.clock.monotonicMs())) return context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(`${quotaExceededText}: "${namespace}" may send ${rate} requests per second`);
   }
 
-  #bucketOf(name: string, rateClass: RateClass, rate: number): TokenBucket {
+  #bucketOf(name: string, bucketName: BucketName, rate: number): TokenBucket {
     const options = { rate, burst: rate };
     const buckets = getOrCreate(this.#buckets, name, () => {
       this.#pruneBuckets();
-      return new Map<RateClass, TokenBucket>();
+      return new Map<BucketName, TokenBucket>();
     });
-    const bucket = getOrCreate(buckets, rateClass, () => new TokenBucket(options));
+    const bucket = getOrCreate(buckets, bucketName, () => new TokenBucket(options));
     bucket.configure(options);
     return bucket;
   }

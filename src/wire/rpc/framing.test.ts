@@ -227,6 +227,7 @@ describe("traffic captured from Consul", () => {
     expect(readRequestHeader(argument)).toEqual({
       Retain: false,
       Tenants: "",
+      FollowUp: false,
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

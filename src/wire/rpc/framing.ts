@@ -25,6 +25,8 @@ export const RequestHeader = struct("RequestHeader", {
   Retain: field(bool, { omitEmptyWire: true }),
   /** Proconsul's addition: the token's namespace or all namespaces; see `selectorOf`. */
   Tenants: field(str, { omitEmptyWire: true }),
+  /** Proconsul's addition; see `RpcMethod.isFollowUp`. */
+  FollowUp: field(bool, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -49,6 +51,7 @@ const errorKey = wireText("Error");
 const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
 const featureLevelKey = wireText("FeatureLevel");
+const followUpKey = wireText("FollowUp");
 const retainKey = wireText("Retain");
 const tenantsKey = wireText("Tenants");
 const ticketKey = wireText("Ticket");
@@ -69,10 +72,17 @@ export function writeRequest<Q, R>(
 ): void {
   const selector = selectorOf(method);
   const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
-  writer.mapHeader(2 + Number(retains) + Number(selector !== undefined) + Number(namesLevel));
+  const isFollowUp = method.isFollowUp === true;
+  writer.mapHeader(
+    2 + Number(isFollowUp) + Number(retains) + Number(selector !== undefined) + Number(namesLevel),
+  );
   if (namesLevel) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
+  }
+  if (isFollowUp) {
+    writer.raw(followUpKey);
+    bool.encode(writer, true);
   }
   if (retains) {
     writer.raw(retainKey);

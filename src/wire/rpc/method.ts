@@ -32,6 +32,8 @@ export interface RpcMethod<Q, R> {
   readonly isRetainable?: true;
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
+  /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
+  readonly isFollowUp?: true;
 }
 
 function declare(kind: MethodKind) {

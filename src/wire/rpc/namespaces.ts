@@ -17,6 +17,33 @@ export function inNamespace<Q, R>(method: RpcMethod<Q, R>, namespace: string | u
   return (namespace ?? "") === (method.namespace ?? "") ? method : { ...method, namespace: namespace ?? "" };
 }
 
+type Addressing = Pick<RpcMethod<unknown, unknown>, "namespace" | "isFollowUp">;
+
+export function asFollowUp<Q, R>(method: RpcMethod<Q, R>, isFollowUp: boolean | undefined): RpcMethod<Q, R> {
+  return isFollowUp === true ? { ...method, isFollowUp } : method;
+}
+
+/** Returns an endpoint's own method with the addressing of the called one. */
+export function addressedLike<Q, R>(
+  method: RpcMethod<Q, R>,
+  { namespace, isFollowUp }: Addressing,
+): RpcMethod<Q, R> {
+  return asFollowUp(inNamespace(method, namespace), isFollowUp);
+}
+
+/** Addresses the calls of one HTTP request or DNS query, so that it counts once toward a namespace's rate. */
+export class RequestCalls {
+  #counted = "";
+
+  address<Q, R>(method: RpcMethod<Q, R>, namespace: string): RpcMethod<Q, R> {
+    const addressed = inNamespace(method, namespace);
+    if (namespace === "") return addressed;
+    const isFollowUp = namespace === this.#counted;
+    this.#counted = namespace;
+    return asFollowUp(addressed, isFollowUp);
+  }
+}
+
 export function cacheTypeIn<Q extends CacheableRequest, R>(
   type: CacheType<Q, R>,
   namespace: string | undefined,
