@@ -2,6 +2,8 @@
 import { lowerName } from "../domain/lower-name.ts";
 import { IndexEntry } from "../wire/structs/operator.ts";
 import { commandType, restoreRecord, snapshotRecord, type SnapshotPart } from "./command.ts";
+import { globalEntryChange } from "../state/mesh/global-entries.ts";
+import { configEntries } from "../state/mesh/config-entries.ts";
 
 /** Consul reads the indexes of its own catalog under this prefix. */
 const localPrefix = "peer.~:";
@@ -22,6 +24,7 @@ export const indexPart: SnapshotPart = {
       put: (store, { Key, Value }) => {
         const isLocal = Key.startsWith(localPrefix);
         const name = lowerName(isLocal ? Key.slice(localPrefix.length) : Key);
+        if (name === configEntries.spec.name) globalEntryChange.write(store).index = Value;
         // Several records may map to one catalog index. Per-node indexes are dropped: they would be stale when written
         // back, and Consul derives them from the rows.
         if (catalogIndex.test(name)) store.raiseIndex(name, Value);

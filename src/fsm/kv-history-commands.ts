@@ -9,6 +9,7 @@ import { parseJsonText } from "../wire/schema/parse-json.ts";
 import { fromJsonValue } from "../wire/schema/struct.ts";
 import { KeyHistoryCommand, KeyHistoryLimits } from "../wire/structs/kv-history.ts";
 import { commandType, notUnderstood, type Command } from "./command.ts";
+import { shrinkHistories } from "../state/namespaces/history-allowance.ts";
 
 function apply(
   store: StateStore,
@@ -22,6 +23,9 @@ function apply(
       return purgeHistory(store, index, { matches: (key) => key.startsWith(Key), skipsCompaction });
     case "trim":
       return trimHistory(store, index, Time);
+    case "shrink":
+      recordLogUse(store, index, "history-allowance");
+      return shrinkHistories(store, index);
     case "discard":
       return beginStamp(store, index, null);
     case "clock-step":

@@ -23,9 +23,10 @@ import { snapshotRoutes } from "./operator/snapshot-routes.ts";
 import { createStreamRoutes } from "./stream/stream-routes.ts";
 import type { Route } from "./types.ts";
 import { virtualIpRoutes } from "./mesh/virtual-ip-routes.ts";
+import { withTenantSizeLimits } from "./namespaces/request-size.ts";
 
 export function allRoutes(agent: Agent): readonly Route[] {
-  return [
+  return withTenantSizeLimits(agent, [
     ...serverRoutes,
     ...snapshotRoutes,
     ...createAgentRoutes(agent, { filter: agentFilterCompiler(agent.clock) }),
@@ -45,5 +46,5 @@ export function allRoutes(agent: Agent): readonly Route[] {
     ...createAclExplainRoutes(agent),
     ...createAclRecordRoutes(agent),
     ...createDescriptionRoutes(agent.settings.version),
-  ];
+  ]);
 }

@@ -242,7 +242,9 @@ class Routed implements RoutedRequest {
   #namespace = "";
   #query: QueryParams | undefined;
 
+  readonly #admitBody: Route["admitBody"];
   constructor(request: HttpRequest, route: Route, options: AppOptions) {
+    this.#admitBody = route.admitBody;
     this.#request = request;
     this.#options = options;
     this.rest = request.path.slice(route.pattern.length);
@@ -285,7 +287,9 @@ class Routed implements RoutedRequest {
     return this.#request.header(name);
   }
   body(bytesMax: number = this.#options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
-    return this.#request.body(bytesMax);
+    const reading = this.#request.body(bytesMax);
+    const admit = this.#admitBody;
+    return admit === undefined ? reading : reading.then((body) => admit(this, body));
   }
 }
 

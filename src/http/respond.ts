@@ -88,7 +88,7 @@ function limitObjects(root: JsonValue, countMax: number): void {
     const before = stack.length;
     const isList = isJsonArray(value);
     // A null in a list of structs becomes a struct too.
-    for (const item of Object.values(value))
+    for (const item of isJsonArray(value) ? value : Object.values(value))
       if (typeof item === "object" && (isList || item !== null)) stack.push(item);
     count += Math.max(0, stack.length - before - 1);
     if (count > countMax) throw new DecodeError(`the body has more than ${countMax} objects and lists`);

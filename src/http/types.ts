@@ -193,6 +193,8 @@ export interface Route {
   readonly pattern: string;
   /** If empty, the handler checks the method itself. */
   readonly methods: readonly string[];
+  /** Returns the body before the handler gets it, or rejects with `HttpError`. */
+  readonly admitBody?: (request: RoutedRequest, body: Uint8Array) => Uint8Array | Promise<Uint8Array>;
   handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse;
 }
 

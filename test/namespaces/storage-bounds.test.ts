@@ -12,17 +12,16 @@ type Bound = Exclude<keyof NamespaceQuota, "RequestsPerSecond"> | "evicted" | "o
 /** The tables and cells by the names of their constants. */
 const bounds: Readonly<Record<Bound, string>> = {
   Keys: "kvs contenders changedLocks",
-  Bytes: "tombstones recorded",
+  Bytes: "kvHistoryLog kvDeletionLog kvMetadataLog receipts tombstones recorded",
   Instances: "services countsByName countsByKind nodeTenants virtualIps freeVirtualIps lastIndexes",
-  Checks: "checks",
+  Checks: "checks healthHistoryLog",
   Sessions: "sessions",
   Objects:
     "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks",
-  evicted:
-    "kvHistoryLog kvDeletionLog kvMetadataLog healthHistoryLog activityLog passages receipts sequenceMarks",
+  evicted: "activityLog passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
     peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata`,
-  constant: "modes appliedFeatures attribution tally",
+  constant: "modes globalEntryChange appliedFeatures attribution tally",
 };
 
 test("every table states its bound", () => {
@@ -80,10 +79,12 @@ async function cycle(world: World, rows: object): Promise<string> {
 
 test.each(Object.entries(churns))(
   "the names of removed %s do not accumulate",
-  async (_, churn) => {
+  async (kind, churn) => {
     const world = await World.open();
     const Quota = { Keys: 2, Bytes: nameBytes, Instances: 2, Checks: 2, Sessions: 2, Objects: 2 };
-    await world.text("PUT namespace", { Name: "team", Quota });
+    // A quota refuses such names for all but keys. Shorter ones would need a hundred times as many turns.
+    const isRefused = /^(?:service|checks|config)/u.test(kind);
+    await world.text("PUT namespace", { Name: "team", Quota: isRefused ? null : Quota });
     await world.text("PUT kv-history/limits", { Rules: [{ Prefix: "", MaxVersions: 0 }] });
     expect(await churn(world, "x".repeat(nameBytes))).not.toMatch(/^[45]\d\d/u);
     for (let turn = 0; turn < 60; turn += 1) await churn(world, String(turn).padEnd(nameBytes, "x"));

@@ -7,6 +7,7 @@ import { MetricsRegistry } from "../../src/agent/metrics/registry.ts";
 import { testHost, testSettings } from "../../src/agent/testing/kit.ts";
 import { allRoutes } from "../../src/http/all-routes.ts";
 import { createApp } from "../../src/http/app.ts";
+import type { HttpBody } from "../../src/http/types.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
@@ -60,7 +61,7 @@ const refuse = (): Promise<never> => Promise.reject(new Error("this test has no 
 const pending = new Set<unknown>();
 
 /** Fires only the short timers with which work yields to other requests. */
-const clock: Clock = {
+const yieldingClock: Clock = {
   ...stoppedClock,
   after: (delayMs, fn) => {
     if (delayMs > 1) return stoppedClock.after(delayMs, fn);
@@ -70,7 +71,7 @@ const clock: Clock = {
   },
 };
 
-function accessOf(scope: Scope): LocalAccess {
+function accessOf(scope: Scope, clock: Clock): LocalAccess {
   return new LocalAccess({ store: scope, clock, settings: testAccess(() => allowAll).settings });
 }
 
@@ -88,7 +89,9 @@ export class World {
   readonly #uuid: () => string;
   readonly #authority: ReturnType<typeof openAuthority>;
 
-  constructor() {
+  /** With a running `time`, long work is sliced as in production. */
+  constructor(time: Partial<Pick<Clock, "monotonicMs" | "cpuMs">> = {}) {
+    const clock = { ...yieldingClock, ...time };
     const store = new StateStore();
     const consensus = new InstantConsensus(stateMachine(store));
     let count = 0;
@@ -101,7 +104,7 @@ export class World {
       dialer: { exchangeSecret: refuse },
       grpcTlsPort: 1,
     };
-    this.context = { ...base, access: accessOf(store), authority: this.#authority, peering };
+    this.context = { ...base, access: accessOf(store, clock), authority: this.#authority, peering };
     this.server = serverOf(this.context);
     this.#uuid = uuid;
     this.#agent = this.#agentOf(this.server);
@@ -129,7 +132,7 @@ export class World {
   /** Opens a second server and agent on the current rows. They have no caches, so a missing watch hides nothing. */
   async copy(): Promise<{ readonly server: Server; readonly send: World["send"] } & Disposable> {
     const store = StateStore.copyOf(this.context.store);
-    const server = serverOf({ ...this.context, store, access: accessOf(store) });
+    const server = serverOf({ ...this.context, store, access: accessOf(store, this.context.clock) });
     await settled();
     const agent = this.#agentOf(server);
     for (const event of this.#agent.events.list("")) agent.events.receive(event);
@@ -137,10 +140,11 @@ export class World {
   }
 
   #agentOf(server: Server): ReturnType<typeof createAgent> {
+    const { store, clock } = server.context;
     return createAgent({
       settings: { ...testSettings, aclEnabled: true },
       rpc: server,
-      access: accessOf(server.context.store),
+      access: accessOf(store, clock),
       clock,
       random: () => 0,
       uuid: this.#uuid,
@@ -169,7 +173,8 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World)
   const context = { rpc, datacenter: "dc1", nodeName: "n1", log: silentLog, metrics: noMetrics, ...limits };
   const app = createApp({
     routes: allRoutes(agent),
-    context: { ...context, clock, cache: agent.cache },
+    context: { ...context, cache: agent.cache },
+    clock: world.context.clock,
     blockedEndpoints: [],
     responseHeaders: {},
     unprintableCharFilter: true,
@@ -186,10 +191,15 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World)
       remoteAddress: "127.0.0.1",
     });
     const index = response.headers["X-Consul-Index"];
-    const text =
-      typeof response.body === "string"
-        ? response.body
-        : new TextDecoder().decode(response.body as Uint8Array);
+    const text = await textOf(response.body);
     return { status: response.status, text, index: index === undefined ? undefined : BigInt(index) };
   };
+}
+
+async function textOf(body: HttpBody): Promise<string> {
+  if (typeof body === "string") return body;
+  if (body instanceof Uint8Array) return new TextDecoder().decode(body);
+  let text = "";
+  for await (const part of body) text += await textOf(part);
+  return text;
 }

@@ -18,6 +18,9 @@ import { templateUseProblem } from "../rules/templates.ts";
 import type { Identity, BindingSchema } from "./identity.ts";
 import { interpolate } from "./interpolate.ts";
 import { LoginError } from "./method-error.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
+import { costOf } from "../../lib/go/regexp.ts";
+import type { MatchGuard } from "../../wire/filter/compile.ts";
 
 type Variables = Identity["variables"];
 
@@ -47,13 +50,27 @@ export interface BindingContext {
   policyId(name: string): string | undefined;
 }
 
+/** Length of the claims times the size of their patterns, for one login outside the default namespace. */
+const matchStepsMax = 400_000;
+
+function tenantGuard(): MatchGuard {
+  let steps = 0;
+  return (text, pattern) => {
+    steps += text.length * costOf(pattern);
+    if (steps > matchStepsMax)
+      throw new LoginError("the selectors take too long on these claims: use simpler patterns");
+    return "steadily";
+  };
+}
+
 /** Evaluates the rules. Throws `LoginError` if a bind name or variable cannot be computed or is invalid. */
 export function evaluateBindingRules(
   rules: readonly AclBindingRule[],
   identity: Identity,
   { datacenter, roleId, policyId }: BindingContext,
 ): Bindings {
-  const matching = rules.filter(({ Selector }) => identity.matches(Selector));
+  const guard = rules.some((rule) => namespaceOf(rule) !== "") ? tenantGuard() : undefined;
+  const matching = rules.filter(({ Selector }) => identity.matches(Selector, guard));
   const bound = matching
     .filter(({ BindType }) => BindType !== templatedType)
     .map((rule) => ({ type: rule.BindType, name: boundName(rule, identity) }));

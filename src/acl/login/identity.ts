@@ -1,10 +1,11 @@
 /** The identity of a login for binding rules: selector fields and bind name variables. */
-import { compileFilter } from "../../wire/filter/compile.ts";
+import { compileExpression, type MatchGuard } from "../../wire/filter/compile.ts";
 import { FilterError } from "../../wire/filter/filter-error.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import { list, map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { struct } from "../../wire/schema/struct.ts";
+import { parseFilter } from "../../wire/filter/parse.ts";
 
 /** The fields and variables available to an auth method's binding rules. */
 export interface BindingSchema {
@@ -18,10 +19,12 @@ export interface Identity {
   readonly namespace?: string;
   readonly variables: Readonly<Record<string, string>>;
   /** An invalid selector never matches; "" always matches. */
-  matches(selector: string): boolean;
+  matches(selector: string, guard?: MatchGuard): boolean;
 }
 
-type Compiled<T> = { readonly test: (fields: T) => boolean } | { readonly problem: string };
+type Compiled<T> =
+  | { readonly test: (fields: T, guard?: MatchGuard) => boolean }
+  | { readonly problem: string };
 
 /** Size of the compiled selector cache (FIFO eviction). */
 const selectorsMax = 5_000;
@@ -51,9 +54,9 @@ export class IdentityFields<T> {
   identity(fields: T, variables: Readonly<Record<string, string>>): Identity {
     return {
       variables,
-      matches: (selector) => {
+      matches: (selector, guard) => {
         const compiled = this.#compiled(selector);
-        return "test" in compiled && compiled.test(fields);
+        return "test" in compiled && compiled.test(fields, guard);
       },
     };
   }
@@ -71,7 +74,16 @@ export class IdentityFields<T> {
   #compile(selector: string): Compiled<T> {
     if (selector === "") return { test: () => true };
     try {
-      return { test: compileFilter(selector, this.#codec) };
+      let current: MatchGuard | undefined;
+      const test = compileExpression(parseFilter(selector), this.#codec, (text, pattern) =>
+        current?.(text, pattern),
+      );
+      return {
+        test: (fields, guard) => {
+          current = guard;
+          return test(fields);
+        },
+      };
     } catch (error) {
       if (error instanceof FilterError) return { problem: error.why };
       throw error;

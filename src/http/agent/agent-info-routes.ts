@@ -117,8 +117,9 @@ async function members(
     if (wan) throw new HttpError(400, "Cannot provide a segment with wan=true");
     throw new HttpError(500, "Network segments are not supported in this version of Consul");
   }
-  const filter = filterOf(request, compile, "member");
-  const { rows, headers } = filterRows(request, await requestAuthorizer(agent, request), {
+  const caller = await requestAuthorizer(agent, request);
+  const filter = filterOf(request, compile, { kind: "member", authorizer: caller });
+  const { rows, headers } = filterRows(request, caller, {
     all: agent.members({ wan }),
     filter,
     may: (authorizer, { Name }) => authorizer.may("node:read", Name),

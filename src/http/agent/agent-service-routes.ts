@@ -53,7 +53,7 @@ async function listServices(
   }));
   const { rows, headers } = filterRows(request, tenant.authorizer, {
     all,
-    filter: filterOf(request, compile, "service"),
+    filter: filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
     may: (authorizer, { Service }) => authorizer.may("service:read", Service),
   });
   const json = map(AgentService).json(Object.fromEntries(rows.map((service) => [service.ID, service])));

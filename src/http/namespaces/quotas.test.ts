@@ -4,6 +4,12 @@ import { contenderTimeouts } from "../../server/coordination/timeouts.ts";
 import { contextIn } from "../../server/namespaces/binding.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";
+import { healthRecording } from "../../server/leader/health-recording.ts";
+import { historyShrinking } from "../../server/namespaces/history-shrinking.ts";
+import { receipts } from "../../state/txn/receipts.ts";
+import { kvHistoryLog } from "../../state/kv/tables.ts";
+import { kvDeletionLog } from "../../state/kv/revision-logs.ts";
+import { healthHistoryLog } from "../../state/catalog/health-history.ts";
 
 /** Opens the namespace `team` with the sessions `x` and `y`. */
 async function teamWith(Quota: object): Promise<World> {
@@ -99,3 +105,32 @@ test("the index of a listing rises when its tombstones exceed the quota", async 
     expect(Number(headers["X-Consul-Index"])).toBe(world.store.in("team").maxIndex("tombstones"));
   }
 });
+
+test("histories and receipts shrink to their allowance, once all servers can do that", async () => {
+  const world = await teamWith({ Bytes: 100_000, Checks: 1 });
+  const team = world.store.in("team");
+  healthRecording(world.context, silentLog).start();
+  historyShrinking(contextIn(world.context, "team"), silentLog).start();
+  await world.clock.pass(1);
+  const own = world.context.pool.localMember();
+  world.members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: "7" } });
+  for (let turn = 0; turn < 50; turn += 1) {
+    const Key = String(turn).padEnd(30_000, "k");
+    await world.text(
+      `PUT txn?ns=team&idempotency-key=${turn}`,
+      ["set", "delete"].map((Verb) => ({ KV: { Verb, Key } })),
+    );
+    for (const status of ["passing", "warning", "critical", "passing", "critical"])
+      await report(world, Key.slice(0, 3500), status);
+    await world.text("PUT catalog/deregister?ns=team", { Node: "n", ServiceID: "web" });
+  }
+  const sizes = (): number[] => [
+    receipts.bytes(team),
+    ...[kvHistoryLog, kvDeletionLog, healthHistoryLog].map((log) => log.read(team).bytes),
+  ];
+  expect(sizes().map((bytes) => bytes > 1 << 20)).toEqual([true, true, true, true]);
+  world.members.pop();
+  await world.text("PUT kv/k?ns=team");
+  expect(Math.max(...sizes())).toBeLessThan(1 << 20);
+  expect(Math.min(...sizes())).toBeGreaterThan(0);
+}, 60_000);

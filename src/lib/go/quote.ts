@@ -36,6 +36,7 @@ export function quoteGoAscii(text: string): string {
 /** Quotes a byte string. Invalid UTF-8 bytes become `\xNN`. */
 export function quoteGoBytes(value: ByteString): string {
   if (plain.test(value)) return `"${value}"`;
+  if (!/[^ -~]/u.test(value)) return JSON.stringify(value);
   const escaped = value.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
   return `"${escaped.replace(sequence, quoteSequence)}"`;
 }

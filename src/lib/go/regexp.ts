@@ -48,6 +48,11 @@ export class GoRegexp {
     return this.#compiled.test(text);
   }
 
+  /** Like `test`, without building a DFA: slower on most texts, but ten times as fast on the worst. */
+  testSteadily(text: string): boolean {
+    return this.#compiled.matcher(text).find();
+  }
+
   /**
    * Like Go's `FindStringSubmatch`: returns the leftmost match and its groups ("" for unmatched groups), or
    * `undefined`.

@@ -24,6 +24,7 @@ import { aclNotFound, isPrimary, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
 import type { ValidatorCache } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkRowSize } from "../namespaces/row-limits.ts";
 
 /** Minimum `MaxTokenTTL`. */
 const ttlNsMin = 60 * secondNs;
@@ -78,6 +79,7 @@ async function set(
     const [given, least] = [method.MaxTokenTTL, ttlNsMin].map(renderDuration);
     throw new RpcError(`MaxTokenTTL ${given} cannot be less than ${least}`);
   }
+  checkRowSize(scope, "an auth method", { before: existing, after: method });
   checkLocality(server, method);
   try {
     checkTokenNameFormat(method.TokenNameFormat);

@@ -16,6 +16,7 @@ import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
 import type { ValidatorCache } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { checkBindingRuleLimits } from "../namespaces/selector-limits.ts";
 
 /** Looks up a rule. Throws `RpcError` for a malformed ID. */
 function ruleById(scope: Scope, id: string): AclBindingRule | undefined {
@@ -102,6 +103,7 @@ async function setRule(
   const method = aclAuthMethods.get(scope, rule.AuthMethod);
   if (method === undefined)
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
+  checkBindingRuleLimits(scope, rule, () => rulesOf(scope, rule.AuthMethod));
   checkBindingRule(rule, known.of(server, method).bindingSchema);
   if (rule.BindType === "node" && scope.namespace !== "")
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");

@@ -64,7 +64,8 @@ export function normalizeNodeIdentities(
 export function checkGrantsFit(scope: Scope, holder: GrantHolder): void {
   if (scope.namespace === "") return;
   checkHolderSize(scope.namespace, holder, linkedRows(scope));
-  for (const { rules, description } of syntheticPoliciesOf(holder))
+  // A service identity always fits.
+  for (const { rules, description } of syntheticPoliciesOf({ ...holder, ServiceIdentities: null }))
     if (!parseStoredRules(rules).rules.every(fitsNamespace))
       throw new RpcError(
         `The ${description} has permissions on the whole cluster, so it is allowed only in the default namespace`,

@@ -20,6 +20,7 @@ import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { hasLink } from "./token-list.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";
+import { checkRowSize } from "../namespaces/row-limits.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function checkIndexed(id: string): void {
@@ -87,6 +88,10 @@ const set = endpoint({
     requirePermission(caller.authorizer, "acl:write");
     const role = checked({ server, scope: caller.scope }, request.Role);
     checkGrantsFit(caller.scope, role);
+    checkRowSize(caller.scope, "a token or role", {
+      before: aclRoles.get(caller.scope, role.ID),
+      after: role,
+    });
     const hashed = { ...role, Hash: roleHash(role) };
     return timed(server, "role.upsert", async () => {
       const refusal = await proposeAcl(server.consensus, aclWrites.setRoles, { Roles: [hashed] });

@@ -22,6 +22,7 @@ import { resolveLinks, withTokenLinkNames, linkedRows } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";
+import { checkRowSize } from "../namespaces/row-limits.ts";
 
 /** Minimum token lifetime. */
 const lifeMinMs = 60_000;
@@ -158,6 +159,7 @@ async function write(
     TemplatedPolicies: normalizeTemplatedPolicies(given, stored),
   };
   checkGrantsFit(scope, token);
+  checkRowSize(scope, "a token or role", { before: stored, after: token });
   const hashed = { ...token, Hash: tokenHash(token) };
   const body = { Tokens: [hashed], AllowMissingLinks: isLogin, ProhibitUnprivileged: isLogin };
   const refusal = await proposeAcl(server.consensus, aclWrites.setTokens, body);

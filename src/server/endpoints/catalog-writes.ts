@@ -14,14 +14,17 @@ import { isNamespaceFull } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
   isUnmetered: reportsFailure,
   handle: async (server, request, { authorizer, scope }) => {
-    const body = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
-    checkServicesOfChecks(scope, body);
-    if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, body);
+    checkRegisteredChecks(scope, request);
+    const given = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
+    checkServicesOfChecks(scope, given);
+    if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
+    const body = limitRegistration(scope, given);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
     const logged = { ...body, Stamp: stampOf(server, authorizer) };
     const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {

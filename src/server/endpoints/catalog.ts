@@ -48,7 +48,7 @@ const nodes = endpoint({
   method: methods.catalogNodes,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    const filter = rowFilter(server, request, Node);
+    const filter = rowFilter({ server, caller }, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): readonly Node[] =>
       scope.partition.cached(`nodes ${metaKey(wanted)}`, (scope) => listNodes(scope, wanted));
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -72,7 +72,7 @@ const services = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const wanted = request.NodeMetaFilters;
-    const filter = rowFilter(server, request, ServiceNode);
+    const filter = rowFilter({ server, caller }, request, ServiceNode);
     const index = (scope: Scope): number =>
       wanted === null && filter === undefined
         ? scope.maxIndex("services")
@@ -139,7 +139,7 @@ const serviceNodes = endpoint({
   handle: async (server, request, caller) => {
     if (request.ServiceName === "" && request.ServiceAddress === "")
       throw new RpcError("Must provide service name");
-    const filter = rowFilter(server, request, ServiceNode);
+    const filter = rowFilter({ server, caller }, request, ServiceNode);
     const found = (scope: Scope): ReadResult<FoundNodes> =>
       request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
     const read = withCentralConfig(request.MergeCentralConfig, found, ({ instances }, merge) =>

@@ -53,7 +53,7 @@ const allNodes = endpoint({
   joinsAllNodes: true,
   merge: mergeDumps,
   handle: async (server, request, caller) => {
-    const filter = rowFilter(server, request, NodeInfo);
+    const filter = rowFilter({ server, caller }, request, NodeInfo);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const imported = importedRows(scope, {
         peer: request.PeerName,
@@ -96,7 +96,7 @@ const allServices = endpoint({
   joinsAllNodes: true,
   merge: concatLists,
   handle: async (server, request, caller) => {
-    const filter = rowFilter(server, request, CheckServiceNode);
+    const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       servicesRead(scope, request, server.clock),
     );

@@ -2,22 +2,31 @@
 import type { RowFilter } from "../../acl/visible.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import { compileRequestFilter, compileSinglePassFilter } from "../../wire/filter/request-filter.ts";
-import type { ServerContext } from "../context.ts";
+import type { Caller, ServerContext } from "../context.ts";
+
+interface Filtering {
+  readonly server: Pick<ServerContext, "clock">;
+  readonly caller: Caller;
+}
 
 /** Compiles a request's filter for one pass over its reply. Throws `RpcError` for a faulty or too costly one. */
 export function rowFilter<T>(
-  { clock }: Pick<ServerContext, "clock">,
+  { server: { clock }, caller }: Filtering,
   { Filter: text }: { readonly Filter: string },
   codec: Codec<T>,
 ): RowFilter<T> {
-  return text === "" ? undefined : compileSinglePassFilter(text, codec, clock);
+  return text === ""
+    ? undefined
+    : compileSinglePassFilter(text, codec, { clock, tokenNamespace: caller.authorizer.tokenNamespace });
 }
 
 /** Like `rowFilter`, for a blocking query that filters again at each wake-up, without pauses. */
 export function repeatedRowFilter<T>(
-  { clock }: Pick<ServerContext, "clock">,
+  { server: { clock }, caller }: Filtering,
   { Filter: text }: { readonly Filter: string },
   codec: Codec<T>,
 ): RowFilter<T> {
-  return text === "" ? undefined : compileRequestFilter(text, codec, clock);
+  return text === ""
+    ? undefined
+    : compileRequestFilter(text, codec, { clock, tokenNamespace: caller.authorizer.tokenNamespace });
 }

@@ -23,7 +23,7 @@ async function read(
 ): Promise<HealthHistory> {
   const query = { service: request.Service, node: request.Node };
   const key = `transitions ${JSON.stringify([foldName(query.service), foldName(query.node)])}`;
-  const passesFilter = rowFilter(server, request, HealthTransition);
+  const passesFilter = rowFilter({ server, caller }, request, HealthTransition);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
     index: transitionsIndex(scope, query),
     value: scope.cached(key, (scope) => {

@@ -53,7 +53,7 @@ const checksOfNode = endpoint({
   nodeOf: ({ Node }) => Node,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    const filter = rowFilter(server, request, HealthCheck);
+    const filter = rowFilter({ server, caller }, request, HealthCheck);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex("checks"),
       value: scope.cached(`node-checks ${request.Node.toLowerCase()}`, (scope) =>
@@ -88,7 +88,7 @@ const serviceNodes = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const read = instancesRead(request, caller);
-    const filter = rowFilter(server, request, CheckServiceNode);
+    const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
@@ -204,7 +204,7 @@ async function readChecks(
   { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
   { key, list }: CheckList,
 ): Promise<IndexedHealthChecks> {
-  const filter = rowFilter(server, request, HealthCheck);
+  const filter = rowFilter({ server, caller }, request, HealthCheck);
   const read = (scope: Scope, wanted: MetaFilters): readonly HealthCheck[] =>
     scope.cached(`${key} ${metaKey(wanted)}`, (scope) => list(scope, wanted));
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({

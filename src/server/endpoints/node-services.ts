@@ -55,7 +55,7 @@ async function readNode(
   caller: Caller,
 ): ReturnType<typeof blockingRead<NodeServices | null>> {
   const read = nodeRead(request);
-  const filter = rowFilter(server, request, NodeService);
+  const filter = rowFilter({ server, caller }, request, NodeService);
   return visibleServices(
     caller,
     { PeerName: request.PeerName, filter },

@@ -25,6 +25,7 @@ import { virtualIpRelease } from "./mesh/virtual-ip-release.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 import { nodes } from "../../state/catalog/tables.ts";
 import { contenderTimeouts } from "../coordination/timeouts.ts";
+import { historyShrinking } from "../namespaces/history-shrinking.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -101,6 +102,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
     tombstoneHints(deps),
     contenderTimeouts(context, log),
     kvHistoryTrim(context, log),
+    historyShrinking(context, log),
     new FloorMonitor(context, log),
   ];
 }

@@ -29,6 +29,7 @@ import type { ReadResult } from "../blocking.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { instancesNamed } from "./instances.ts";
+import { globalEntryChange } from "../../state/mesh/global-entries.ts";
 
 const anyService = "*";
 
@@ -85,6 +86,21 @@ export function ownGatewayServices(scope: Scope): ReadResult<readonly GatewaySer
   if (hasNoGateway(scope)) return { index: ownEntriesIndex(scope), value: [] };
   const { index, value } = allGatewayServices(scope);
   return { index, value: value.filter(({ Gateway }) => namespaceOf(Gateway) === scope.namespace) };
+}
+
+/**
+ * Returns the index of a gateway's services and their intentions, which other namespaces do not raise. Returns
+ * `undefined` in the default namespace, and for a gateway that serves another one.
+ */
+export function tenantGatewayIndex(scope: Scope, gateway: string): number | undefined {
+  const name = qualify(scope.namespace, gateway);
+  const served = (["ingress-gateway", "terminating-gateway"] as const)
+    .flatMap((kind) => readConfigEntry(scope, { kind, name }) ?? [])
+    .flatMap(namedServices);
+  if (scope.namespace === "" || served.some(({ Service }) => namespaceOf(Service) !== scope.namespace))
+    return undefined;
+  if (served.length === 0) return ownEntriesIndex(scope);
+  return Math.max(ownEntriesIndex(scope), scope.maxIndex("services"), globalEntryChange.read(scope).index);
 }
 
 function hasNoGateway(scope: Scope): boolean {

@@ -42,6 +42,7 @@ import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../
 import { unlessRefused } from "../refused.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { concatLists } from "./wildcard.ts";
+import { newChecksError } from "./row-limits.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -227,7 +228,12 @@ const admit = endpoint({
     const quota = getNamespace(scope, scope.namespace)?.Quota ?? NamespaceQuota.zero;
     const before = usageOf(scope);
     const after = { ...before, Instances: before.Instances + Instances, Checks: before.Checks + Checks };
-    return namespaceProblem(scope, scope.namespace) ?? quotaProblem(scope, quota, { before, after }) ?? "";
+    return (
+      namespaceProblem(scope, scope.namespace) ??
+      quotaProblem(scope, quota, { before, after }) ??
+      newChecksError(scope, Checks)?.message ??
+      ""
+    );
   },
 });
 

@@ -47,6 +47,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   quotaExemption: [
     encodeCommand(registerCommand, { ...RegisterRequest.make({ Node: "a" }), IsMaintenance: true }),
   ],
+  historyAllowance: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }))],
   clockSteps: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "clock-step" }))],
 };
 

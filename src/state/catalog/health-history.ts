@@ -34,6 +34,11 @@ export function isRecordingHealth(scope: Scope): boolean {
   return getSystemMetadata(scope, healthHistoryKey) !== undefined;
 }
 
+export function shrinkHealthHistory(scope: Scope, bytesMax: number): void {
+  healthHistoryLog.write(scope).shrink(bytesMax);
+  scope.fire(rewrittenTopic);
+}
+
 /** Follows a write of `healthHistoryKey`. Its removal discards the history, so that all servers are equal again. */
 export function applyHealthRecording(scope: Scope): void {
   if (!isRecordingHealth(scope)) healthHistoryLog.write(scope).replace([]);

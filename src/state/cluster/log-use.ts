@@ -19,6 +19,7 @@ import { getSystemMetadata, setSystemMetadata, systemMetadata } from "./system-m
 export const replayLevels = {
   namespace: featureLevels.namespaces,
   coordination: featureLevels.coordination,
+  "history-allowance": featureLevels.historyAllowance,
   "quota-exemption": featureLevels.quotaExemption,
   "clock-step": featureLevels.clockSteps,
   "cross-namespace": featureLevels.crossNamespaceTxns,

@@ -111,6 +111,11 @@ export function trimHistory(scope: Scope, index: number, Time: number): void {
   markChanged(scope, index);
 }
 
+export function shrinkKeyHistory(scope: Scope, index: number, bytesMax: number): void {
+  kvHistoryLog.write(scope).shrink(bytesMax);
+  markChanged(scope, index);
+}
+
 /** Reports whether a trim at `nowMs` would date or expire a change. */
 export function needsTrim(history: KvHistoryLog, nowMs: number): boolean {
   const isDue = (change: KeyChange): boolean =>

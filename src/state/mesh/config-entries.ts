@@ -19,6 +19,7 @@ import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 import { gatewayKind, storeConfigLink, type ConfigLink } from "./virtual-ips.ts";
 import { recordConfigChange } from "../activity/record.ts";
+import { globalEntryChange } from "./global-entries.ts";
 
 type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
@@ -45,6 +46,9 @@ export const configEntries = new Table<StoredConfigEntry, "byTarget" | "byNamesp
     if (change.after !== undefined) storeConfigLink(scope, change.index, configLinkOf(change.after));
     const owner = scope.in(ownerOf(change.after ?? change.before).namespace ?? "");
     if (owner.namespace !== "" && change.index > 0) owner.raiseIndex(namespaceIndex, change.index);
+    const row = change.after ?? change.before;
+    if (change.index > 0 && (row?.namespace === "*" || row?.kind === "proxy-defaults"))
+      globalEntryChange.write(scope).index = change.index;
     recordConfigChange(owner, change);
   },
   record: { type: 22, codec: storedEntryCodec },

@@ -94,8 +94,12 @@ export abstract class HistoryLog<Entry> {
   /** Drops the entries beyond the limits. A full history log keeps its newer half, which amortizes the scan. */
   compact(): void {
     const { bytesMax } = this;
+    this.shrink(this.#bytes > bytesMax ? bytesMax / 2 : bytesMax);
+  }
+
+  shrink(bytesMax: number): void {
     this.#entries.length = this.#length;
-    this.replace(this.retained(this.#entries, this.#bytes > bytesMax ? bytesMax / 2 : bytesMax));
+    this.replace(this.retained(this.#entries, bytesMax));
   }
 
   /** Takes ownership of `entries`. */

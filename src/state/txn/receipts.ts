@@ -67,6 +67,15 @@ export function recordReceipt(
   }
 }
 
+/** Evicts the oldest receipts. */
+export function shrinkReceipts(scope: Scope, index: number, bytesMax: number): void {
+  while (receipts.bytes(scope) > bytesMax) {
+    const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
+    if (oldest === undefined) return;
+    receipts.delete(scope, index, oldest.ID);
+  }
+}
+
 /** Copies the sums, which would otherwise retain the snapshot's buffer. */
 export function restoreReceipt(scope: Scope, { Response, ...head }: Receipt): void {
   const Results =

@@ -23,8 +23,8 @@ export function compileFilter<T>(expression: string, codec: Codec<T>): (value: T
   return compileExpression(parseFilter(expression), codec, () => undefined);
 }
 
-/** Called with each text before a pattern is matched against it. May throw. */
-type MatchGuard = (text: string) => void;
+/** Called with each text before a pattern is matched against it. May throw, or ask for `GoRegexp.testSteadily`. */
+export type MatchGuard = (text: string, pattern: string) => "steadily" | undefined;
 /** `alternatives` are further literals, any of which the value may equal. */
 type MergedMatch = Match & { readonly alternatives?: readonly string[] };
 type GuardedMatch = MergedMatch & { readonly guard: MatchGuard };
@@ -139,8 +139,9 @@ function positive(match: GuardedMatch, shape: Shape): Test {
       const regexp = regexpOf(match);
       return (value) => {
         if (typeof value !== "string") return false;
-        match.guard(value);
-        return regexp.test(value);
+        return match.guard(value, match.value) === "steadily"
+          ? regexp.testSteadily(value)
+          : regexp.test(value);
       };
     }
     case "empty":

@@ -16,7 +16,7 @@ test.each([
   ["folded ranges", `Output matches \`(?i)${"[B-\\x{1E942}]".repeat(100)}\``, "too large"],
   ["unclosed classes", `Output matches "${"[".repeat(60_000)}"`, "too large"],
 ])("refuses %s", (_, filter, message) => {
-  expect(() => compileRequestFilter(filter, HealthCheck, stopped)).toThrow(message);
+  expect(() => compileRequestFilter(filter, HealthCheck, { clock: stopped })).toThrow(message);
 });
 
 test("accepts generated lists of names", () => {
@@ -25,13 +25,13 @@ test("accepts generated lists of names", () => {
     anyOf(1_000, (at) => `Node == "web-${at}"`),
     `Node matches "^(${names.join("|")})$"`,
   ]) {
-    const passes = compileRequestFilter(filter, HealthCheck, stopped);
+    const passes = compileRequestFilter(filter, HealthCheck, { clock: stopped });
     expect(["web-299", "db"].map((Node) => passes(HealthCheck.make({ Node })))).toEqual([true, false]);
   }
 });
 
 test("refuses to match a large pattern against a long text", () => {
-  const passes = compileRequestFilter('Output matches "a.{1000}b"', HealthCheck, stopped);
+  const passes = compileRequestFilter('Output matches "a.{1000}b"', HealthCheck, { clock: stopped });
   expect(passes(HealthCheck.make({ Output: "a".repeat(100) }))).toBe(false);
   expect(() => passes(HealthCheck.make({ Output: "a".repeat(100_000) }))).toThrow("takes too long");
 });
@@ -41,7 +41,7 @@ test("ends an evaluation after half a second, but not a filter that is used agai
   let calls = 0;
   // Each row takes 10 ms.
   const clock = { monotonicMs: () => monotonicMs((calls += 1) % 2 === 1 ? (nowMs += 10) : nowMs) };
-  const passes = compileRequestFilter('Node matches "a"', HealthCheck, clock);
+  const passes = compileRequestFilter('Node matches "a"', HealthCheck, { clock });
   const evaluate = (rows: number): void => {
     for (let at = 0; at < rows; at += 1) passes(HealthCheck.zero);
   };
@@ -56,7 +56,9 @@ test("pauses within one pass do not restore the budget", () => {
   let nowMs = 0;
   // Each row takes 100 ms, and so does each pause.
   const passes = compileSinglePassFilter('Node matches "a"', HealthCheck, {
-    monotonicMs: () => monotonicMs((nowMs += 100)),
+    clock: {
+      monotonicMs: () => monotonicMs((nowMs += 100)),
+    },
   });
   for (let at = 0; at < 5; at += 1) passes(HealthCheck.zero);
   expect(() => passes(HealthCheck.zero)).toThrow("takes too long");
@@ -68,8 +70,10 @@ test("does not count the time in which a busy machine runs other processes", () 
   // Each row takes 10 ms, of which the process runs for 1 ms.
   const monotonic = (): MonotonicMs => monotonicMs((calls += 1) % 2 === 1 ? (nowMs += 10) : nowMs);
   const passes = compileRequestFilter('Node matches "a"', HealthCheck, {
-    monotonicMs: monotonic,
-    cpuMs: () => nowMs / 10,
+    clock: {
+      monotonicMs: monotonic,
+      cpuMs: () => nowMs / 10,
+    },
   });
   const evaluate = (rows: number): void => {
     for (let at = 0; at < rows; at += 1) passes(HealthCheck.zero);
@@ -83,7 +87,7 @@ test.each([
   ["!=", " and ", [false, true]],
 ])("reads a field once for a generated list of %s", (operator, joint, results) => {
   const filter = Array.from({ length: 1_000 }, (_, at) => `Node ${operator} "web-${at}"`).join(joint);
-  const passes = compileRequestFilter(filter, HealthCheck, stopped);
+  const passes = compileRequestFilter(filter, HealthCheck, { clock: stopped });
   let reads = 0;
   const rowOf = (name: string): HealthCheck => ({
     ...HealthCheck.zero,
@@ -98,10 +102,8 @@ test.each([
 
 test("lets each inequality find its own element of a list", () => {
   const Checks = ["a", "b"].map((CheckID) => HealthCheck.make({ CheckID }));
-  const passes = compileRequestFilter(
-    "Checks.CheckID != a and Checks.CheckID != b",
-    CheckServiceNode,
-    stopped,
-  );
+  const passes = compileRequestFilter("Checks.CheckID != a and Checks.CheckID != b", CheckServiceNode, {
+    clock: stopped,
+  });
   expect(passes(CheckServiceNode.make({ Checks }))).toBe(true);
 });

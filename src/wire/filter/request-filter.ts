@@ -18,17 +18,28 @@ const lengthMax = 64 * 1024;
 const comparisonsMax = 1024;
 /** A filter with up to this many comparisons and no pattern costs less than rendering its rows. */
 const untimedComparisonsMax = 8;
-/** CPU time that evaluation may use. */
-const budgetMs = 500;
 /** Interval at which the CPU time is read, which takes a system call. */
 const chargeMs = 5;
-/** Bounds one match, which cannot be interrupted: the text's length times the pattern positions it can keep active. */
-const matchStepsMax = 20_000_000;
+/**
+ * `budgetMs` is the CPU time for evaluation. `matchStepsMax` bounds one match, which cannot be interrupted: the
+ * text's length times the pattern positions it can keep active. A match above `dfaStepsMax` builds no DFA.
+ */
+const limits = {
+  default: { budgetMs: 500, matchStepsMax: 20_000_000, dfaStepsMax: Infinity },
+  tenant: { budgetMs: 40, matchStepsMax: 400_000, dfaStepsMax: 20_000 },
+} as const;
 
 /** A filter is well-formed, but exceeds a limit. */
 export class FilterSizeError extends FilterError {}
 
-type FilterClock = Pick<Clock, "monotonicMs" | "cpuMs">;
+interface FilterContext {
+  readonly clock: Pick<Clock, "monotonicMs" | "cpuMs">;
+  /** A token outside the default namespace has lower limits. */
+  readonly tokenNamespace?: string;
+}
+
+const limitsOf = ({ tokenNamespace }: FilterContext): (typeof limits)[keyof typeof limits] =>
+  tokenNamespace ? limits.tenant : limits.default;
 
 /**
  * Throws `RpcError`, so status 500 as in Consul. So does the returned predicate, when it exceeds its budget. Time
@@ -37,22 +48,21 @@ type FilterClock = Pick<Clock, "monotonicMs" | "cpuMs">;
 export function compileRequestFilter<T>(
   text: string,
   codec: Codec<T>,
-  clock: FilterClock,
+  context: FilterContext,
 ): (row: T) => boolean {
-  return compileOrRefuse(text, codec, { clock, refills: true });
+  return compileOrRefuse(text, codec, { ...context, refills: true });
 }
 
 /** Like `compileRequestFilter`, for one pass over a list. Pauses do not restore its budget. */
 export function compileSinglePassFilter<T>(
   text: string,
   codec: Codec<T>,
-  clock: FilterClock,
+  context: FilterContext,
 ): (row: T) => boolean {
-  return compileOrRefuse(text, codec, { clock, refills: false });
+  return compileOrRefuse(text, codec, { ...context, refills: false });
 }
 
-interface Budget {
-  readonly clock: FilterClock;
+interface Budget extends FilterContext {
   readonly refills: boolean;
 }
 
@@ -66,8 +76,11 @@ function compileOrRefuse<T>(text: string, codec: Codec<T>, budget: Budget): (row
 
 function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row: T) => boolean {
   const { expression, comparisons, parts } = parseBounded(text);
+  const { matchStepsMax, dfaStepsMax } = limitsOf(budget);
   const test = compileExpression(expression, codec, ({ length }) => {
-    if (length * Math.min(parts, length) > matchStepsMax) throw tooSlow();
+    const steps = length * (budget.tokenNamespace ? parts : Math.min(parts, length));
+    if (steps > matchStepsMax) throw tooSlow();
+    return steps > dfaStepsMax ? "steadily" : undefined;
   });
   return parts === 0 && comparisons <= untimedComparisonsMax ? test : timed(test, budget);
 }
@@ -99,7 +112,9 @@ function comparisonsOf(expression: Expression): readonly Match[] {
   return expression.kind === "not" ? comparisonsOf(expression.part) : expression.parts.flatMap(comparisonsOf);
 }
 
-function timed<T>(test: (row: T) => boolean, { clock, refills }: Budget): (row: T) => boolean {
+function timed<T>(test: (row: T) => boolean, budget: Budget): (row: T) => boolean {
+  const { clock, refills } = budget;
+  const { budgetMs } = limitsOf(budget);
   const reading = (atMs: number): { atMs: number; cpuMs: number } => ({
     atMs,
     cpuMs: clock.cpuMs?.() ?? atMs,

@@ -21,6 +21,7 @@ export const featureLevels = {
   activity: 7,
   crossNamespaceTxns: 8,
   sequenceOffsets: 8,
+  historyAllowance: 8,
   quotaExemption: 8,
   logCompaction: 8,
   clockSteps: 8,

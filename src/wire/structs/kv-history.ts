@@ -138,7 +138,7 @@ export const KeyHistoryLimitsRequest = struct("KeyHistoryLimitsRequest", {
 });
 export type KeyHistoryLimitsRequest = Infer<typeof KeyHistoryLimitsRequest>;
 
-/** Body of log command 62. Op: `purge`, `purge-tree`, `discard`, or `trim` or `clock-step` at the leader's `Time`. */
+/** Body of log command 62. Op: `purge`, `purge-tree`, `discard`, `shrink`, or `trim` or `clock-step` at `Time`. */
 export const KeyHistoryCommand = struct("KeyHistoryCommand", {
   Op: str,
   Key: byteStr,

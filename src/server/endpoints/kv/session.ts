@@ -42,6 +42,7 @@ import { AclFilter } from "../../acl-filter.ts";
 import { concatLists } from "../../namespaces/wildcard.ts";
 import { unlessRefused } from "../../refused.ts";
 import { deletedNamesBytesMax } from "../../../state/namespaces/table.ts";
+import { checkRowSize } from "../../namespaces/row-limits.ts";
 
 const ttlMsMax = 24 * 3600e3;
 
@@ -50,6 +51,8 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   const startMs = server.clock.monotonicMs();
   if (!checkedOperation(server, request, caller)) return "";
   if (request.Op === "create" && request.Session.LockDelay > 0) requireRoomForDelays(server, caller);
+  if (request.Op === "create")
+    checkRowSize(caller.scope, "a session", { before: null, after: request.Session });
   const ttlMs = checkedTtlMs(server, request.Session.TTL);
   const Session = {
     ...request.Session,

@@ -15,6 +15,7 @@ import { overlappingTreesError } from "./txn-trees.ts";
 import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { checkServiceSize, limitCheck } from "../../namespaces/row-limits.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 
@@ -78,6 +79,7 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   if (op.Service !== null) {
     const Service = completeService(op.Service.Service);
     catalogAuthorizer.writeService(op.Service.Node, Service);
+    checkServiceSize(caller.scope, op.Service.Node, Service);
     return { ...op, Service: { ...op.Service, Service } };
   }
   if (op.Check !== null) {
@@ -109,5 +111,5 @@ function checkedCheck({ server, caller, catalogAuthorizer }: Checking, given: He
   // Consul requires write on the claimed name. This also keeps unprivileged callers out of the Raft log.
   if (check.ServiceID !== "") requirePermission(caller.authorizer, "service:write", check.ServiceName);
   catalogAuthorizer.writeCheck(check);
-  return check;
+  return limitCheck(caller.scope, check);
 }

@@ -52,6 +52,7 @@ import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
 import { isStranger } from "../../../acl/authorizer.ts";
+import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
 function knownKind(kind: string): ConfigKind {
   if (!isConfigKind(kind)) throw new RpcError(`invalid config entry kind: ${kind}`);
@@ -97,6 +98,7 @@ const apply = endpoint({
     const startMs = server.clock.monotonicMs();
     const Entry = normal(server, request.Entry, caller);
     requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
+    checkEntryLimits(caller.scope, Entry);
     refuseIf(costProblem(Entry));
     refuseIf(entryProblem(Entry));
     if (Entry.Kind === "inline-certificate")
@@ -216,7 +218,7 @@ const list = endpoint({
     if (Kind !== "") knownKind(Kind);
     if (Filter !== "" && Kind !== "service-defaults")
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
-    const passes = repeatedRowFilter(server, request, ServiceDefaults);
+    const passes = repeatedRowFilter({ server, caller }, request, ServiceDefaults);
     const filter = passes && ((entry: ConfigEntry): boolean => passes(entry as ServiceDefaults));
     const read = visibleEntries(caller, {
       kind: Kind,

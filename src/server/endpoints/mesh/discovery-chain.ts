@@ -13,6 +13,7 @@ import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { discoveryChain } from "../../mesh/discovery-chains.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { checkRowSize } from "../../namespaces/row-limits.ts";
 
 /** The kinds of a service's own entries that its chain shows. */
 const kinds = ["service-defaults", "service-router", "service-splitter", "service-resolver"] as const;
@@ -34,6 +35,10 @@ const get = endpoint({
         connectTimeoutNs: request.OverrideConnectTimeout,
       },
     };
+    checkRowSize(caller.scope, "the options of a discovery chain", {
+      before: null,
+      after: [wanted.datacenter, wanted.overrides],
+    });
     const read = (scope: Scope): ReadResult<CompiledDiscoveryChain> => {
       requireStoredRead(caller.authorizer, entriesOf(scope.coveredBy()), { service, kinds });
       return {

@@ -21,6 +21,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
 import { namespaceOf, quotaExceededText } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
+import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -184,6 +185,7 @@ async function write(
     if (entry === before) return;
     const isGone = entry === undefined;
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
+    if (!isGone) checkEntryLimits(scope, Entry);
     if (!isGone) checkGrowth(Entry, before);
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";

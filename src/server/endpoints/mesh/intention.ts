@@ -2,7 +2,7 @@
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { requirePermission, type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { mayOn, requireOn } from "../../../acl/qualified-permissions.ts";
-import { foldNamespace } from "../../../domain/namespaces.ts";
+import { foldNamespace, quotaExceededText } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, ownEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
@@ -27,7 +27,7 @@ import {
   withNamespaces,
 } from "../../config/intention-reads.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../../context.ts";
-import { servicesOfGateway } from "../../mesh/gateway-services.ts";
+import { servicesOfGateway, tenantGatewayIndex } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { withStableIndex, stableAcrossNamespaces } from "../../steady-read.ts";
 import { rowFilter } from "../filter.ts";
@@ -104,7 +104,7 @@ const list = endpoint({
   method: methods.intentionList,
   handle: async (server, request, caller) => {
     requireMesh(server);
-    const filter = rowFilter(server, request, Intention);
+    const filter = rowFilter({ server, caller }, request, Intention);
     const read = stableAcrossNamespaces(
       (scope) => ({
         index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
@@ -128,6 +128,9 @@ function stateOf(matches: readonly (readonly Intention[])[]): string {
   return JSON.stringify(rows);
 }
 
+/** Each name can match thousands of intentions. */
+const tenantNamesMax = 16;
+
 const match = endpoint({
   method: methods.intentionMatch,
   handle: async (server, request, caller) => {
@@ -138,6 +141,10 @@ const match = endpoint({
     const names = (Entries ?? []).map(({ Name, Namespace }) =>
       qualify(Namespace || caller.scope.namespace, Name),
     );
+    if (names.length > tenantNamesMax && caller.authorizer.tokenNamespace !== "")
+      throw new RpcError(
+        `${quotaExceededText}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
+      );
     for (const name of names) if (name !== "") requireOn(caller.authorizer, "intention:read", name);
     const read = withStableIndex(
       (scope) => ({
@@ -178,8 +185,10 @@ const aboutGateway = endpoint({
       const byNames = new Map(
         about.map((one) => [JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one]),
       );
-      const entriesIndex = names.size === 0 ? ownEntriesIndex(scope) : configEntriesIndex(scope);
-      return { value: [...byNames.values()], index: Math.max(index, entriesIndex) };
+      return {
+        value: [...byNames.values()],
+        index: tenantGatewayIndex(scope, gateway.Name) ?? Math.max(index, configEntriesIndex(scope)),
+      };
     };
     const stable = stableAcrossNamespaces(read, (rows) =>
       stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),

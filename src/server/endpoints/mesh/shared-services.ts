@@ -25,7 +25,7 @@ function listEndpoint<Row>(
   return endpoint({
     method,
     handle: async (server, request, caller) => {
-      const filter = repeatedRowFilter(server, request, row) ?? (() => true);
+      const filter = repeatedRowFilter({ server, caller }, request, row) ?? (() => true);
       const read = (scope: Scope): ReadResult<readonly Row[]> => {
         const { index, value } = list(scope);
         return { index, value: value.filter((one) => filter(one)) };

@@ -1,0 +1,63 @@
+/**
+ * Limits the requests of tokens outside the default namespace before they are parsed, since parsing cannot be sliced.
+ * Only a request above a limit has its token resolved.
+ */
+import type { Agent } from "../../agent/agent.ts";
+import { quotaExceededText } from "../../domain/namespaces.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { requestAuthorizer } from "../agent/agent-acl.ts";
+import { HttpError, type Route, type RoutedRequest } from "../types.ts";
+
+const urlLengthMax = 64 * 1024;
+const valuesMax = 4096;
+/** Fits the most operations that `limits.txn_max_ops` can allow. */
+const txnValuesMax = 8 * valuesMax;
+const rawBodyPatterns: readonly string[] = ["/v1/kv/", "/v1/event/fire/", "/v1/snapshot"];
+
+export function withTenantSizeLimits(agent: Agent, routes: readonly Route[]): readonly Route[] {
+  if (agent.access === undefined) return routes;
+  return routes.map((route): Route => {
+    const countMax = route.pattern === "/v1/txn" ? txnValuesMax : valuesMax;
+    const admitBody: Route["admitBody"] = (request, body) =>
+      body.length > countMax && countJsonValues(body) > countMax
+        ? refuseTenant(agent, request, `${countMax} JSON values`).then(() => body)
+        : body;
+    return {
+      ...route,
+      ...(!rawBodyPatterns.includes(route.pattern) && { admitBody }),
+      handle: (request, context) =>
+        request.path.length + request.search.length > urlLengthMax
+          ? refuseTenant(agent, request, `a URL of ${urlLengthMax} bytes`).then(() =>
+              route.handle(request, context),
+            )
+          : route.handle(request, context),
+    };
+  });
+}
+
+async function refuseTenant(agent: Agent, request: RoutedRequest, limit: string): Promise<void> {
+  try {
+    if ((await requestAuthorizer(agent, request)).tokenNamespace === "") return;
+  } catch (error) {
+    // The route decides whether it needs a valid token.
+    if (error instanceof ProconsulError) return;
+    throw error;
+  }
+  throw new HttpError(413, `${quotaExceededText}: a token outside the default namespace may send ${limit}`);
+}
+
+const ascii = { quote: 0x22, comma: 0x2c, bracket: 0x5b, backslash: 0x5c, brace: 0x7b } as const;
+
+/** Counts the commas and opening brackets outside of strings, since one of them precedes each value. */
+function countJsonValues(body: Uint8Array): number {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < body.length; at += 1) {
+    const byte = body[at];
+    if (byte === ascii.backslash) at += 1;
+    else if (byte === ascii.quote) isInString = !isInString;
+    else if (!isInString && (byte === ascii.comma || byte === ascii.bracket || byte === ascii.brace))
+      count += 1;
+  }
+  return count;
+}

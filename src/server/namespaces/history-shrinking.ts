@@ -1,0 +1,25 @@
+/** Keeps a namespace's histories within their allowance. A command cuts them, so older logs replay unchanged. */
+import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { exceedsHistoryAllowance } from "../../state/namespaces/history-allowance.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
+import type { RootContext } from "../context.ts";
+import { leaderController } from "../leader/controller.ts";
+import type { LeaderRoutine } from "../leader/leader-routine.ts";
+import { findOlderServer } from "../mixed-cluster.ts";
+
+export function historyShrinking(context: RootContext, log: Log): LeaderRoutine {
+  return leaderController(context, {
+    settle: async (scope) => {
+      if (
+        exceedsHistoryAllowance(scope) &&
+        findOlderServer(context, featureLevels.historyAllowance) === undefined
+      )
+        await propose(context.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }));
+    },
+    failed: (error) => log.warn("failed to shrink the histories of a namespace", { error: messageOf(error) }),
+  });
+}
