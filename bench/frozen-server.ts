@@ -10,15 +10,15 @@ import { Federation, type FreezeResult } from "../tools/torture/federation.ts";
 import { printHead, printRow } from "./support/table.ts";
 
 const { values } = parseArgs({
-  options: { seconds: { type: "string", default: "10" }, peer: { type: "string" } },
+  options: { seconds: { type: "string", default: "6" }, peer: { type: "string" } },
 });
 const load = { durationMs: Number(values.seconds) * 1_000, readIntervalMs: 250 };
-/** The agent's server is unknown. After the leader's freeze it may be either follower, so both are frozen in turn. */
+/** A caller may stay with any one server, so each of the three is frozen as a follower. */
 const cases = [
-  { name: "local leader", datacenter: "dc1", ranks: [0] },
-  { name: "local follower", datacenter: "dc1", ranks: [1, 2] },
-  { name: "remote leader", datacenter: "dc2", ranks: [0] },
-  { name: "remote follower", datacenter: "dc2", ranks: [1, 2] },
+  { name: "local leader", datacenter: "dc1", ranks: [0], stepsDown: false },
+  { name: "local follower", datacenter: "dc1", ranks: [1, 2, 0], stepsDown: true },
+  { name: "remote leader", datacenter: "dc2", ranks: [0], stepsDown: false },
+  { name: "remote follower", datacenter: "dc2", ranks: [1, 2, 0], stepsDown: true },
 ] as const;
 
 /** Prints a table, and returns the results by case. */
@@ -27,9 +27,9 @@ async function measure(program: string | undefined): Promise<readonly FreezeResu
   await federation.prepare();
   printHead([program ?? "Proconsul", "longest read, ms", "election, ms", "reads", "failed"]);
   const results: FreezeResult[] = [];
-  for (const { name, datacenter, ranks } of cases) {
+  for (const { name, ranks, ...target } of cases) {
     const rounds: FreezeResult[] = [];
-    for (const rank of ranks) rounds.push(await federation.freeze({ datacenter, rank, ...load }));
+    for (const rank of ranks) rounds.push(await federation.freeze({ rank, ...target, ...load }));
     const reads = rounds.flatMap((round) => round.reads);
     const outages = rounds.flatMap((round) => round.outages);
     const electionMs = outages.reduce((sum, { startMs, endMs }) => sum + endMs - startMs, 0);
