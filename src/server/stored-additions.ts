@@ -59,9 +59,9 @@ export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
     };
   if (contenders.scan(scope).size > 0)
     yield {
-      clause: "sessions hold or await a queued lock",
-      kind: "queued locks",
-      remedy: "Stop the users of fair locks and barriers.",
+      clause: "sessions hold or await a fair lock or a barrier",
+      kind: "fair locks",
+      remedy: 'Stop their users, such as "proconsul lock". GET /v1/locks/?recurse lists them.',
       level: featureLevels.coordination,
     };
   const entries = readConfigEntries(scope, "");

@@ -52,7 +52,7 @@ export function withCommitWatch(
       modifiedSeconds: Math.floor(clock.wallMs() / 1000),
     });
     const path = await storeLostWrites(raft, ID, archive);
-    log.error("the leader has lost committed entries: set this server's state aside before following it", {
+    log.error("the leader has lost committed entries: this server saved them in a snapshot", {
       from,
       through: Index,
       path,

@@ -14,7 +14,7 @@ and config entries that did not come from the primary datacenter.
     $ {program} operator resume-replication -dry-run
     $ {program} operator resume-replication before.snap
 
-With ACLs enabled, requires a management token.`,
+With ACLs enabled, requires a management token. Use the primary's, because the listed tokens stop working.`,
   flags: {
     ...clientFlags,
     datacenter: serverFlags.datacenter,

@@ -218,3 +218,14 @@ test("a secondary keeps what it wrote while it was its own primary", async () =>
   const token = await populate(site);
   expect((await follow(site, main)).guard.status().Objects).toEqual(labelsOf(token));
 });
+
+test("a paused token is listed with the start of its description, on one line", async () => {
+  const [main, site] = [await cluster(1), await cluster(2)];
+  const short = await site.token({ Description: "web\nshop" });
+  const long = await site.token({ Description: "x".repeat(1000) });
+  const { guard } = await follow(site, main);
+  expect(guard.status().Objects).toEqual([
+    `token ${short.AccessorID} "web\\nshop"`,
+    `token ${long.AccessorID} "${"x".repeat(60)}"...`,
+  ]);
+});

@@ -13,6 +13,8 @@ export interface RowDigest {
   readonly added?: string;
   /** Name of a policy or role. */
   readonly name?: string;
+  /** Description of a token, by which operators recognize it. */
+  readonly description?: string;
   /** Set on an anonymous token that has permissions. Every cluster has that token, with the same IDs. */
   readonly isCustomized?: boolean;
 }

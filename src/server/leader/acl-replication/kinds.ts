@@ -117,6 +117,7 @@ function tokenDigest(token: AclTokenListStub): RowDigest {
     namespace: Namespace,
     hash: Hash,
     added,
+    description: token.Description,
     isCustomized: AccessorID === anonymousId && hasGrants(token),
     ...(isShown ? { secret: SecretID } : {}),
   };

@@ -5,6 +5,15 @@ import type { LocalObject } from "../../federation/guard/guard.ts";
 import { differences, type RowDigest } from "./differences.ts";
 import type { ReplicatedKind } from "./kinds.ts";
 
+const descriptionLengthMax = 60;
+
+function displayNameOf({ id, name, description = "" }: RowDigest): string {
+  if (name !== undefined) return quoteGo(name);
+  if (description === "") return id;
+  const ellipsis = description.length > descriptionLengthMax ? "..." : "";
+  return `${id} ${quoteGo(description.slice(0, descriptionLengthMax))}${ellipsis}`;
+}
+
 /** Compares the rows of one namespace. `remote` is absent if that namespace is not replicated. */
 export function outcomesOf(
   kind: ReplicatedKind,
@@ -13,9 +22,9 @@ export function outcomesOf(
 ): readonly LocalObject[] {
   const local = kind.local(scope);
   const where = scope.namespace === "" ? "" : ` in namespace ${quoteGo(scope.namespace)}`;
-  const describe = ({ id, name }: RowDigest, outcome: LocalObject["outcome"]): LocalObject => ({
-    id,
-    label: `${kind.noun} ${name === undefined ? id : quoteGo(name)}${where}`,
+  const describe = (row: RowDigest, outcome: LocalObject["outcome"]): LocalObject => ({
+    id: row.id,
+    label: `${kind.noun} ${displayNameOf(row)}${where}`,
     outcome,
   });
   if (remote === undefined) return local.map((row) => describe(row, "skipped"));
