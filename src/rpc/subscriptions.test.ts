@@ -182,6 +182,17 @@ describe("a subscription", () => {
     expect(requests[0]).toMatchObject({ ServiceName: "db", PeerName: "east" });
   });
 
+  test("to another datacenter queries it, and sends only the instances whose content has changed", async () => {
+    const { rpc, requests } = served([
+      { index: 5, nodes: [instance("a"), instance("b")] },
+      { index: 5, nodes: [instance("a"), instance("b")] },
+      { index: 7, nodes: [instance("a"), instance("b", 2)] },
+    ]);
+    const call = new TestCall(encodeGrpcMessage(requestBytes({ datacenter: "dc2" })));
+    expect(await events(call, rpc)).toEqual(["5 +a(1) +b(1)", "5 end of snapshot", "7 +b(2)", "end 0 "]);
+    expect(requests[0]).toMatchObject({ Datacenter: "dc2" });
+  });
+
   test("of a service without instances is an empty snapshot", async () => {
     const { rpc } = served([{ index: 1, nodes: [] }]);
     const call = new TestCall(encodeGrpcMessage(requestBytes({ topic: 2 })));
@@ -214,11 +225,6 @@ describe("a subscription", () => {
       name: "another topic",
       body: encodeGrpcMessage(requestBytes({ topic: 8 })),
       status: grpcStatus.invalidArgument,
-    },
-    {
-      name: "another datacenter",
-      body: encodeGrpcMessage(requestBytes({ datacenter: "dc2" })),
-      status: grpcStatus.unknown,
     },
     { name: "no message", body: new Uint8Array(3), status: grpcStatus.invalidArgument },
   ])("to $name is refused", async ({ body, status }) => {

@@ -1,12 +1,12 @@
 /**
  * Streams service health to subscribers: a snapshot, then incremental changes.
  *
- * A subscription is a loop of blocking queries. Each result is diffed against the previous one by row identity, so
+ * A subscription is a loop of blocking queries. Each result is diffed against the previous one, so
  * subscribers see the same states in the same order as a blocking query. Source: Consul 1.16's subscribe service and
  * materialized views.
  */
+import { isSameValue } from "../lib/collections/same-value.ts";
 import { encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
-import { noPathToDatacenter } from "../wire/rpc/error-text.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { healthServiceNodes } from "../wire/rpc/methods.ts";
 import { ServiceSpecificRequest, type CheckServiceNode } from "../wire/structs/catalog.ts";
@@ -37,18 +37,14 @@ export async function serveSubscription(
   message: Uint8Array,
 ): Promise<void> {
   const request = decodeSubscribeRequest(message);
-  const refusal = refusalOf(deps, request);
+  const refusal = refusalOf(request);
   if (refusal !== undefined) return call.end(refusal.status, refusal.text);
   await subscribe(deps, call, request);
 }
 
 function refusalOf(
-  { datacenter }: SubscriptionDeps,
   request: SubscribeRequest,
 ): { readonly status: number; readonly text: string } | undefined {
-  if (request.datacenter !== "" && request.datacenter !== datacenter) {
-    return { status: grpcStatus.unknown, text: noPathToDatacenter };
-  }
   const isKnown = Object.values<number>(subscribeTopic).includes(request.topic);
   if (!isKnown || request.wildcard || request.key === "") {
     return {
@@ -60,7 +56,7 @@ function refusalOf(
 }
 
 async function subscribe(
-  { rpc, revisionOf }: SubscriptionDeps,
+  { rpc, revisionOf, datacenter }: SubscriptionDeps,
   call: GrpcCall,
   request: SubscribeRequest,
 ): Promise<void> {
@@ -75,6 +71,8 @@ async function subscribe(
     // Every server serves its own subscribers.
     AllowStale: true,
   });
+  // Consul agents subscribe to other datacenters at their own servers, and `rpc` forwards the queries.
+  const isSame = (request.datacenter || datacenter) === datacenter ? hasSameRows : isSameValue;
   let sent: Instances = new Map();
   let seenRevision: string | undefined;
   for (let seenIndex = 0; ;) {
@@ -93,7 +91,7 @@ async function subscribe(
     const isResumed = isFirst && request.index === index;
     if (isFirst && !isResumed && request.index > 0) await send({ kind: "newSnapshotToFollow", index });
     if (!isResumed) {
-      const changes = differences(sent, present);
+      const changes = differences(sent, present, isSame);
       for (let at = 0; at < changes.length; at += batchMax) {
         await send({ kind: "changes", index, changes: changes.slice(at, at + batchMax) });
       }
@@ -111,7 +109,11 @@ function byId(instances: readonly CheckServiceNode[]): Instances {
 }
 
 /** Returns the changes that turn `before` into `after`. */
-function differences(before: Instances, after: Instances): readonly InstanceChange[] {
+function differences(
+  before: Instances,
+  after: Instances,
+  isSame: typeof hasSameRows,
+): readonly InstanceChange[] {
   const changes: InstanceChange[] = [];
   for (const [id, instance] of after) {
     const known = before.get(id);
@@ -121,8 +123,8 @@ function differences(before: Instances, after: Instances): readonly InstanceChan
   return changes;
 }
 
-/** Rows are immutable, so identity implies equal content. */
-function isSame(a: CheckServiceNode, b: CheckServiceNode): boolean {
+/** Local rows are immutable, so identity implies equal content. */
+function hasSameRows(a: CheckServiceNode, b: CheckServiceNode): boolean {
   const [mine, theirs] = [a.Checks ?? [], b.Checks ?? []];
   return (
     a.Node === b.Node &&
