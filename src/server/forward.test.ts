@@ -11,12 +11,13 @@ import { RpcPool, serverPoolOptions } from "../rpc/rpc-pool.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { archiveTools } from "../client/operator/archive-tools.ts";
 import { StateStore } from "../state/store/store.ts";
-import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
+import { RpcAbandonedError, RpcConnectionError, tryLaterText } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet, statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { DirEntry, KeyRequest, KVSRequest } from "../wire/structs/kv.ts";
 import { kvEndpoints } from "./endpoints/kv/kv.ts";
+import { RateLimitedError } from "./request-limits.ts";
 import { Server } from "./server.ts";
 import { Snapshots, type SnapshotForwarder } from "./endpoints/snapshot.ts";
 import { statusEndpoints } from "./endpoints/status.ts";
@@ -74,14 +75,15 @@ interface TestServer {
 class Cluster {
   readonly network = new MemoryNet();
   readonly clock = new ManualClock();
+  random = (_limit: number): number => 0;
 
   async add(host: string, role: Partial<ConsensusStatus>): Promise<TestServer> {
-    const { clock } = this;
+    const { clock, random } = this;
     const store = new StateStore();
     const consensus = new RoleConsensus(stateMachine(store));
     consensus.role = role;
     const pool = new RpcPool({ net: this.network.host(host), clock }, serverPoolOptions);
-    const context = { ...testContext(store, consensus), clock };
+    const context = { ...testContext(store, consensus), clock, random };
     const server = new Server(
       context,
       [...kvEndpoints, ...statusEndpoints],
@@ -217,6 +219,22 @@ describe("without a leader", () => {
     await cluster.clock.pass(1_000);
     expect(await call).toBe(true);
     expect((await next.server.call(kvsGet, read())).Entries).toHaveLength(1);
+  });
+
+  test("a follower retries a write over the leader's rate limit, up to the hold timeout", async () => {
+    const cluster = new Cluster();
+    cluster.random = (limit) => limit - 1;
+    const { consensus } = await cluster.add("10.0.0.1", leaderStatus);
+    const { server } = await cluster.add("10.0.0.2", followerStatus);
+    consensus.failure = new RateLimitedError(tryLaterText);
+    const early = failure(server.call(kvsApply, write("one")));
+    await cluster.clock.pass(6_000);
+    const late = failure(server.call(kvsApply, write("two")));
+    await cluster.clock.pass(2_000);
+    consensus.failure = undefined;
+    await cluster.clock.pass(1_000);
+    expect(String(await early)).toEndWith(tryLaterText);
+    expect(await late).toBe("no failure");
   });
 
   test("a request that another server already held is not held again", async () => {

@@ -15,7 +15,13 @@ import {
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
-import { mayRetry, noPathToDatacenter, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
+import {
+  mayRetry,
+  noPathToDatacenter,
+  RpcAbandonedError,
+  tryLaterText,
+  wasInFlight,
+} from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
@@ -387,5 +393,7 @@ function isTransferring(error: unknown): boolean {
 /** Returns true if the failed request had no effect and can be retried. */
 function isRetryable(error: unknown, isRead: boolean): boolean {
   if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
+  // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
+  if (error instanceof RpcError && error.message.endsWith(tryLaterText)) return true;
   return mayRetry(error, isRead) || (isRead && error instanceof LeadershipLostError);
 }
