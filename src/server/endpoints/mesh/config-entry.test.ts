@@ -207,6 +207,15 @@ describe("config entries", () => {
     expect(
       decodeMsgpack(methods.configEntryList.reply, encodeMsgpack(methods.configEntryList.reply, some)),
     ).toEqual(some);
+    const filtered = async (Filter: string): Promise<unknown> =>
+      (
+        await server.call(
+          methods.configEntryList,
+          ConfigEntryQuery.make({ Kind: "service-defaults", Filter }),
+        )
+      ).Entries;
+    expect(await filtered('Namespace == "default"')).toEqual(all.Entries.slice(-1));
+    expect(await filtered('Namespace != "default"')).toEqual([]);
   });
 
   test("require the write permission of their kind and are filtered on reads", async () => {

@@ -1,5 +1,5 @@
 /** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
-import { namespaceOf } from "../../../domain/namespaces.ts";
+import { defaultNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import {
   configEntriesIndex,
   entryRows,
@@ -219,7 +219,10 @@ const list = endpoint({
     if (Filter !== "" && Kind !== "service-defaults")
       throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
     const passes = repeatedRowFilter({ server, caller }, request, ServiceDefaults);
-    const filter = passes && ((entry: ConfigEntry): boolean => passes(entry as ServiceDefaults));
+    const filter =
+      passes &&
+      ((entry: ConfigEntry): boolean =>
+        passes({ ...(entry as ServiceDefaults), Namespace: entry.Namespace || defaultNamespace }));
     const read = visibleEntries(caller, {
       kind: Kind,
       allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
