@@ -4,7 +4,7 @@ import type { MemberPool } from "../../ports/members.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { ServerCaller } from "../../rpc/call-server.ts";
 import { RemoteDatacenters, remoteWaitMs } from "../../rpc/failover/remote-datacenters.ts";
-import { serverMembers } from "../../server/known-servers.ts";
+import { serverMembers, type ServerMember } from "../../server/known-servers.ts";
 import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { connectCaRoots, connectCaSignIntermediate } from "../../wire/rpc/connect-ca-methods.ts";
@@ -30,14 +30,17 @@ export function remoteDatacenters(
   wan: Pick<MemberPool, "members"> | undefined,
 ): RemoteDatacenters {
   const picks = rng.fork("datacenters");
+  const membersOf = (datacenter: string): readonly ServerMember[] =>
+    (wan === undefined ? [] : serverMembers(wan)).filter(({ info }) => info.datacenter === datacenter);
   return new RemoteDatacenters({
     ...caller,
     clock,
     random: (limit) => picks.below(limit),
     serversOf: (datacenter) =>
-      (wan === undefined ? [] : serverMembers(wan))
-        .filter(({ member, info }) => member.status === "alive" && info.datacenter === datacenter)
+      membersOf(datacenter)
+        .filter(({ member }) => member.status === "alive")
         .map(({ info }) => info),
+    isKnown: (datacenter) => membersOf(datacenter).some(({ member }) => member.status !== "left"),
   });
 }
 

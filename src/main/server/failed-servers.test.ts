@@ -233,5 +233,7 @@ test("a frozen datacenter is failing, and its calls end when gossip declares it 
   expect([await after(1_000), datacenters.isFailing("dc1")]).toEqual(["pending", true]);
   for (const member of members) member.status = "failed";
   expect(await after(100)).toContain("the server stopped responding");
+  expect(await send(kvsGet)(0)).toBe("Remote DC has no server currently reachable");
+  for (const member of members) member.status = "left";
   expect(await send(kvsGet)(0)).toBe("No path to datacenter");
 });

@@ -1,7 +1,7 @@
 /** Chooses the server for every call to another datacenter, including prepared queries, replication and snapshots. */
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { noPathToDatacenter } from "../../wire/rpc/error-text.ts";
+import { datacenterDownText, noPathToDatacenter } from "../../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import type { ServerCaller } from "../call-server.ts";
 import { withWaitSpent, type ReadRequest } from "../replica-reads.ts";
@@ -17,6 +17,8 @@ export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
   /** Returns the servers that are alive in the WAN pool. */
   serversOf(datacenter: string): readonly RpcServer[];
+  /** Reports whether the WAN pool has a server of the datacenter that has not left, even a failed one. */
+  isKnown(datacenter: string): boolean;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
 }
@@ -63,15 +65,20 @@ export class RemoteDatacenters {
 
   #choiceIn(datacenter: string): ServerChoice {
     const { clock, serversOf } = this.#deps;
-    return { clock, servers: () => serversOf(datacenter), choose: (servers) => this.#choose(servers) };
+    return {
+      clock,
+      servers: () => serversOf(datacenter),
+      choose: (servers) => this.#choose(datacenter, servers),
+    };
   }
 
   /** Picks a random server, and a failed one only if there is no other. */
-  #choose(servers: readonly RpcServer[]): RpcServer {
+  #choose(datacenter: string, servers: readonly RpcServer[]): RpcServer {
     const healthy = this.#monitor.healthy(servers);
     const candidates = healthy.length > 0 ? healthy : servers;
     const chosen = candidates[this.#deps.random(Math.max(1, candidates.length))];
-    if (chosen === undefined) throw new RpcError(noPathToDatacenter);
+    if (chosen === undefined)
+      throw new RpcError(this.#deps.isKnown(datacenter) ? datacenterDownText : noPathToDatacenter);
     return chosen;
   }
 }

@@ -11,6 +11,8 @@ import { PermissionDeniedError, RpcError } from "./method.ts";
 
 /** Clients match on these messages. */
 export const noPathToDatacenter = "No path to datacenter";
+/** The datacenter is known but down. DNS answers SERVFAIL for this, and NXDOMAIN for `noPathToDatacenter`. */
+export const datacenterDownText = "Remote DC has no server currently reachable";
 export const noServersText = "No known Consul servers";
 export const tryOtherServerText = "rate limit exceeded, try again later or against a different server";
 export const tryLaterText =
