@@ -19,32 +19,25 @@ test.each(["entries", "snapshot"])(
     const joins = servers.map(({ address }) => `-retry-join=${address}`);
     const restart = ({ name, host }: ClusterAgent): ClusterAgent =>
       cluster.start({ name, host, args: ["-server", ...joins, ...fast(cluster), ...settings] });
-    const termOf = async (agent: ClusterAgent): Promise<number> =>
-      Number((await agent.json<{ Stats: { raft: { term: string } } }>("/v1/agent/self")).Stats.raft.term);
     await write(servers[0]!, "before", "1");
     for (const one of servers)
       await until("a complete log", async () => (await one.send("/v1/agent/ready")).status === 200);
     const leader = await leaderOf(servers[0]!);
     const a = servers.find(({ address }) => leader.startsWith(`${address}:`))!;
     const [b, c] = servers.filter((one) => one !== a) as [ClusterAgent, ClusterAgent];
-    await c.end("SIGKILL");
-    b.signal("SIGSTOP");
+    await c.end("SIGTERM");
+    await b.end("SIGTERM");
     cpSync(b.dataDir, `${b.dataDir}.old`, { recursive: true });
-    b.signal("SIGCONT");
+    // The copy misses this election, so its next term would be the same.
+    await until("no leader", async () => (await a.json("/v1/status/leader")) === "");
+    const original = restart(b);
     for (let at = 0; at < 50; at += 1) await write(a, `lost/${at}`, "1");
-    const lostTerm = await termOf(a);
     await a.end("SIGTERM");
-    await b.end("SIGKILL");
+    await original.end("SIGKILL");
     rmSync(b.dataDir, { recursive: true });
     renameSync(`${b.dataDir}.old`, b.dataDir);
     const others = [restart(b), restart(c)];
     await write(b, "after", "1");
-    // On a busy host, the copy may have missed an election.
-    await until("a later term", async () => {
-      if ((await termOf(b)) > lostTerm) return true;
-      await b.send("/v1/operator/raft/transfer-leader", { method: "POST" });
-      return false;
-    });
     if (sent === "snapshot") {
       for (let at = 0; at < 80; at += 1) await write(b, `later/${at}`, "1");
       for (const one of others)

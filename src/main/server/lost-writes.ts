@@ -5,7 +5,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Consensus, StateMachine } from "../../ports/consensus.ts";
-import { CommitWatchingStore, type CommitWatchDeps } from "../../raft/node/commit-watch.ts";
+import { CommitWatchingStore, unusedTermAfter, type CommitWatchDeps } from "../../raft/node/commit-watch.ts";
 import { replayAll } from "../../raft/node/recovery.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
@@ -13,6 +13,7 @@ import { historyIdOf } from "../../server/leader/history-id.ts";
 import { recordTermStarts } from "../../server/quorum/term-starts.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { writeArchive } from "../../wire/snapshot/archive.ts";
+import { knownVotersOf } from "./former-cluster.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { withSnapshotWatch } from "./snapshot-watch.ts";
 
@@ -32,12 +33,12 @@ export function withCommitWatch(
   deps: ServerDeps,
   stores: Stores,
   { status, machineOf }: WatchedNode,
-): Stores {
+): { readonly stores: Stores; readonly firstTermMin?: number | undefined } {
   const { clock } = deps;
   const { store } = stores;
   const log = deps.log.named("server.raft");
   const raft = raftFolderOf(deps);
-  if (raft === undefined) return stores;
+  if (raft === undefined) return { stores };
   const save = async (from: number, historyId?: string): Promise<void> => {
     const [Index, Term] = [store.lastIndex, store.termAt(store.lastIndex) ?? 0];
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
@@ -60,16 +61,20 @@ export function withCommitWatch(
     });
   };
   try {
-    const watching = new CommitWatchingStore({ store, clock, status, save, marker: openCommitMarker(raft) });
+    const marker = openCommitMarker(raft);
+    const watching = new CommitWatchingStore({ store, clock, status, save, marker });
     const snapshots = withSnapshotWatch(stores.snapshots, {
       save,
       committedAtRisk: (end) => watching.committedAtRisk(end),
     });
-    return { ...stores, store: watching, snapshots };
+    // A server that is left alone no longer updates its marker.
+    const mark = (knownVotersOf(deps)?.length ?? 1) > 0 ? marker.atStart : undefined;
+    const firstTermMin = mark && unusedTermAfter(mark, clock.wallMs());
+    return { stores: { ...stores, store: watching, snapshots }, firstTermMin };
   } catch (error) {
     // A server must start on a full disk too.
     log.warn("failed to open the commit marker", { error: messageOf(error) });
-    return stores;
+    return { stores };
   }
 }
 

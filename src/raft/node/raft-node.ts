@@ -51,6 +51,8 @@ export interface RaftNodeOptions {
   readonly bootstrap?: readonly ConsensusServer[];
   /** See `RaftStart`. */
   readonly wasMember?: boolean;
+  /** See `RaftStart`. */
+  readonly firstTermMin?: number | undefined;
   /** The damage for which the stores were replaced by empty ones, if they just were. */
   readonly damage?: string | undefined;
   /** Called when the node stops on a fatal error. */
@@ -403,6 +405,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
     hardState: store.hardState,
     snapshot,
     wasMember: options.wasMember,
+    firstTermMin: options.firstTermMin,
     nowMs: clock.monotonicMs(),
   });
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
