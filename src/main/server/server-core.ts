@@ -2,14 +2,14 @@
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
-import { hostPort, type NetListener } from "../../lib/net.ts";
+import { hostPort } from "../../lib/net.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
 import type { RemoteDatacenters } from "../../rpc/failover/remote-datacenters.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { LeaderForwarder } from "../../rpc/leader-forwarder.ts";
-import { RpcListener } from "../../rpc/rpc-server.ts";
+import type { RpcListener } from "../../rpc/rpc-server.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { remoteDatacenters } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
@@ -79,26 +79,15 @@ export async function startServerCore(given: ServerCoreDeps): Promise<AgentCore>
   if (external !== undefined) opened.add(() => external.close());
   const deps = { ...given, external, logTag: external?.logTag };
   try {
-    let rpcListener: RpcListener | undefined;
-    const listener: NetListener = await net.listen(config.addresses.rpcBind, (connection) => {
-      // Drop connections during startup. Peers retry.
-      if (rpcListener === undefined) connection.destroy();
-      else rpcListener.accept(connection);
-    });
-    opened.add(() => listener.close());
+    // Fail before gossip and Raft start if the port is taken.
+    const probe = await net.listen(config.addresses.rpcBind, (connection) => connection.destroy());
+    await probe.close();
     const lan = await openLanPool(deps);
     opened.add(() => lan.shutdown());
     const federation = openGatewayFederation(deps);
     const wan = await openWanPool({ ...deps, net: federation?.net ?? net });
     if (wan !== undefined) opened.add(() => wan.shutdown());
-    return await assemble(deps, {
-      lan,
-      wan,
-      federation,
-      opened,
-      listener,
-      opens: (openedListener) => (rpcListener = openedListener),
-    });
+    return await assemble(deps, { lan, wan, federation, opened });
   } catch (error) {
     await opened.closeAll();
     throw error;
@@ -111,13 +100,11 @@ interface Transports {
   /** Absent where datacenters reach each other without mesh gateways. */
   readonly federation: GatewayFederation | undefined;
   readonly opened: Opened;
-  readonly listener: NetListener;
-  opens(rpcListener: RpcListener): void;
 }
 
 async function assemble(
   deps: ServerCoreDeps & Pick<ServerDeps, "external">,
-  { lan, wan, federation, opened, listener, opens }: Transports,
+  { lan, wan, federation, opened }: Transports,
 ): Promise<AgentCore> {
   const { config, clock, log, tls } = deps;
   const bound = fromBindAddress(deps.net, config);
@@ -162,7 +149,9 @@ async function assemble(
   const rpcListener = openRpcPort(deps, { ...handlers, retention: store.retention });
   opened.add(() => rpcListener.close());
   if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, store));
-  opens(rpcListener);
+  // Listen last: callers retry a write after a refused connection, but not after a dropped one.
+  const listener = await rpcListener.listen(deps.net, config.addresses.rpcBind);
+  opened.add(() => listener.close());
   for (const task of startTasks(deps, running, { lan, wan, pool })) opened.adopt(task);
   return {
     rpc: limitedService(service, limiter),
