@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority, type TestAuthority } from "../../src/runtime/tls/testing/authority.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { productionWanGossip, startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { envoyVersions, haveEnvoy } from "../support/envoy.ts";
 import { Mesh } from "../support/mesh.ts";
 import { program } from "../support/program.ts";
@@ -78,7 +78,9 @@ test(
     const relay = await openRelay((datacenter) => serverPorts.get(datacenter) ?? 0, serverNames);
     const { port: Port } = relay.address() as AddressInfo;
     const start = async (datacenter: string, gateway?: string): Promise<AgentProcess> => {
-      const agent = await startAgent([program], { extra: [await files.flagFor(datacenter, gateway)] });
+      const agent = await startAgent([program], {
+        extra: [productionWanGossip, await files.flagFor(datacenter, gateway)],
+      });
       serverPorts.set(datacenter, Number(new URL(agent.httpUrl).port) + 2);
       return agent;
     };

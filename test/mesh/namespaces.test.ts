@@ -1,7 +1,7 @@
 /** The mesh across namespaces, with real Envoys at a client agent. Each namespace has a `web` or a `db`. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { freePortRun } from "../../tools/free-ports.ts";
-import { type AgentProcess, startAgent } from "../support/agent-process.ts";
+import { type AgentProcess, productionWanGossip, startAgent } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { haveEnvoy } from "../support/envoy.ts";
 import { type CallResult, type Entry, Mesh, type ServiceReply } from "../support/mesh.ts";
@@ -32,7 +32,7 @@ describe.skipIf(envoy === undefined)("a mesh with namespaces", () => {
   let server: AgentProcess | undefined;
 
   beforeAll(async () => {
-    server = await startAgent();
+    server = await startAgent(undefined, { extra: [productionWanGossip] });
     await mesh.startClientOf(server);
     for (const Name of ["a", "b"]) await mesh.api("/namespace", { Name });
     for (const entry of [http("a", "db"), http("b", "db"), http("b", "old")])

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { createSign, generateKeyPairSync, randomUUID } from "node:crypto";
 import { Resolver } from "node:dns/promises";
-import { type AgentProcess, startAgent } from "../support/agent-process.ts";
+import { type AgentProcess, productionWanGossip, startAgent } from "../support/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { podToken, startMockKubernetes } from "../support/mocks/mock-kubernetes.ts";
 import { program } from "../support/program.ts";
@@ -21,7 +21,7 @@ beforeAll(async () => {
     '-hcl=primary_datacenter = "dc1"',
     ...["lan", "wan"].map((pool) => `-hcl=gossip_${pool} { probe_interval = "5s", probe_timeout = "3s" }`),
   ];
-  server = await startAgent([program], { extra: common });
+  server = await startAgent([program], { extra: [...common, productionWanGossip] });
   const port = Number(new URL(server.httpUrl).port);
   const preferring = "-hcl=dns_config { prefer_namespace = true }";
   client = await startAgent([program], {
@@ -30,7 +30,7 @@ beforeAll(async () => {
   });
   secondary = await startAgent([program], {
     nodeName: "n2",
-    extra: [...common, "-datacenter=dc2", `-retry-join-wan=127.0.0.1:${port + 4}`],
+    extra: [...common, productionWanGossip, "-datacenter=dc2", `-retry-join-wan=127.0.0.1:${port + 4}`],
   });
   root = new ApiCaller(client, secret);
 });
