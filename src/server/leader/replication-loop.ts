@@ -1,4 +1,8 @@
-/** The loop that replicates one kind of data from the primary datacenter. */
+/**
+ * The loop that replicates one kind of data from the primary datacenter.
+ *
+ * Users' objects are listed at the primary's leader: a lagging follower's list would delete new ones and undo changes.
+ */
 import { Backoff } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -12,8 +16,6 @@ const retryPolicy = { firstMs: 2000, maxMs: 64_000 };
 export interface Round {
   /** The primary's index up to which all is replicated; 0: the listing must not block. */
   readonly seenIndex: number;
-  /** `false` while a writer waits for this round: only the primary's leader is sure to have the write. */
-  readonly allowStale: boolean;
   /** Aborts the blocking listing: at the end of leadership, and when a writer waits for a new round. */
   readonly listing: AbortSignal;
   /** Aborts at the end of leadership. */
@@ -72,11 +74,10 @@ export async function runReplicationLoop(
     interrupt = new AbortController();
     startMs = clock.monotonicMs();
     const release = requests.begin(interrupt);
-    const allowStale = release === undefined;
     // A requested round does not block, and runs to its end, or a stream of writers would starve it.
-    const [sent, listing] = allowStale ? [seenIndex, interrupt.signal] : [0, signal];
+    const [sent, listing] = release === undefined ? [seenIndex, interrupt.signal] : [0, signal];
     try {
-      const index = await round({ seenIndex: sent, allowStale, listing, signal });
+      const index = await round({ seenIndex: sent, listing, signal });
       backoff.reset();
       return nextIndex(sent, index);
     } catch (error) {

@@ -75,15 +75,18 @@ interface Leader {
 async function follow(
   site: AclWorld,
   main: AclWorld,
-  { isConsul = false, isGuarded = true } = {},
+  { isConsul = false, isGuarded = true, staleSource = main } = {},
 ): Promise<Leader> {
   const { clock, store } = site;
   const mainServer = new Server(main.context, serverEndpoints());
+  const follower = new Server(staleSource.context, serverEndpoints());
+  const serverFor = (request: unknown): Server =>
+    (request as { readonly AllowStale?: boolean }).AllowStale === true ? follower : mainServer;
   const wan: Rpc = {
     call: (method, request, signal) =>
       isConsul && method.name === operatorHistoryOrigin.name
         ? Promise.reject(new RpcError(`rpc: can't find method ${method.name}`))
-        : mainServer.call(method, request, signal),
+        : serverFor(request).call(method, request, signal),
   };
   const primary = new WriteThrough({ primary: wan, clock });
   const shared = { log: silentLog, primary, primaryDatacenter: "dc1", token: () => rootSecret };
@@ -228,4 +231,12 @@ test("a paused token is listed with the start of its description, on one line", 
     `token ${short.AccessorID} "web\\nshop"`,
     `token ${long.AccessorID} "${"x".repeat(60)}"...`,
   ]);
+});
+
+test("a lagging server of the primary deletes nothing", async () => {
+  const [main, lagging, site] = [await cluster(1), await cluster(1), await cluster(2)];
+  await populate(main);
+  (await follow(site, main)).stop();
+  await follow(site, main, { staleSource: lagging });
+  expect(contentsOf(site)).toEqual(contentsOf(main));
 });

@@ -25,7 +25,6 @@ import type { Scope } from "../../../state/store/scope.ts";
 export interface PrimaryQuery {
   readonly Datacenter: string;
   readonly Token: string;
-  readonly AllowStale: boolean;
 }
 
 export interface RemoteRows {

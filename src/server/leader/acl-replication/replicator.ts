@@ -106,9 +106,9 @@ export class AclReplicator {
 
   /** Runs one round and returns the replicated index. Rejects if any write fails. */
   async #round(kind: ReplicatedKind, round: Round): Promise<number> {
-    const { seenIndex, allowStale, listing, signal } = round;
+    const { seenIndex, listing, signal } = round;
     const { context, primary, primaryDatacenter: Datacenter } = this.#deps;
-    const request: PrimaryQuery = { Datacenter, Token: this.#deps.token(), AllowStale: allowStale };
+    const request: PrimaryQuery = { Datacenter, Token: this.#deps.token() };
     const tenants = namespaceScopes(context.store).filter(
       ({ namespace }) => namespace !== "" && getNamespace(context.store, namespace)?.SourceIndex !== 0,
     );
@@ -132,7 +132,7 @@ export class AclReplicator {
           outcomesOf(kind, scope, scope.namespace === "" ? there.digests : byNamespace.get(scope.namespace)),
         ),
     });
-    if (held === undefined) return this.#round(kind, { ...round, seenIndex: 0, allowStale: false });
+    if (held === undefined) return this.#round(kind, { ...round, seenIndex: 0 });
     await this.#copy(kind, { store: context.store, request, there, held }, signal);
     if (all === undefined) return there.index;
     const failures: Error[] = [];
@@ -162,9 +162,7 @@ export class AclReplicator {
         .filter(({ id }) => !held.has(id))
         .map((digest) => (hasOlderServer ? { ...digest, added: "" } : digest));
     const { deletions, updates } = differences(storable(kind.local(store)), storable(there.digests));
-    // Fetch from the leader: another follower may lag behind the one that listed the rows.
-    const fresh = { ...request, AllowStale: false };
-    const writes = updates.length === 0 ? [] : await kind.fetch(primary, fresh, updates);
+    const writes = updates.length === 0 ? [] : await kind.fetch(primary, request, updates);
     for (let at = 0; at < deletions.length && !signal.aborted; at += deletionsMax) {
       unlessRefused(await kind.remove(consensus, deletions.slice(at, at + deletionsMax)));
     }

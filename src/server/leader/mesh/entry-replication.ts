@@ -68,7 +68,6 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
   const request = ConfigEntryListAllRequest.make({
     Datacenter: context.settings.primaryDatacenter,
     Token: token(),
-    AllowStale: round.allowStale,
     MinQueryIndex: round.seenIndex,
     Kinds: copiedKinds,
   });
@@ -93,7 +92,7 @@ async function replicateEntries(deps: EntryReplicationDeps, round: Round): Promi
     signal,
     compare: () => outcomesOf(readConfigEntries(context.store, ""), listed, isPart),
   });
-  if (held === undefined) return replicateEntries(deps, { ...round, seenIndex: 0, allowStale: false });
+  if (held === undefined) return replicateEntries(deps, { ...round, seenIndex: 0 });
   await converge(
     deps,
     { signal, held },
