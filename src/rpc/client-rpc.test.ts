@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { NoLeaderError } from "../ports/consensus.ts";
+import { pause } from "../lib/async/pause.ts";
+import { millisecondNs } from "../lib/duration.ts";
 import { silentLog } from "../lib/log.ts";
 import { type Metrics, noMetrics } from "../lib/metrics.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
@@ -193,4 +195,25 @@ test.each([
   await failing;
   expect(counted).toContain("client.rpc.failed");
   expect(counted.includes("client.rpc.unavailable")).toBe(isCounted);
+});
+
+test("a retried blocking query ends when its wait is over", async () => {
+  let callCount = 0;
+  const blocking: TestRpcServer = await startTestRpcServer({
+    methods: [
+      testMethod(kvsGet, async ({ MaxQueryTime }) => {
+        const isFirst = (callCount += 1) === 1;
+        await pause(blocking.clock, isFirst ? 5_000 : MaxQueryTime / millisecondNs);
+        if (isFirst) throw new NoLeaderError();
+        return IndexedDirEntries.make({ Index: 3 });
+      }),
+    ],
+  });
+  const startMs = blocking.clock.monotonicMs();
+  const request = KeyRequest.make({ MinQueryIndex: 3, MaxQueryTime: 10_000 * millisecondNs });
+  const tookMs = client(blocking, [blocking.server])
+    .call(kvsGet, request)
+    .then(() => blocking.clock.monotonicMs() - startMs);
+  await blocking.clock.pass(20_000);
+  expect(await tookMs).toBeWithin(10_000, 10_500);
 });

@@ -24,6 +24,7 @@ import {
 import { isIdempotent, type MethodKind, type Rpc, type RpcMethod } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
+import { withWaitSpent } from "../domain/wait-spent.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
 import { isServerFailure, type ServerCaller } from "./call-server.ts";
@@ -147,7 +148,8 @@ export class ClientRpc implements Rpc {
     const { method, request, signal } = call;
     const { servers, clock, log, metrics, timeouts } = this.#deps;
     const timeoutMs = callTimeoutMs(request, timeouts);
-    let sinceMs = clock.monotonicMs();
+    const firstMs = clock.monotonicMs();
+    let sinceMs = firstMs;
     const tried = new Set<string>();
     for (let attempt = 1; ; attempt += 1) {
       const server =
@@ -166,7 +168,8 @@ export class ClientRpc implements Rpc {
           this.#monitor.call(server, { method, request: variant, signal, timeoutMs, onDependency });
         const isInDoubt =
           method.kind === "read" && this.#indexes.isInDoubt(request, { isRetry: attempt > 1 });
-        const reply = await (isInDoubt ? this.#indexes.query(request, send) : send(request));
+        const rest = attempt === 1 ? request : withWaitSpent(request, startMs - firstMs);
+        const reply = await (isInDoubt ? this.#indexes.query(rest, send) : send(rest));
         return withConsistency(reply, request);
       } catch (error) {
         if (signal?.aborted === true) throw error;

@@ -6,7 +6,8 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { secondNs } from "../lib/duration.ts";
-import { withWaitSpent, type ReadRequest } from "./replica-reads.ts";
+import { withWaitSpent } from "../domain/wait-spent.ts";
+import type { ReadRequest } from "./replica-reads.ts";
 
 /** Not 0, so that a caller that never lowers its index does not spin. */
 const firstWaitNs = secondNs;

@@ -5,9 +5,9 @@
  * is replaced by the leader's, or by the error that there is no leader.
  */
 import type { Clock } from "../lib/clock.ts";
-import { millisecondNs } from "../lib/duration.ts";
 import { messageOf } from "../lib/errors.ts";
 import { isIdempotent, type RpcMethod } from "../wire/rpc/method.ts";
+import { withWaitSpent } from "../domain/wait-spent.ts";
 import { isServerFailure } from "./call-server.ts";
 import { callTimeoutMs, type CallTimeouts } from "./call-timeout.ts";
 import { withConsistency } from "./consistency.ts";
@@ -103,11 +103,4 @@ async function sendToReplica<Q, R>(
   } finally {
     signal?.removeEventListener("abort", abort);
   }
-}
-
-/** Shortens a blocking query's wait, so that the fallback ends when the client expects it to. */
-export function withWaitSpent<Q>(request: Q, spentMs: number): Q {
-  const { MaxQueryTime = 0 } = request as ReadRequest;
-  if (MaxQueryTime <= 0) return request;
-  return { ...request, MaxQueryTime: Math.max(1, MaxQueryTime - Math.round(spentMs * millisecondNs)) };
 }

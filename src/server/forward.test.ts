@@ -168,6 +168,21 @@ describe("a follower", () => {
     expect([waiting, watches.size]).toEqual([idle + 1, idle]);
   });
 
+  test("continues a blocking query at the next leader for the rest of its wait", async () => {
+    const cluster = new Cluster();
+    const leader = await cluster.add("10.0.0.1", leaderStatus);
+    const { server, consensus } = await cluster.add("10.0.0.2", followerStatus);
+    const startMs = cluster.clock.monotonicMs();
+    const tookMs = server
+      .call(kvsGet, read({ MinQueryIndex: 1, MaxQueryTime: 10e9 }))
+      .then(() => cluster.clock.monotonicMs() - startMs);
+    await cluster.clock.pass(5000);
+    consensus.become(leaderStatus);
+    leader.inbound.close();
+    await cluster.clock.pass(15_000);
+    expect(await tookMs).toBeWithin(10_000, 11_000);
+  });
+
   test("wakes a blocking query on a change at the leader", async () => {
     const cluster = new Cluster();
     await cluster.add("10.0.0.1", leaderStatus);

@@ -27,6 +27,7 @@ import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/depend
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
+import { withWaitSpent } from "../domain/wait-spent.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { AnyEndpoint, Endpoint, RootContext } from "./context.ts";
@@ -319,13 +320,16 @@ export class Server implements RpcService {
   ): Promise<unknown> {
     const { clock, settings } = this.#context;
     const hold = new HoldTime(clock, settings.rpcHoldTimeoutMs);
-    for (;;) {
+    for (let firstMs: number | undefined; ;) {
       if (this.#isLeaving) throw new NoLeaderError();
       const startMs = clock.monotonicMs();
+      const rest =
+        firstMs === undefined ? call : { ...call, request: withWaitSpent(call.request, startMs - firstMs) };
+      firstMs ??= startMs;
       const wasReady = this.#isReady;
       let failure: unknown;
       try {
-        return await this.#attempt(endpoint, call, caller);
+        return await this.#attempt(endpoint, rest, caller);
       } catch (error) {
         if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
           throw error;
