@@ -19,6 +19,7 @@ import { SnapshotClient } from "./snapshot-client.ts";
 import type { SnapshotTarget } from "./service.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
+import { asFollowUp, inNamespace } from "../wire/rpc/namespaces.ts";
 
 const key = (text: string): KeyRequest => KeyRequest.make({ Key: byteString(Buffer.from(text)) });
 const leader = testMethod(statusLeader, () => Promise.resolve("10.0.0.1:8300"));
@@ -50,6 +51,20 @@ describe("calls", () => {
     expect(new Set(many)).toEqual(new Set(["10.0.0.1:8300"]));
     expect(await callLeader(rpcServer)).toBe("10.0.0.1:8300");
     expect(rpcServer.pool.connectionCount).toBe(1);
+  });
+
+  test("keep their own namespace and follow-up mark on a reused stream", async () => {
+    const seen: unknown[] = [];
+    const get = testMethod(kvsGet, (_request, _signal, called) => {
+      seen.push(called);
+      return Promise.resolve(IndexedDirEntries.zero);
+    });
+    const { pool, server } = await startTestRpcServer({ methods: [get] });
+    const sent = ["team", "*", ""].flatMap((name) =>
+      [false, true, false].map((isFollowUp) => asFollowUp(inNamespace(kvsGet, name), isFollowUp)),
+    );
+    for (const method of sent) await pool.call(server, { method, request: key("a") });
+    expect(seen).toEqual(sent);
   });
 
   test("do not block again when their reply was postponed", async () => {

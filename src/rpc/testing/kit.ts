@@ -16,13 +16,17 @@ import type { HealthFilterField } from "../health-filter.ts";
 
 export interface TestMethod {
   readonly method: RpcMethod<unknown, unknown>;
-  respond(request: unknown, signal: AbortSignal | undefined): Promise<unknown>;
+  respond(
+    request: unknown,
+    signal: AbortSignal | undefined,
+    called: RpcMethod<unknown, unknown>,
+  ): Promise<unknown>;
 }
 
 /** Stubs one method. */
 export function testMethod<Q, R>(
   method: RpcMethod<Q, R>,
-  respond: (request: Q, signal: AbortSignal | undefined) => Promise<R>,
+  respond: (request: Q, signal: AbortSignal | undefined, called: RpcMethod<Q, R>) => Promise<R>,
 ): TestMethod {
   return { method, respond } as unknown as TestMethod;
 }
@@ -36,7 +40,7 @@ export function testService(methods: readonly TestMethod[]): RpcService {
     call: async <Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> => {
       const found = byName.get(method.name);
       if (found === undefined) throw new RpcError("the test calls what it declares");
-      return (await found.respond(request, signal)) as R;
+      return (await found.respond(request, signal, method)) as R;
     },
   };
 }
