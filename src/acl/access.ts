@@ -21,7 +21,7 @@ export interface AccessSettings {
   readonly ttlMs: { readonly token: number; readonly policy: number; readonly role: number };
 }
 
-/** `urgent` compiles long rules without a break, for a caller that would otherwise use outdated permissions. */
+/** `urgent` compiles long rules without a break, for a caller that has no earlier permissions to use. */
 export type Urgency = "urgent" | undefined;
 
 /** Resolves token secrets; "" is the anonymous token. All methods throw or reject with `PermissionDeniedError`. */

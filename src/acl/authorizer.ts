@@ -99,6 +99,12 @@ export function isStranger(authorizer: Authorizer, namespace: string): boolean {
   return authorizer.tokenNamespace !== namespace && !authorizer.in(namespace).mayNamespace("read");
 }
 
+export function strangerDenied({ accessor }: Authorizer, namespace: string): PermissionDeniedError {
+  return new PermissionDeniedError(
+    `token with AccessorID '${accessor}' has no permission in namespace "${namespace}"`,
+  );
+}
+
 /** Throws `PermissionDeniedError` if the caller lacks the permission. */
 export function requirePermission(authorizer: Authorizer, permission: Permission, name = ""): void {
   if (!authorizer.may(permission, name)) throw permissionDenied(authorizer, permission, name);

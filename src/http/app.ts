@@ -289,7 +289,7 @@ class Routed implements RoutedRequest {
   body(bytesMax: number = this.#options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
     const reading = this.#request.body(bytesMax);
     const admit = this.#admitBody;
-    return admit === undefined ? reading : reading.then((body) => admit(this, body));
+    return admit === undefined ? reading : reading.then((body) => admit(this, body, this.#options.context));
   }
 }
 

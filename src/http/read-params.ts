@@ -47,7 +47,7 @@ export function waitParams({ query }: RoutedRequest): Pick<ReadParams, "MaxQuery
 }
 
 /** Returns the requested datacenter, or the local one. */
-export function datacenterOf({ query }: RoutedRequest, context: HttpContext): string {
+export function datacenterOf({ query }: RoutedRequest, context: Pick<HttpContext, "datacenter">): string {
   const given = query.get("datacenter");
   const short = given === "" ? query.get("dc") : given;
   return short === "" ? context.datacenter : short;

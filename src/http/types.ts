@@ -194,7 +194,11 @@ export interface Route {
   /** If empty, the handler checks the method itself. */
   readonly methods: readonly string[];
   /** Returns the body before the handler gets it, or rejects with `HttpError`. */
-  readonly admitBody?: (request: RoutedRequest, body: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+  readonly admitBody?: (
+    request: RoutedRequest,
+    body: Uint8Array,
+    context: Pick<HttpContext, "rpc" | "datacenter">,
+  ) => Uint8Array | Promise<Uint8Array>;
   handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse;
 }
 

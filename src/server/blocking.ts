@@ -52,7 +52,10 @@ export async function blockingRead<T>(
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
-  if (options.RequireConsistent) await server.consensus.verifyLeader();
+  if (options.RequireConsistent) {
+    await server.consensus.verifyLeader();
+    await caller.refresh?.();
+  }
   if (options.MinQueryIndex > 0) return waitAndRead({ server, caller }, options, read);
   for (;;) {
     const { epoch } = caller.scope.changes;
@@ -81,6 +84,7 @@ async function waitAndRead<T>(
     const earlyWatch = found instanceof Promise ? caller.scope.watches.watch(watch, overtake) : undefined;
     // Never await a synchronous result: a change during that gap would be missed.
     const result = found instanceof Promise ? await found : found;
+    if (found instanceof Promise) await caller.refresh?.();
     earlyWatch?.[Symbol.dispose]();
     const index = Math.max(1, result.index);
     const leftMs = deadlineMs - server.clock.monotonicMs();

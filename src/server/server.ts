@@ -357,7 +357,9 @@ export class Server implements RpcService {
   ): Promise<unknown> {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
       const { namespace, isFollowUp } = call.method;
-      return this.#namespaces.handle({ endpoint, request: call.request, caller, isFollowUp }, namespace);
+      const handle = (): Promise<unknown> =>
+        this.#namespaces.handle({ endpoint, request: call.request, caller, isFollowUp }, namespace);
+      return caller.refresh()?.then(handle) ?? handle();
     }
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());

@@ -3,10 +3,18 @@
  * Only a request above a limit has its token resolved.
  */
 import type { Agent } from "../../agent/agent.ts";
-import { quotaExceededText } from "../../domain/namespaces.ts";
+import { namespaceOf, quotaExceededText } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
-import { HttpError, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
+import { anonymousId, type Authorizer } from "../../acl/authorizer.ts";
+import { resources } from "../../wire/acl/permission.ts";
+import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
+import { PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { AclTokenGetRequest } from "../../wire/structs/acl-requests.ts";
+import { datacenterOf, givenTokenOf } from "../read-params.ts";
+
+type Servers = Pick<HttpContext, "rpc" | "datacenter">;
 
 const urlLengthMax = 64 * 1024;
 const valuesMax = 4096;
@@ -18,9 +26,11 @@ export function withTenantSizeLimits(agent: Agent, routes: readonly Route[]): re
   if (agent.access === undefined) return routes;
   return routes.map((route): Route => {
     const countMax = route.pattern === "/v1/txn" ? txnValuesMax : valuesMax;
-    const admitBody: Route["admitBody"] = (request, body) =>
+    const admitBody: Route["admitBody"] = (request, body, context) =>
       body.length > countMax && countJsonValues(body) > countMax
-        ? refuseTenant(agent, request, `${countMax} JSON values`).then(() => body)
+        ? refuseTenant(agent, request, `${countMax} JSON values`)
+            .then(() => requireWriter(agent, request, context))
+            .then(() => body)
         : body;
     return {
       ...route,
@@ -44,6 +54,38 @@ async function refuseTenant(agent: Agent, request: RoutedRequest, limit: string)
     throw error;
   }
   throw new HttpError(413, `${quotaExceededText}: a token outside the default namespace may send ${limit}`);
+}
+
+/** Keeps a tenant from avoiding the limit on bodies by sending no token, or an unknown one. */
+async function requireWriter(agent: Agent, request: RoutedRequest, context: Servers): Promise<void> {
+  let authorizer: Authorizer;
+  try {
+    authorizer = await requestAuthorizer(agent, request);
+  } catch (error) {
+    if (error instanceof PermissionDeniedError && (await isRemoteToken(request, context))) return;
+    throw error;
+  }
+  const mayWrite = resources.some((resource) => authorizer.mayAnywhere(`${resource}:write`));
+  // `acl:read` allows batches of explanations.
+  if (mayWrite || authorizer.mayAnywhere("acl:read") || (await isRemoteToken(request, context))) return;
+  throw new PermissionDeniedError("a body with so many JSON values needs a token with a write permission");
+}
+
+/** Asks the datacenter that the request addresses, since a token or its policies may be valid only there. */
+async function isRemoteToken(request: RoutedRequest, context: Servers): Promise<boolean> {
+  const [Datacenter, secret] = [datacenterOf(request, context), givenTokenOf(request)];
+  if (Datacenter === context.datacenter || secret === "") return false;
+  const { Token } = await context.rpc.call(
+    aclTokenRead,
+    AclTokenGetRequest.make({
+      Datacenter,
+      Token: secret,
+      TokenID: secret,
+      TokenIDType: "secret",
+      KnowsNamespaces: true,
+    }),
+  );
+  return Token !== null && Token.AccessorID !== anonymousId && namespaceOf(Token) === "";
 }
 
 const ascii = { quote: 0x22, comma: 0x2c, bracket: 0x5b, backslash: 0x5c, brace: 0x7b } as const;

@@ -1,5 +1,5 @@
 /** Resolves the namespace of a request, and runs its endpoint there. */
-import { isStranger } from "../../acl/authorizer.ts";
+import { isStranger, strangerDenied } from "../../acl/authorizer.ts";
 import {
   anyNamespace,
   foldNamespace,
@@ -12,7 +12,7 @@ import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { getNamespace, namespaces } from "../../state/namespaces/table.ts";
 import type { Namespace } from "../../wire/namespaces/structs.ts";
-import { RpcError, PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
 import type { TokenCaller } from "../caller.ts";
 import type { RootContext, Tenant } from "../context.ts";
@@ -129,10 +129,7 @@ function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boo
     isStranger(authorizer, namespace) &&
     !authorizer.maySome("node:write") &&
     !authorizer.may("mesh:write");
-  if (isConfined)
-    throw new PermissionDeniedError(
-      `token with AccessorID '${authorizer.accessor}' has no permission in namespace "${namespaceText(namespace)}"`,
-    );
+  if (isConfined) throw strangerDenied(authorizer, namespaceText(namespace));
   return false;
 }
 

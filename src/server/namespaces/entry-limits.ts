@@ -11,7 +11,7 @@ import {
 } from "../../wire/structs/config/entry.ts";
 import { qualifiedEntry, qualifiedNameOf } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
-import { checkRowSize, limitError, quotaOf, sizeOf } from "./row-limits.ts";
+import { checkRowSize, growsLargeField, limitError, quotaOf, sizeOf } from "./row-limits.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 const chainBranchesMax = 256;
@@ -36,7 +36,8 @@ export function checkEntryLimits(anyScope: Scope, after: ConfigEntry): void {
   const objects = quota.Objects === 0 ? Infinity : Math.max(objectsMin, quota.Objects);
   const growth = sizeOf(after) - sizeOf(before);
   const kibibytesMax = objects * perObject.kibibytes;
-  if (growth > 0 && objects < Infinity && storedSize(scope) + growth > kibibytesMax * 1024)
+  const grows = growth > 0 || growsLargeField(before, after);
+  if (grows && objects < Infinity && storedSize(scope) + growth > kibibytesMax * 1024)
     throw limitError("all config entries", `${kibibytesMax} KiB`);
   if (hasChain(after.Kind)) checkChains(scope, qualifiedEntry(after), objects * perObject.branches);
 }

@@ -11,6 +11,7 @@ import type { NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { detachString } from "../../lib/text/detach-string.ts";
+import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 
 const kibibytesMax = {
   "a service": 32,
@@ -55,6 +56,18 @@ export function sizeOf(value: unknown): number {
   return size;
 }
 
+/** Fields up to this size may change in a row above its limit. */
+const smallFieldBytes = 256;
+
+/** Compares each field, since a stored row has more, such as its indexes. By totals, each update could add as much. */
+export function growsLargeField(before: unknown, after: unknown): boolean {
+  if (typeof after !== "object" || after === null) return sizeOf(after) > sizeOf(before);
+  const stored = new Map<string, unknown>(Object.entries(before ?? {}));
+  return Object.entries(after).some(
+    ([name, field]) => sizeOf(field) > Math.max(smallFieldBytes, sizeOf(stored.get(name))),
+  );
+}
+
 /** Throws `RpcError`. */
 export function checkRowSize(
   scope: Scope,
@@ -63,7 +76,7 @@ export function checkRowSize(
 ): void {
   if (quotaOf(scope) === undefined) return;
   const size = sizeOf(after);
-  if (size > kibibytesMax[subject] * 1024 && size > sizeOf(before))
+  if (size > kibibytesMax[subject] * 1024 && growsLargeField(before, after))
     throw limitError(subject, `${kibibytesMax[subject]} KiB`);
 }
 
@@ -75,7 +88,16 @@ export function checkServiceSize(scope: Scope, node: string, after: NodeService)
     before: [before?.Service, before?.Tags],
     after: [after.Service, after.Tags],
   });
-  checkRowSize(scope, "a service", { before, after });
+  checkRowSize(scope, "a service", {
+    before: before && splitVirtualIp(before),
+    after: splitVirtualIp(after),
+  });
+}
+
+/** Moves the address that servers assign to a field of its own. */
+function splitVirtualIp(service: NodeService): object {
+  const { [virtualIpTag]: VirtualIp, ...TaggedAddresses } = service.TaggedAddresses ?? {};
+  return { ...service, TaggedAddresses, VirtualIp };
 }
 
 /** Truncates the output, since a refusal would hide a failure. Throws `RpcError` for a large definition. */

@@ -23,9 +23,12 @@ import { unlessRefused } from "../../refused.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { isHeldWithDelay } from "./held-locks.ts";
+import { shrinkTree } from "../../namespaces/tree-deletion.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+  if (request.Op === "delete-tree" && caller.scope.namespace !== "")
+    return shrinkTree({ server, caller }, request).then(() => write(server, request, caller));
   if (request.Op !== "lock") return write(server, request, caller);
   return server.acquisitionGate.apply([{ scope: caller.scope, entry: request.DirEnt }], () =>
     write(server, request, caller),

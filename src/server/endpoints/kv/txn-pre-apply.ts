@@ -1,5 +1,5 @@
 /** The leader's validation and normalization of transaction operations. Source: Consul's txn preCheck. */
-import { requirePermission } from "../../../acl/authorizer.ts";
+import { isStranger, requirePermission, strangerDenied } from "../../../acl/authorizer.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { quoteGoBytes } from "../../../lib/go/quote.ts";
 import { sessionGet } from "../../../state/sessions/session.ts";
@@ -11,11 +11,12 @@ import type { Tenant } from "../../context.ts";
 import { refusePlainLease } from "../../leases/plain-writes.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { completeService, refuseImported } from "../../registration.ts";
-import { overlappingTreesError } from "./txn-trees.ts";
+import { treesError } from "./txn-trees.ts";
 import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { checkServiceSize, limitCheck } from "../../namespaces/row-limits.ts";
+import { isTxnWrite } from "../../../state/txn/txn.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 
@@ -30,6 +31,7 @@ export function txnPreApply(txn: BoundTxn): CheckedOps {
   const { Ops, Branches } = txn.request;
   const ops = Ops ?? [];
   const byTenant = new Map<Tenant, Checking>();
+  const writesAcross = txn.tenants.length > 1 && ops.some(isTxnWrite);
   const checked: TxnOp[] = [];
   const errors = conditionErrors(ops, Branches);
   for (const [OpIndex, op] of ops.entries()) {
@@ -38,13 +40,20 @@ export function txnPreApply(txn: BoundTxn): CheckedOps {
     const checking = getOrCreate(byTenant, tenant, () => startChecking(tenant));
     try {
       checked.push(checkedOp(checking, op));
+      if (writesAcross) refuseStranger(tenant);
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       errors.push({ OpIndex, What: error.message });
     }
   }
-  const overlap = errors.length === 0 ? overlappingTreesError(txn, ops) : undefined;
-  return { ops: checked, errors: overlap === undefined ? errors : [overlap] };
+  const excess = errors.length === 0 ? treesError(txn, ops) : undefined;
+  return { ops: checked, errors: excess === undefined ? errors : [excess] };
+}
+
+/** A logged operation reveals that its namespace exists, and can leave a receipt there, past the namespace's rate. */
+function refuseStranger({ caller: { authorizer, scope } }: Tenant): void {
+  if (scope.namespace !== "" && isStranger(authorizer, scope.namespace))
+    throw strangerDenied(authorizer, scope.namespace);
 }
 
 function startChecking({ server, caller }: Tenant): Checking {

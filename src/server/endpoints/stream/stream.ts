@@ -48,7 +48,10 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
   const { server, scope, streams } = context;
   const { clock } = server;
   const topics = parseTopics(request.Topics ?? []);
-  if (request.RequireConsistent) await server.consensus.verifyLeader();
+  if (request.RequireConsistent) {
+    await server.consensus.verifyLeader();
+    await caller.refresh?.();
+  }
   const restores = scope.changes.epoch;
   let deadlineMs = clock.monotonicMs() + waitMs(server, request);
   // The caller has seen everything up to this index.

@@ -1,0 +1,56 @@
+/** Bounds the keys that one log entry deletes in a namespace with a quota, since servers apply it without a break. */
+import { pause } from "../../lib/async/pause.ts";
+import { kvs } from "../../state/kv/tables.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { DirEntry, type KVSRequest } from "../../wire/structs/kv.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { changeStamp } from "../change-stamp.ts";
+import type { Caller, Tenant } from "../context.ts";
+import { kvPreApply } from "../endpoints/kv/kv-pre-apply.ts";
+import { proposeTxn } from "../exact-writes.ts";
+import { quotaOf } from "./row-limits.ts";
+
+export const atomicKeysMax = 5000;
+/** About 1,000 short keys. */
+const batchBytes = 128 * 1024;
+const operationBytes = 128;
+
+/** Lists a tree up to one key beyond the limit. Lists nothing if the limit does not apply. */
+export function limitedEntries(caller: Caller, prefix: string): readonly DirEntry[] {
+  const entries: DirEntry[] = [];
+  if (quotaOf(caller.scope) !== undefined && !caller.authorizer.isUnlimited)
+    kvs.scan(caller.scope).scanPrefix(prefix, prefix, (entry) => entries.push(entry) <= atomicKeysMax);
+  return entries;
+}
+
+/** Deletes the first keys of a tree in batches, until one log entry may delete the rest. */
+export async function shrinkTree(
+  { server, caller }: Tenant,
+  { Op, DirEnt, Datacenter }: KVSRequest,
+): Promise<void> {
+  const { scope } = caller;
+  let keysLeft = 2 * kvs.scan(scope).size;
+  while (keysLeft >= 0) {
+    kvPreApply(server, caller, { verb: Op, entry: DirEnt });
+    const entries = limitedEntries(caller, DirEnt.Key);
+    if (entries.length <= atomicKeysMax) return;
+    const Ops = firstBatch(entries);
+    const Stamp = changeStamp(server, caller);
+    await proposeTxn({ server, scope }, TxnRequest.make({ Datacenter, Ops, Stamp }));
+    keysLeft -= Ops.length;
+    await pause(server.clock, 0);
+    await caller.refresh?.();
+  }
+  throw new RpcError("the tree is only partly deleted, because keys are still being added to it");
+}
+
+function firstBatch(entries: readonly DirEntry[]): readonly TxnOp[] {
+  const ops: TxnOp[] = [];
+  let bytes = 0;
+  for (const { Key } of entries) {
+    bytes += operationBytes + Key.length;
+    if (bytes > batchBytes && ops.length > 0) break;
+    ops.push(TxnOp.make({ KV: TxnKVOp.make({ Verb: "delete", DirEnt: DirEntry.make({ Key }) }) }));
+  }
+  return ops;
+}
