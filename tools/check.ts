@@ -5,6 +5,7 @@
  * `--changed` or `--changed=BRANCH` leaves out what the changed files do not need, and the two slowest checks.
  */
 import { spawn } from "node:child_process";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { writeClientTypes } from "./docs/api/client-types.ts";
@@ -29,10 +30,19 @@ interface Outcome {
 const root = join(import.meta.dirname, "..");
 const tool = (name: string): string => join(root, "node_modules/.bin", name);
 
+/**
+ * Each thread of the compiler or the linter checks the shared types again, and the two run side by side. With fewer
+ * threads and a larger Go heap they need half the CPU time.
+ */
+const threadCount = String(Math.ceil(availableParallelism() / 4));
+const env = { ...process.env, GOMAXPROCS: threadCount, GOGC: "400", GOMEMLIMIT: "3GiB" };
+
 /** Incremental: later runs check only the changes, in a fifth of the time. */
 const typeCheck = (project: string, memory: string): Check["command"] => [
   tool("tsc"),
   "--noEmit",
+  "--checkers",
+  threadCount,
   "--incremental",
   "--tsBuildInfoFile",
   `node_modules/.cache/${memory}.tsbuildinfo`,
@@ -62,7 +72,7 @@ const checks: readonly Check[] = [
 
 async function run({ command: [program, ...args] }: Check): Promise<Outcome> {
   const startedAt = performance.now();
-  const child = spawn(program, args, { cwd: root, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   const ended = new Promise<number | null>((resolve, reject) => {
     child.on("error", reject);
     child.on("close", resolve);
