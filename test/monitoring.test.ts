@@ -77,6 +77,10 @@ const rare: Readonly<Record<string, readonly [file: string, text: string]>> = {
   consul_raft_storage_repairing: ["src/main/server/storage-watch.ts", '"raft.storage.repairing"'],
   consul_audit_lost: ["src/runtime/audit/audit-file.ts", '"audit.lost"'],
   consul_dns_dropped: ["src/dns/dns-server.ts", '"dns.dropped"'],
+  consul_leader_replication_paused_objects: [
+    "src/server/telemetry/usage-metrics.ts",
+    '"leader.replication.paused_objects"',
+  ],
   consul_peering_healthy: ["src/server/leader/mesh/peering-work.ts", '"peering.healthy"'],
   consul_leader_replication_acl_tokens_status: [
     "src/server/leader/acl-replication/replicator.ts",

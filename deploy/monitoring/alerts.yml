@@ -156,6 +156,13 @@ groups:
         annotations:
           summary: "{{ $labels.datacenter }} is not replicating ACL tokens from the primary datacenter"
 
+      - alert: ProconsulReplicationPaused
+        expr: max by (datacenter) (consul_leader_replication_paused_objects) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "replication in {{ $labels.datacenter }} waits for a confirmation before it deletes objects"
+
       - alert: ProconsulPeeringUnhealthy
         # Only the leader reports this gauge; a former leader may keep exporting it for a while.
         expr: max by (datacenter, peer_name) (consul_peering_healthy{peer_name!=""}) == 0

@@ -139,6 +139,19 @@ tests:
           - exp_labels: { severity: warning, former_name: ProconsulTokensLag, datacenter: dc2 }
             exp_annotations: { summary: "dc2 is not replicating ACL tokens from the primary datacenter" }
 
+  - name: replication is paused, and then confirmed
+    interval: 1m
+    input_series:
+      - { series: 'consul_leader_replication_paused_objects{datacenter="dc2"}', values: "3x10 0x10" }
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: ProconsulReplicationPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, datacenter: dc2 }
+            exp_annotations:
+              { summary: "replication in dc2 waits for a confirmation before it deletes objects" }
+      - { eval_time: 15m, alertname: ProconsulReplicationPaused }
+
   - name: one unhealthy peering, and one that only a former leader reports as unhealthy
     interval: 1m
     input_series:
