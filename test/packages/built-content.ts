@@ -6,6 +6,7 @@ import { writeLicenses } from "../../tools/packages/licenses.ts";
 import { uiPlugin } from "../../tools/ui-plugin.ts";
 import { atEnd } from "../support/at-end.ts";
 import { programVariable } from "../support/program.ts";
+import { toolCache } from "../support/tool-cache.ts";
 
 const root = join(import.meta.dirname, "../..");
 let built: Promise<string> | undefined;
@@ -40,7 +41,7 @@ async function build(): Promise<string> {
   const folder = createFolder();
   const sources = {
     root,
-    cacheFolder: join(root, "dist/build-tools"),
+    cacheFolder: toolCache,
     version: "0.0.1",
     ui: await uiPlugin(),
   };

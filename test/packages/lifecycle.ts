@@ -23,6 +23,7 @@ import { freePortRun } from "../../tools/free-ports.ts";
 import { commitTimeS } from "../../tools/packages/content.ts";
 import { findNfpm, makePackage, type Packager } from "../../tools/packages/nfpm.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
+import { toolCache } from "../support/tool-cache.ts";
 import { releaseContent } from "./built-content.ts";
 import { followProductionCluster } from "./production-cluster.ts";
 import { Service } from "./service.ts";
@@ -30,7 +31,6 @@ import { SystemRoot } from "./system-root.ts";
 
 const root = join(import.meta.dirname, "../..");
 const slowMs = 900_000;
-const cached = join(root, "dist/build-tools");
 const arch = process.arch === "arm64" ? "arm64" : "amd64";
 const versions = ["0.0.1", "0.0.2"] as const;
 
@@ -49,8 +49,8 @@ beforeAll(async () => {
   for (const version of versions) {
     const target = join(built, version);
     mkdirSync(target);
-    const request = { root, content, version, arch, timeS: commitTimeS(root), target };
-    for (const { packager } of managers) makePackage(findNfpm(cached), packager, request);
+    const request = { root, content, version, arch, timeS: commitTimeS(root), target, isQuick: true };
+    for (const { packager } of managers) makePackage(findNfpm(toolCache), packager, request);
   }
 }, slowMs);
 
@@ -276,7 +276,7 @@ test("the same sources give the same bytes, whenever they are built", () => {
       utimesSync(join(content, name), time, time);
     }
     const request = { root, content, version: "1.2.3", arch, timeS: 1_000_000_000, target: folder };
-    for (const packager of ["deb", "rpm"] as const) makePackage(findNfpm(cached), packager, request);
+    for (const packager of ["deb", "rpm"] as const) makePackage(findNfpm(toolCache), packager, request);
     return readdirSync(folder)
       .filter((name) => name !== "content")
       .map((name) => [

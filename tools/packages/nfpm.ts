@@ -1,6 +1,6 @@
 /** Builds .deb and .rpm packages with nfpm, from `deploy/packages/nfpm.yaml`. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const version = "2.48.0";
@@ -19,10 +19,13 @@ export interface PackageRequest {
   readonly timeS: number;
   /** Output directory. */
   readonly target: string;
+  /** Compresses little or not at all, in a tenth of the time. */
+  readonly isQuick?: boolean;
 }
 
-/** Returns nfpm from the PATH, or builds it with Go into `folder`. Throws if neither is available. */
-export function findNfpm(folder: string): string {
+/** Returns nfpm from the PATH, or builds it with Go into `cacheFolder`. Throws if neither is available. */
+export function findNfpm(cacheFolder: string): string {
+  const folder = join(cacheFolder, `nfpm-${version}`);
   if (spawnSync("nfpm", ["--version"]).status === 0) return "nfpm";
   const cached = join(folder, "nfpm");
   if (existsSync(cached)) return cached;
@@ -39,7 +42,9 @@ export function findNfpm(folder: string): string {
 
 /** Writes one package. */
 export function makePackage(nfpm: string, packager: Packager, request: PackageRequest): void {
-  const argv = ["package", "--config", "deploy/packages/nfpm.yaml", "--packager", packager];
+  const argv = ["package", "--config", "-", "--packager", packager];
+  const config = readFileSync(join(request.root, "deploy/packages/nfpm.yaml"), "utf8");
+  const quick = 'deb: { compression: none }\nrpm: { compression: "gzip:1" }\n';
   execFileSync(nfpm, [...argv, "--target", request.target], {
     cwd: request.root,
     env: {
@@ -49,6 +54,7 @@ export function makePackage(nfpm: string, packager: Packager, request: PackageRe
       PACKAGE_ARCH: request.arch,
       SOURCE_DATE_EPOCH: String(request.timeS),
     },
-    stdio: ["ignore", "ignore", "inherit"],
+    input: request.isQuick === true ? config + quick : config,
+    stdio: ["pipe", "ignore", "inherit"],
   });
 }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { blocksOf } from "../../support/manual/steps.ts";
 import { run } from "./command.ts";
 import { chart, findManifest, parseManifests, render } from "./manifests.ts";
+import { toolCache } from "../../support/tool-cache.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const slowMs = 300_000;
@@ -30,7 +31,7 @@ function saved(name: string, text: string): string {
 
 /** Runs kubernetes-validate, which pip installs once. Returns its warnings; rejects if a manifest is invalid. */
 async function validate(text: string): Promise<string> {
-  const folder = join(root, `dist/build-tools/kubernetes-validate-${validatorVersion}`);
+  const folder = join(toolCache, `kubernetes-validate-${validatorVersion}`);
   if (!existsSync(folder)) {
     mkdirSync(`${folder}.new`, { recursive: true });
     const wanted = [`--target=${folder}.new`, `kubernetes-validate==${validatorVersion}`];
