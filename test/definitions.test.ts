@@ -67,7 +67,10 @@ function requestWith(body: unknown): RoutedRequest {
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   // Only the body and its namespace are read here.
   return {
-    path: "/v1/agent/service/register",
+    tenancy: "namespace",
+    setNamespace(namespace: string) {
+      Object.assign(this, { namespace });
+    },
     body: () => Promise.resolve(bytes),
   } as unknown as RoutedRequest;
 }

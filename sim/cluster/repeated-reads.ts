@@ -12,6 +12,7 @@ import type { Result } from "../histories/history.ts";
 
 export class RepeatedReads {
   readonly #clock: Clock;
+  readonly #rpc: Rpc;
   readonly #cache: RepeatCache<Result>;
   readonly #responses: RetainedResponses;
 
@@ -20,6 +21,7 @@ export class RepeatedReads {
     const permits = new RepeatPermits(clock);
     const context = { rpc, metrics: noMetrics, renderings: new Renderings(retention) } as HttpContext;
     this.#clock = clock;
+    this.#rpc = rpc;
     this.#cache = new RepeatCache(retention, () => permits.words);
     this.#responses = new RetainedResponses({ context, permits });
   }
@@ -32,8 +34,8 @@ export class RepeatedReads {
     const repeat: RepeatRequest = { isWanted: this.#cache.wantsPermit(request) };
     const sentMs = this.#clock.monotonicMs();
     const head = { method: "GET", path: `/v1/kv/${request}`, search: "", header: () => undefined, repeat };
-    const { body } = await this.#responses.respond(head as unknown as HttpRequest, async (_, { rpc }) => {
-      const result = await send(rpc);
+    const { body } = await this.#responses.respond(head as unknown as HttpRequest, async (recording) => {
+      const result = await send(recording?.reads ?? this.#rpc);
       const status = result.kind === "read" && result.seen !== undefined ? 200 : 404;
       return { status, headers: {}, body: JSON.stringify(result) };
     });

@@ -14,14 +14,13 @@ export function mayOn(authorizer: Authorizer, permission: Permission, qualified:
 
 /** Throws `PermissionDeniedError`. */
 export function requireOn(authorizer: Authorizer, permission: Permission, qualified: string): void {
-  if (mayOn(authorizer, permission, qualified)) return;
-  throw permissionDenied(
+  if (!mayOn(authorizer, permission, qualified)) throw deniedOn(authorizer, permission, qualified);
+}
+
+export function deniedOn(authorizer: Authorizer, permission: Permission, qualified: string): Error {
+  return permissionDenied(
     { accessor: authorizer.accessor, namespace: namespacePart(qualified) },
     permission,
     localName(qualified),
   );
-}
-
-export function mayReadNamed(authorizer: Authorizer, service: string): boolean {
-  return mayOn(authorizer, "service:read", service);
 }

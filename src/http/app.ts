@@ -17,7 +17,7 @@ import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
-import { withTenancy, namespaceStatus } from "./namespaces/tenancy.ts";
+import { namespaceStatus, withIdempotentRemovals } from "./namespaces/tenancy.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -35,6 +35,8 @@ import {
 } from "./types.ts";
 import type { UiHandler } from "./ui/handler.ts";
 import { writeAccess } from "./write-access.ts";
+import { RequestContexts, type Recording } from "./request-context.ts";
+import type { Tenancy } from "../wire/api/operation.ts";
 
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const plainAscii = /^[!-$&-~]*$/;
@@ -76,7 +78,7 @@ export type App = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse
 
 export function createApp(options: AppOptions): App {
   const { clock, ui } = options;
-  const routes = withTenancy(options.routes);
+  const routes = options.routes.map(withIdempotentRemovals);
   const table = routeTable(
     clock === undefined ? routes : measuredRoutes(routes, { ...options.context, clock }),
   );
@@ -86,12 +88,10 @@ export function createApp(options: AppOptions): App {
     api: headerAdder(options.apiHeaders ?? {}),
   };
   const log = new RequestLog(options.context.log, clock);
-  const setUp: SetUp = { options, table, checkWrite, log };
   const renderings = new Renderings(options.retention ?? new Retention(), options);
-  const retained = new RetainedResponses({
-    ...options,
-    context: { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings },
-  });
+  const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings };
+  const retained = new RetainedResponses({ ...options, context });
+  const setUp: SetUp = { options, table, checkWrite, log, contexts: new RequestContexts(context) };
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));
@@ -110,9 +110,13 @@ export function createApp(options: AppOptions): App {
       if (response.status === 413) options.context.metrics.count("http.refused", 1, tooLarge);
       return complete(response);
     };
-    const handle = (seen: HttpRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse =>
-      dispatch(seen, { route: resolved.route, context }, setUp);
-    return settled(() => retained.respond(request, handle), { complete, failed });
+    const { route } = resolved;
+    const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
+      dispatch(request, { route, recording }, setUp);
+    return settled(route.isRetainable === true ? () => retained.respond(request, handle) : handle, {
+      complete,
+      failed,
+    });
   };
 }
 
@@ -142,6 +146,12 @@ interface SetUp {
   readonly table: RouteTable;
   readonly checkWrite: (request: HttpRequest) => void;
   readonly log: RequestLog;
+  readonly contexts: RequestContexts;
+}
+
+interface Target {
+  readonly route: Route;
+  readonly recording: Recording | undefined;
 }
 
 /** Returns a function that adds headers to a response, overriding the handler's. */
@@ -214,9 +224,10 @@ function targetsExistingResource({ method, path }: HttpRequest): boolean {
 
 function dispatch(
   request: HttpRequest,
-  { route, context }: { readonly route: Route; readonly context: HttpContext },
-  { options, checkWrite, log }: SetUp,
+  target: Target,
+  { options, checkWrite, log, contexts }: SetUp,
 ): Promise<HttpResponse> | HttpResponse {
+  const { route, recording } = target;
   const { path, method } = request;
   const problem = malformedQuery.exec(request.search);
   if (problem !== null) {
@@ -227,7 +238,8 @@ function dispatch(
     throw new HttpError(403, "Endpoint is blocked by agent configuration");
   if (route.methods.length > 0 && !route.methods.includes(method)) return otherMethod(method, route);
   checkWrite(request);
-  return route.handle(new Routed(request, route, options), context);
+  const routed = new Routed(request, target, options);
+  return route.handle(routed, contexts.build(routed, route, recording));
 }
 
 function findRoute({ exact, prefixes }: RouteTable, path: string): Route | undefined {
@@ -238,12 +250,16 @@ function findRoute({ exact, prefixes }: RouteTable, path: string): Route | undef
 class Routed implements RoutedRequest {
   readonly #request: HttpRequest;
   readonly #options: AppOptions;
+  readonly #recording: Recording | undefined;
   readonly rest: string;
+  readonly tenancy: Tenancy;
   #namespace = "";
   #query: QueryParams | undefined;
 
   readonly #admitBody: Route["admitBody"];
-  constructor(request: HttpRequest, route: Route, options: AppOptions) {
+  constructor(request: HttpRequest, { route, recording }: Target, options: AppOptions) {
+    this.tenancy = route.tenancy ?? "default-only";
+    this.#recording = recording;
     this.#admitBody = route.admitBody;
     this.#request = request;
     this.#options = options;
@@ -253,7 +269,11 @@ class Routed implements RoutedRequest {
     return this.#namespace;
   }
 
-  set namespace(name: string) {
+  auditNamespaces(names: readonly string[]): void {
+    this.#request.namespace = names.join(",");
+  }
+
+  setNamespace(name: string): void {
     this.#namespace = name;
     this.#request.namespace = name;
   }
@@ -284,7 +304,9 @@ class Routed implements RoutedRequest {
     return this.#options.context.agentToken?.() ?? "";
   }
   header(name: string): string | undefined {
-    return this.#request.header(name);
+    const value = this.#request.header(name);
+    this.#recording?.vary.set(name, value);
+    return value;
   }
   body(bytesMax: number = this.#options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
     const reading = this.#request.body(bytesMax);

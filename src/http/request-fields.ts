@@ -11,6 +11,7 @@ import { fromJsonValue } from "../wire/schema/struct.ts";
 import { assertKnownFields, fieldsOf } from "./known-fields.ts";
 import { parseJson } from "./respond.ts";
 import { decodePath, HttpError, type QueryParams, type RoutedRequest } from "./types.ts";
+import { parseRfc3339 } from "../lib/text/rfc3339.ts";
 
 /** Returns a parser for the request fields that an operation declares. It throws `HttpError` 400 or `DecodeError`. */
 export function declaredFields(
@@ -49,7 +50,13 @@ function variableParser(path: string): (request: RoutedRequest) => PathVariables
   };
 }
 
-function parameterValue(query: QueryParams, name: string, { kind, isRepeated }: Parameter): unknown {
+function parameterValue(
+  query: QueryParams,
+  name: string,
+  { kind, isRepeated, isRequired }: Parameter,
+): unknown {
+  if (isRequired === true && query.get(name) === "") throw new HttpError(400, `Missing ?${name}`);
+  if (kind === "time") return parseTime(query, name);
   if (kind === "flag") return query.has(name);
   if (isRepeated === true) return query.all(name);
   const text = query.get(name);
@@ -58,6 +65,17 @@ function parameterValue(query: QueryParams, name: string, { kind, isRepeated }: 
   const value = { choice: parseBool, integer: parseCount, duration: parseDuration }[kind](text);
   if (value === undefined) throw new HttpError(400, `Invalid ${name} ${JSON.stringify(text)}`);
   return value;
+}
+
+/** Returns 0 for an absent time. Accepts no relative time, since a response is retained until its data changes. */
+export function parseTime(query: QueryParams, name: string): number {
+  const text = query.get(name);
+  if (text === "") return 0;
+  // An unescaped plus sign arrives as a space.
+  const timeMs = parseRfc3339(text.replace(" ", "+"));
+  if (timeMs === undefined)
+    throw new HttpError(400, `Invalid ?${name}: want an RFC 3339 time, such as 2026-01-02T03:04:05Z`);
+  return Math.max(1, timeMs);
 }
 
 function parseCount(text: string): number | undefined {

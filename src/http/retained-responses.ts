@@ -5,16 +5,14 @@
  * reads, and its metrics. On a leader the response also gets a permit, with which a listener repeats it without calling
  * the app.
  */
-import type { Metrics } from "../lib/metrics.ts";
 import { hashText, Recurrence } from "../lib/retention/recurrence.ts";
 import { permitMsMax, type RepeatPermit, type RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { RetainedMap } from "../lib/retention/retention.ts";
-import type { Confirmation, Dependency } from "../wire/rpc/dependency.ts";
+import type { Confirmation } from "../wire/rpc/dependency.ts";
 import { RecordedReads } from "../wire/rpc/retained.ts";
-import type { HttpCache, HttpContext, HttpRequest, HttpResponse } from "./types.ts";
+import type { HttpContext, HttpRequest, HttpResponse } from "./types.ts";
+import type { Recording } from "./request-context.ts";
 
-/** Routes whose responses are functions of the request and the RPC replies. */
-const retainablePath = /^\/v1\/(?:kv|health|catalog)\//u;
 const keyLengthMax = 2_048;
 /** Larger responses are still rendered once for each result, and are not worth a second copy. */
 const bodyBytesMax = 1024 * 1024;
@@ -32,16 +30,11 @@ export interface RetainedResponsesDeps {
 }
 
 type Responding = Promise<HttpResponse> | HttpResponse;
-type Handle = (request: HttpRequest, context: HttpContext) => Responding;
+type Handle = (recording?: Recording) => Responding;
 
-interface Entry {
+interface Entry extends Recording {
   readonly hash: number;
   readonly response: HttpResponse;
-  readonly reads: RecordedReads;
-  /** The request headers that the handler has read. */
-  readonly vary: ReadonlyMap<string, string | undefined>;
-  /** Replay the handler's metrics. A use runs no handler, so timers record 0. */
-  readonly measurements: readonly (() => void)[];
 }
 
 export class RetainedResponses {
@@ -54,10 +47,10 @@ export class RetainedResponses {
     this.#entries = deps.context.renderings.retention.map(({ reads }) => reads[Symbol.dispose]());
   }
 
-  /** Throws or rejects as the handler does. */
+  /** Requires a retainable route. Throws or rejects as the handler does. */
   respond(request: HttpRequest, handle: Handle): Responding {
     const key = this.#keyOf(request);
-    if (key === undefined) return handle(request, this.#deps.context);
+    if (key === undefined) return handle();
     const entry = this.#entries.get(key);
     if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(request, key, handle);
     const finish = (lastContactMs: Confirmation): Responding => {
@@ -72,7 +65,7 @@ export class RetainedResponses {
   #keyOf(request: HttpRequest): string | undefined {
     const { method, path, search } = request;
     // Each blocking query has another index, and must not displace the requests that recur.
-    if (method !== "GET" || !retainablePath.test(path) || search.includes("index=")) return undefined;
+    if (method !== "GET" || search.includes("index=")) return undefined;
     const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}\n${request.header("x-consul-namespace")}`;
     const key = `${path}?${search}\n${tokens}\n${request.header("accept-encoding")}\n${this.#deps.context.agentToken?.()}`;
     return key.length > keyLengthMax ? undefined : key;
@@ -80,7 +73,7 @@ export class RetainedResponses {
 
   #miss(request: HttpRequest, key: string, handle: Handle): Responding {
     const isWanted = this.#recurrence.admits(hashText(key)) || request.repeat?.isWanted === true;
-    return isWanted ? this.#record(request, key, handle) : handle(request, this.#deps.context);
+    return isWanted ? this.#record(request, key, handle) : handle();
   }
 
   #use(request: HttpRequest, entry: Entry, lastContactMs: number): HttpResponse {
@@ -100,9 +93,7 @@ export class RetainedResponses {
     const measurements: (() => void)[] = [];
     let isRetained = false;
     try {
-      const metrics = recordingMetrics(context.metrics, measurements);
-      const cache = context.cache && recordingCache(context.cache, reads);
-      const plain = await handle(recordingHeaders(request, vary), { ...context, rpc: reads, cache, metrics });
+      const plain = await handle({ reads, vary, measurements });
       const { status, body } = plain;
       const isWhole = typeof body === "string" || body instanceof Uint8Array;
       if (status !== 200 || !isWhole || body.length > bodyBytesMax || reads.count === 0) return plain;
@@ -154,54 +145,4 @@ export class RetainedResponses {
 function isSameVariant({ vary }: Entry, request: HttpRequest): boolean {
   for (const [name, value] of vary) if (request.header(name) !== value) return false;
   return true;
-}
-
-/** The client's address is not recorded, so no retainable reply may depend on it. */
-function recordingHeaders(request: HttpRequest, vary: Map<string, string | undefined>): HttpRequest {
-  const { method, path, search, signal, remoteAddress, remotePort } = request;
-  const header = (name: string): string | undefined => {
-    vary.set(name, request.header(name));
-    return vary.get(name);
-  };
-  return {
-    method,
-    path,
-    search,
-    signal,
-    remoteAddress,
-    remotePort,
-    header,
-    body: (max) => request.body(max),
-  };
-}
-
-/** Retains only a hit without age, so that `X-Cache` and `Age` hold for each use. */
-function recordingCache(cache: HttpCache, reads: RecordedReads): HttpCache {
-  return {
-    get: async (type, args, signal) => {
-      let dependency: Dependency | undefined;
-      try {
-        const found = await cache.get(type, args, signal);
-        if (found.isHit && found.ageMs === 0)
-          dependency = cache.dependencyOf?.(type, args, { reply: found.reply, ageMsMax: 0 });
-        return found;
-      } finally {
-        reads.add(dependency);
-      }
-    },
-  };
-}
-
-function recordingMetrics(metrics: Metrics, measurements: (() => void)[]): Metrics {
-  return {
-    count: (name, by, labels) => {
-      metrics.count(name, by, labels);
-      measurements.push(() => metrics.count(name, by, labels));
-    },
-    gauge: (name, value, labels) => metrics.gauge(name, value, labels),
-    timer: (name, ms, labels) => {
-      metrics.timer(name, ms, labels);
-      measurements.push(() => metrics.timer(name, 0, labels));
-    },
-  };
 }

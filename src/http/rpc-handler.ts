@@ -1,17 +1,20 @@
 /** Serves the operations that are declared as one RPC (`src/wire/api/rpc-operation.ts`). */
 import { messageOf } from "../lib/errors.ts";
 import { isOpaqueContent, type Operation } from "../wire/api/operation.ts";
-import type { Fields, RpcBinding } from "../wire/api/rpc-binding.ts";
+import type { Fields, RpcBinding, ListOutput } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
 import type { CacheableRequest } from "../wire/rpc/cache-types.ts";
 import { isUnknownMethod } from "../wire/rpc/error-text.ts";
-import type { Codec } from "../wire/schema/codec.ts";
-import { callCached, callServer, type MaybeCached } from "./catalog/discovery.ts";
+import { type Codec, writeJson } from "../wire/schema/codec.ts";
+import { callCached, callServer, type MaybeCached, listSelectors } from "./catalog/discovery.ts";
 import { readHeaders } from "./read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "./read-params.ts";
 import { declaredFields } from "./request-fields.ts";
 import { jsonResponse, metaHeaders, plainResponse } from "./respond.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "./types.ts";
+import { listResponse, type SharedList } from "./list-response.ts";
+import { cursorOf } from "./paging.ts";
+import { assert } from "../lib/assert.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
 export type Parser<Parsed> = (request: RoutedRequest, context: HttpContext) => Promise<Parsed> | Parsed;
@@ -22,14 +25,17 @@ const forwardingPrefixes = /^(?:rpc error making call: )+/u;
 
 export function rpcHandler(entry: Entry, rpc: RpcBinding, parser?: Parser<Fields>): Route["handle"] {
   const parse = parser ?? declaredFields(entry, rpc);
+  const selectors = Object.values(entry.operation.query ?? {}).flatMap((one) => listSelectors.get(one) ?? []);
   return async (request, context) => {
-    const { zero } = rpc.method.request;
-    const common = Object.entries(commonFields(entry, request, context)).filter(([name]) => name in zero);
-    const args = { ...zero, ...Object.fromEntries(common), ...(await parse(request, context)) };
+    const args = { ...rpc.method.request.zero };
+    const common = commonFields(entry, request, context);
+    for (const name in common) if (name in args) args[name] = common[name];
+    for (const select of selectors) Object.assign(args, select(request, context));
+    Object.assign(args, await parse(request, context));
     const result = await send(request, context, { rpc, args }).catch((error: unknown) => {
       throw httpErrorOf(rpc, error);
     });
-    return respond(request, { operation: entry.operation, rpc, args }, result);
+    return respond(request, { operation: entry.operation, rpc, args, context }, result);
   };
 }
 
@@ -86,9 +92,14 @@ export function httpErrorOf(
 
 function respond(
   request: RoutedRequest,
-  { operation: { response, mayBeAbsent }, rpc, args }: Call & { readonly operation: Operation },
+  {
+    operation: { response, mayBeAbsent },
+    rpc,
+    args,
+    context,
+  }: Call & { readonly operation: Operation; readonly context: HttpContext },
   { reply, cacheHeaders }: MaybeCached<Fields>,
-): HttpResponse {
+): HttpResponse | Promise<HttpResponse> {
   if (isOpaqueContent(response)) return plainResponse(200, "");
   const { reply: select = () => reply, absent } = rpc;
   const value = typeof select === "string" ? reply[select] : select(reply, args);
@@ -99,7 +110,27 @@ function respond(
     throw new HttpError(404, text, rpc.absentHasHeaders === true ? headers : {});
   }
   const codec = response as Codec<unknown>;
-  return jsonResponse(request, codec.json(value ?? emptyOf(codec)), headers);
+  if (rpc.list === undefined) return jsonResponse(request, codec.json(value ?? emptyOf(codec)), headers);
+  return listResponse(request, context, {
+    shared: value ?? [],
+    headers,
+    ...rowRendering(request, codec, rpc.list),
+  });
+}
+
+function rowRendering(
+  { query }: RoutedRequest,
+  { form }: Codec<unknown>,
+  { cursor, show = (row) => row, variant }: ListOutput<unknown>,
+): Pick<SharedList<unknown>, "variant" | "write" | "cursorOf"> {
+  assert(form?.kind === "list", "a declared list responds with a list");
+  const { flag, codec } =
+    variant !== undefined && query.has(variant.flag) ? variant : { flag: "", codec: form.item };
+  return {
+    variant: `declared ${flag}`,
+    write: (writer, row) => writeJson(writer, codec, show(row)),
+    cursorOf: (row) => cursorOf(...cursor(row)),
+  };
 }
 
 function headersOf(rpc: RpcBinding, reply: Fields): Readonly<Record<string, string>> {

@@ -106,6 +106,7 @@ class WatchedParams extends QueryParams {
 
 const samples: Readonly<Record<Parameter["kind"], string>> = {
   flag: "",
+  time: "2026-01-02T03:04:05Z",
   choice: "true",
   text: "x",
   integer: "1",
@@ -144,6 +145,9 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
       query: new WatchedParams(search, requests),
       isPretty: false,
       namespace: "",
+      tenancy: "namespace",
+      setNamespace: () => undefined,
+      auditNamespaces: () => undefined,
       agentToken: "",
     };
     try {

@@ -1,5 +1,5 @@
 /** Builds routes from the API tables in `src/wire/api`. An operation has an RPC or a handler. */
-import { must } from "../lib/assert.ts";
+import { must, assert } from "../lib/assert.ts";
 import type { Permission } from "../wire/acl/permission.ts";
 import type { Area, Paths } from "../wire/api/operation.ts";
 import type { Fields } from "../wire/api/rpc-binding.ts";
@@ -57,7 +57,22 @@ export function routesOf<P extends Paths>(
     if (twin < 0) known.push(branch);
     else known[twin] = { ...branch, handlers: { ...known[twin]?.handlers, ...branch.handlers } };
   }
-  return [...byPattern].map(([pattern, branches]) => routeOf(pattern, branches));
+  return [...byPattern].map(([pattern, branches]) => ({
+    ...routeOf(pattern, branches),
+    ...traitsOf(area, pattern),
+  }));
+}
+
+function traitsOf(area: Area, pattern: string): Pick<Route, "tenancy" | "isRetainable"> {
+  const operations = entriesOf(area)
+    .filter(({ path }) => patternOf(path) === pattern)
+    .map(({ operation }) => operation);
+  const { tenancy } = must(operations[0], "a route has an operation");
+  assert(
+    operations.every((one) => one.tenancy === tenancy),
+    "the operations of a route have one tenancy",
+  );
+  return { tenancy, isRetainable: operations.some((one) => one.isRetainable === true) };
 }
 
 function handlerOf(entry: Entry, given: Given | undefined): Handle {

@@ -14,6 +14,7 @@ import type { Rpc } from "../wire/rpc/method.ts";
 import type { Renderings } from "./rendering.ts";
 import { readFlag } from "./flag-params.ts";
 import type { Clock } from "../lib/clock.ts";
+import type { Tenancy } from "../wire/api/operation.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -193,6 +194,10 @@ export interface Route {
   readonly pattern: string;
   /** If empty, the handler checks the method itself. */
   readonly methods: readonly string[];
+  /** Default: `default-only`. */
+  readonly tenancy?: Tenancy;
+  /** Responses to `GET` may be retained. */
+  readonly isRetainable?: boolean;
   /** Returns the body before the handler gets it, or rejects with `HttpError`. */
   readonly admitBody?: (
     request: RoutedRequest,
@@ -213,8 +218,13 @@ export interface RoutedRequest extends HttpRequest {
   readonly isPretty: boolean;
   /** Default token for requests without one. */
   readonly agentToken: string;
-  /** The namespace that the request names, in lower case; "" for none. May be `*`. See `selectNamespace`. */
-  namespace: string;
+  /** The namespace that the request names, in lower case; "" for none. May be `*`. */
+  readonly namespace: string;
+  readonly tenancy: Tenancy;
+  /** Replaces the namespace before the first RPC, since a body can name it too. `selectNamespace` validates it. */
+  setNamespace(name: string): void;
+  /** Gives the audit log the namespaces of a request that spans several. */
+  auditNamespaces(names: readonly string[]): void;
 }
 
 /** The agent cache as handlers see it. Without `dependencyOf`, responses from it are not retained. */

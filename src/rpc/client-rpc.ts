@@ -21,7 +21,7 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type MethodKind, type Rpc, type RpcMethod } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
@@ -221,12 +221,12 @@ export class ClientRpc implements Rpc {
   }
 
   /** A blocking query stays with the agent's own server, since it would outlast the route. */
-  #serverFor({ kind }: { readonly kind: MethodKind }, request: unknown): RpcServer | undefined {
+  #serverFor(method: Pick<RpcMethod<unknown, unknown>, "kind">, request: unknown): RpcServer | undefined {
     const { leader, servers } = this.#deps;
-    const { AllowStale = false, MinQueryIndex = 0, Datacenter = "" } = (request ?? {}) as ReadRequest;
-    const needsLeader = kind === "write" || (kind === "read" && !AllowStale);
+    const { MinQueryIndex = 0, Datacenter = "" } = (request ?? {}) as ReadRequest;
     return (
-      (needsLeader && MinQueryIndex === 0 ? leader?.take(Datacenter) : undefined) ?? servers.findServer()
+      (needsLeader(method, request) && MinQueryIndex === 0 ? leader?.take(Datacenter) : undefined) ??
+      servers.findServer()
     );
   }
 

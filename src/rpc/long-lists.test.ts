@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { Retention } from "../lib/retention/retention.ts";
 import type { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { read } from "../wire/rpc/method.ts";
 import { healthChecksInState } from "../wire/rpc/methods.ts";
 import { encodeMsgpack } from "../wire/schema/codec.ts";
 import { HealthCheck, IndexedHealthChecks } from "../wire/structs/catalog.ts";
@@ -24,8 +23,9 @@ test.each([3, 300])(
       sizes.push(reader.position);
       return value;
     };
-    const { name, request } = healthChecksInState;
-    for (const method of [healthChecksInState, read(name, request, IndexedHealthChecks)]) {
+    const { isRetainable: _, ...unretained } = healthChecksInState;
+    const { request } = unretained;
+    for (const method of [healthChecksInState, unretained]) {
       const measured = { ...method, reply: { ...IndexedHealthChecks, decode } };
       expect(await pool.call(server, { method: measured, request: request.zero })).toEqual(reply);
     }

@@ -11,13 +11,19 @@
  */
 import { ProconsulError } from "../lib/errors.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
-import { local, RpcError, unlimited } from "../wire/rpc/method.ts";
+import { local, RpcError } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency } from "../wire/rpc/dependency.ts";
 import { list } from "../wire/schema/collections.ts";
 import { counter, int } from "../wire/schema/scalars.ts";
 
 /** Returns a number for each ticket: milliseconds since leader contact, or -1 if its reply is outdated. */
-export const confirmTickets = unlimited(local("Internal.ConfirmTickets", list(counter), list(int)));
+export const confirmTickets = local("Internal.ConfirmTickets", {
+  request: list(counter),
+  reply: list(int),
+  access: { open: "A ticket stands for a read that was authorized." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
 const outdated = -1;
 const batchLengthMax = 1_024;
 

@@ -1,6 +1,6 @@
 /** The context available to server endpoints, and the endpoint declaration types. */
 import type { Access, IntentionSettings } from "../acl/access.ts";
-import { requirePermission, type Authorizer } from "../acl/authorizer.ts";
+import type { Authorizer } from "../acl/authorizer.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Log } from "../lib/log.ts";
@@ -23,6 +23,8 @@ import type { WriteThrough } from "./federation/write-through.ts";
 import type { RequestState } from "./request-state.ts";
 import type { Scope } from "../state/store/scope.ts";
 import type { ReplicationGuard } from "./federation/guard/guard.ts";
+import type { Checks } from "../wire/acl/access.ts";
+import { enforce } from "../acl/declared-checks.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -118,7 +120,7 @@ export interface BootstrapReset {
 /** The leader's CA operations for endpoints. CSRs are PEM. Rejects with a `ProconsulError`. */
 export interface CaService {
   sign(request: string, authorizer: Authorizer): Promise<IssuedCert>;
-  signIntermediate(request: string, authorizer: Authorizer): Promise<string>;
+  signIntermediate(request: string): Promise<string>;
   configure(wanted: CaConfiguration): Promise<void>;
 }
 
@@ -203,11 +205,6 @@ export interface Endpoint<Q, R> {
   readonly method: RpcMethod<Q, R>;
   /** The request's `PeerName` selects the caller's scope. Otherwise that is the cluster's. */
   readonly readsPeers?: true;
-  /**
-   * With `namespace`, the caller and the context are bound to the request's namespace. `cluster` ignores it. Without
-   * either, any namespace but the default one is refused.
-   */
-  readonly tenancy?: "namespace" | "cluster";
   /** The request spans namespaces. The endpoint reaches each through `Caller.enter`, even the request's. */
   readonly spansNamespaces?: true;
   /** Allows the wildcard namespace for a read: joins its replies from one or more namespaces. */
@@ -222,27 +219,37 @@ export interface Endpoint<Q, R> {
   nodeOf?(request: Q): string;
   /** Returns `true` if the request needs no permissions, so that it does not wait for token resolution. */
   ignoresToken?(request: Q): boolean;
+  /** Returns the reply of another datacenter if that one serves the request, and thus checks its permissions. */
+  forward?(server: ServerContext, request: NoInfer<Q>, caller: Caller): Promise<NoInfer<R>> | undefined;
+  /** Throws the errors that precede a denial. */
+  validate?(server: ServerContext, request: NoInfer<Q>): void;
   handle(server: ServerContext, request: Q, caller: Caller): Promise<R>;
 }
 
 /** An endpoint of any method, for registries. */
 export type AnyEndpoint = Endpoint<never, unknown>;
 
-/** Declares an endpoint, which runs after the check of its method's permission. Erases its types for the registry. */
+/**
+ * Declares an endpoint, and erases its types for the registry. The result's `handle` runs `forward`, `validate`, the
+ * checks that the method `requires` and the declared `handle`, in this order.
+ */
 export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
-  const { requires } = declared.method;
-  if (requires === undefined) return declared as unknown as AnyEndpoint;
-  const handle: typeof declared.handle = async (server, request, caller) => {
-    const name = requires.on === undefined ? "" : (request as Record<string, string>)[requires.on];
-    requirePermission(caller.authorizer, requires.permission, name);
-    return declared.handle(server, request, caller);
+  const requires = (declared.method.access.requires ?? []) as Checks<Q>;
+  // An `async` function would add two promises to each request.
+  const handle: typeof declared.handle = (server, request, caller) => {
+    try {
+      const forwarded = declared.forward?.(server, request, caller);
+      if (forwarded !== undefined) return forwarded;
+      declared.validate?.(server, request);
+      // Reading the authorizer fails for an unknown token, which matters only if a check applies.
+      if (requires.some(({ when }) => when?.(request) !== false))
+        enforce(caller.authorizer, requires, request);
+      return declared.handle(server, request, caller);
+    } catch (error) {
+      return Promise.reject(error as Error);
+    }
   };
   return { ...declared, handle } as unknown as AnyEndpoint;
-}
-
-/** Declares the tenancy `namespace` for the endpoints that have none. */
-export function inNamespaces(endpoints: readonly AnyEndpoint[]): readonly AnyEndpoint[] {
-  return endpoints.map((one) => ({ tenancy: "namespace", ...one }));
 }
 
 /** Sets `servesStrangers`. */

@@ -22,7 +22,7 @@ import {
   tryLaterText,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, RpcError, type RpcMethod } from "../wire/rpc/method.ts";
+import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
@@ -48,7 +48,6 @@ interface CommonRequest {
   readonly Datacenter?: string;
   /** The destination, for requests whose `Datacenter` is their subject. */
   readonly TargetDatacenter?: string;
-  readonly AllowStale?: boolean;
   readonly PeerName?: string;
   readonly MinQueryIndex?: number;
   readonly RequireConsistent?: boolean;
@@ -308,7 +307,7 @@ export class Server implements RpcService {
   /** Returns true for requests that need no leader: local ones, and stale reads once caught up. */
   #canServeLocally(endpoint: Endpoint<unknown, unknown>, request: unknown): boolean {
     if (endpoint.method.kind === "local") return true;
-    if (endpoint.method.kind !== "read" || (request as CommonRequest).AllowStale !== true) return false;
+    if (needsLeader(endpoint.method, request)) return false;
     const { lastContactMs, repairFromIndex } = this.#context.consensus.status();
     return lastContactMs !== undefined && repairFromIndex === undefined && this.#hasCaughtUp();
   }

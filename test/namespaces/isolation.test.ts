@@ -12,7 +12,6 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
-import { tenancyOf } from "../../src/wire/api/tenancy.ts";
 import { Namespace } from "../../src/wire/namespaces/structs.ts";
 import { PermissionDeniedError } from "../../src/wire/rpc/method.ts";
 import { inNamespace, tokenNamespace } from "../../src/wire/rpc/namespaces.ts";
@@ -203,7 +202,7 @@ test.each(["red", "default"])(
     );
     const routes = areas
       .flatMap(entriesOf)
-      .filter(({ method, path }) => method !== "GET" && tenancyOf(path) === "namespace");
+      .filter(({ method, operation }) => method !== "GET" && operation.tenancy === "namespace");
     expect(
       routes
         .map(routeOf)

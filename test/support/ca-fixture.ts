@@ -70,7 +70,7 @@ export class CaFixture {
         const ActiveRootID = this.caStore.activeRoot()?.ID ?? "";
         return IndexedCaRoots.make({ Index, Roots, ActiveRootID, TrustDomain: trustDomainOf(testClusterId) });
       },
-      signIntermediate: (request) => this.authority.signIntermediate(request, allowAll),
+      signIntermediate: (request) => this.authority.signIntermediate(request),
     };
   }
 

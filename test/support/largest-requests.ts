@@ -82,7 +82,8 @@ function queriesOf(
       "repeated 200 times": Array.from({ length: 200 }, (_, at) => `${name}=${value(at)}`).join("&"),
     };
   }
-  if (parameter.kind === "text") return { long: `${name}=${longText}`, words: `${name}=${manyWords}` };
+  if (parameter.kind === "text" || parameter.kind === "time")
+    return { long: `${name}=${longText}`, words: `${name}=${manyWords}` };
   const long = `${name}=${"9".repeat(headBytes)}${parameter.kind === "duration" ? "ns" : ""}`;
   return { long, ...(name === "max_stale" && { quotes: `${name}=${'"'.repeat(headBytes)}` }) };
 }

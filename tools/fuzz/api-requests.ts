@@ -4,7 +4,14 @@ import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
 import type { Codec } from "../../src/wire/schema/codec.ts";
 
 /** A valid value for each kind of parameter. */
-const samples = { flag: "", choice: "true", text: "a", integer: "1", duration: "1ms" } as const;
+const samples = {
+  flag: "",
+  choice: "true",
+  text: "a",
+  integer: "1",
+  duration: "1ms",
+  time: "2026-01-02T03:04:05Z",
+} as const;
 
 /** Returns a valid request for every operation under one of `starts`: the request line, then the body. */
 export function apiSeeds(starts: readonly string[]): readonly string[] {

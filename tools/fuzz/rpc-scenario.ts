@@ -30,10 +30,30 @@ const requestsMax = 3;
 const replyBytesMax = 1024 * 1024;
 const longMs = 120_000;
 
-const echo = read("Test.Echo", str, str);
-const later = read("Test.Later", str, str);
-const fail = read("Test.Fail", str, str);
-const absent = read("Test.Absent", str, str);
+const echo = read("Test.Echo", {
+  request: str,
+  reply: str,
+  access: { open: "It is a fixture." },
+  tenancy: "cluster",
+});
+const later = read("Test.Later", {
+  request: str,
+  reply: str,
+  access: { open: "It is a fixture." },
+  tenancy: "cluster",
+});
+const fail = read("Test.Fail", {
+  request: str,
+  reply: str,
+  access: { open: "It is a fixture." },
+  tenancy: "cluster",
+});
+const absent = read("Test.Absent", {
+  request: str,
+  reply: str,
+  access: { open: "It is a fixture." },
+  tenancy: "cluster",
+});
 
 interface Expected {
   readonly seq: number;

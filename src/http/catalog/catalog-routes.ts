@@ -2,24 +2,15 @@
 import { writeJson } from "../../wire/schema/codec.ts";
 import type { DeregisterTarget } from "../../agent/sticky-deregister.ts";
 import { withNamespace, foldNamespace, anyNamespace } from "../../domain/namespaces.ts";
-import { ServiceNode } from "../../wire/definitions/service-node.ts";
 import { catalogApi } from "../../wire/api/catalog.ts";
-import { catalogListCache, catalogServiceCache, datacentersCache } from "../../wire/rpc/cache-types.ts";
+import { catalogListCache, datacentersCache } from "../../wire/rpc/cache-types.ts";
 import { list, map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import { Node, NodeServiceList, NodeServices } from "../../wire/structs/catalog.ts";
+import { NodeServiceList, NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import {
-  callCached,
-  callServer,
-  metaFilters,
-  requiredPathName,
-  peerOf,
-  serviceArgs,
-  sourceOf,
-} from "./discovery.ts";
+import { callCached, callServer, metaFilters, requiredPathName, peerOf, sourceOf } from "./discovery.ts";
 import { parseDeregistration, parseRegistration } from "../agent/registration-fields.ts";
 import { cursorOf } from "../paging.ts";
 import { readParams, tokenOf } from "../read-params.ts";
@@ -72,23 +63,10 @@ async function datacenters(request: RoutedRequest, context: HttpContext): Promis
   return jsonResponse(request, list(str).json(reply ?? []), cacheHeaders);
 }
 
-async function nodes(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  // All namespaces share the nodes.
-  if (request.namespace === anyNamespace) request.namespace = "";
-  const args = {
-    ...readParams(request, context),
-    ...peerOf(request),
-    NodeMetaFilters: metaFilters(request),
-    Source: sourceOf(request, context),
-  };
-  const reply = await callServer(request, context, { method: methods.catalogNodes, args });
-  return listResponse<Node>(request, context, {
-    shared: reply.Nodes ?? [],
-    variant: "nodes",
-    headers: metaHeaders(reply),
-    write: (writer, row) => Node.writeJson(writer, row),
-    cursorOf: ({ Node: name }) => cursorOf(name),
-  });
+/** All namespaces share the nodes. */
+function ignoreWildcard(request: RoutedRequest): object {
+  if (request.namespace === anyNamespace) request.setNamespace("");
+  return {};
 }
 
 async function services(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -109,28 +87,6 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     writeList: (writer, rows) => writeJson(writer, Services, Object.fromEntries(rows)),
     cursorOf: ([name]) => cursorOf(name, name),
   });
-}
-
-async function instances(
-  request: RoutedRequest,
-  context: HttpContext,
-  connect: boolean,
-): Promise<HttpResponse> {
-  const args = { ...serviceArgs(request, context), Connect: connect };
-  const { reply, cacheHeaders } = await callCached(request, context, { type: catalogServiceCache, args });
-  const shared = reply.ServiceNodes ?? [];
-  return listResponse<ServiceNode>(request, context, {
-    shared,
-    variant: "instances",
-    headers: { ...metaHeaders(reply), ...cacheHeaders },
-    write: (writer, row) => ServiceNode.writeJson(writer, withLists(row)),
-    cursorOf: (row) => cursorOf(row.Node, row.ServiceName, row.ServiceID),
-  });
-}
-
-/** Clients expect empty lists and maps where the store has null. */
-function withLists(row: ServiceNode): ServiceNode {
-  return { ...row, ServiceTags: row.ServiceTags ?? [], ServiceMeta: row.ServiceMeta ?? {} };
 }
 
 function withTags(service: NodeService): NodeService {
@@ -173,10 +129,8 @@ export const catalogRoutes: readonly Route[] = routesOf(catalogApi, {
   "/v1/catalog/register": { PUT: register },
   "/v1/catalog/deregister": { PUT: deregister },
   "/v1/catalog/datacenters": { GET: datacenters },
-  "/v1/catalog/nodes": { GET: nodes },
+  "/v1/catalog/nodes": { GET: { parse: ignoreWildcard } },
   "/v1/catalog/services": { GET: services },
-  "/v1/catalog/service/{service}": { GET: (request, context) => instances(request, context, false) },
-  "/v1/catalog/connect/{service}": { GET: (request, context) => instances(request, context, true) },
   "/v1/catalog/node/{node}": { GET: node },
   "/v1/catalog/node-services/{node}": { GET: nodeServices },
 });

@@ -9,6 +9,8 @@ import { cacheHeaders } from "../cache-headers.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams } from "../read-params.ts";
 import { decodePath, HttpError, type HttpContext, type RoutedRequest } from "../types.ts";
+import { near, nodeMeta, peer, tags } from "../../wire/api/parameters.ts";
+import type { Parameter } from "../../wire/api/operation.ts";
 
 const noReply = { Index: 0, KnownLeader: false, LastContact: 0 };
 
@@ -28,16 +30,16 @@ export function sourceOf(
   request: RoutedRequest,
   context: HttpContext,
 ): { readonly Datacenter: string; readonly Segment: string; readonly Node: string; readonly Ip: string } {
-  const near = request.query.get("near");
+  const origin = request.query.get("near");
   return {
     Datacenter: datacenterOf(request, context),
     Segment: "",
-    Node: near === "_agent" ? context.nodeName : near,
+    Node: origin === "_agent" ? context.nodeName : origin,
     Ip: "",
   };
 }
 
-/** Builds the request for a service's instances, for catalog and health routes. Throws `HttpError` 400. */
+/** Builds the request for a service's instances. Throws `HttpError` 400. */
 export function serviceArgs(request: RoutedRequest, context: HttpContext): ServiceSpecificRequest {
   return ServiceSpecificRequest.make({
     ...readParams(request, context),
@@ -46,9 +48,23 @@ export function serviceArgs(request: RoutedRequest, context: HttpContext): Servi
     NodeMetaFilters: metaFilters(request),
     Source: sourceOf(request, context),
     MergeCentralConfig: request.query.has("merge-central-config"),
-    ...(request.query.has("tag") ? { ServiceTags: request.query.all("tag"), TagFilter: true } : {}),
+    ...tagsOf(request),
   });
 }
+
+function tagsOf({ query }: RoutedRequest): Partial<ServiceSpecificRequest> {
+  return query.has("tag") ? { ServiceTags: query.all("tag"), TagFilter: true } : {};
+}
+
+type Selector = (request: RoutedRequest, context: HttpContext) => object;
+
+/** Parsers of the shared list parameters, which fill the same request fields for every operation. */
+export const listSelectors: ReadonlyMap<Parameter, Selector> = new Map<Parameter, Selector>([
+  [peer.peer, peerOf],
+  [tags.tag, tagsOf],
+  [near.near, (request, context) => ({ Source: sourceOf(request, context) })],
+  [nodeMeta["node-meta"], (request) => ({ NodeMetaFilters: metaFilters(request) })],
+]);
 
 /** Parses `?peer=`, which selects data imported from that peer. "" is the local cluster. */
 export function peerOf({ query }: RoutedRequest): { readonly PeerName: string } {

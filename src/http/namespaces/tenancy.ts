@@ -1,11 +1,7 @@
-/**
- * Selects a request's namespace: from its body, its query, its header, or else its token. The handler gets a context
- * whose RPCs and cached reads address that namespace.
- */
+/** Selects a request's namespace: from its body, its query or its header. Without any, servers use the token's. */
 import {
   anyNamespace,
   defaultNamespace,
-  foldNamespace,
   namespaceNameProblem,
   partitionProblem,
   namespaceRefusedText,
@@ -16,46 +12,45 @@ import {
 } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { metricsProxyPath } from "../../wire/api/catalog.ts";
-import { tenancyOf } from "../../wire/api/tenancy.ts";
 import { olderServerText } from "../../wire/rpc/error-text.ts";
-import type { RpcMethod } from "../../wire/rpc/method.ts";
-import { tokenNamespace, RequestCalls, cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/codec.ts";
-import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { tokenOf } from "../read-params.ts";
 import { requestNamespace } from "../request-token.ts";
 import { jsonResponse } from "../respond.ts";
-import { type Route, type RoutedRequest, type HttpContext, HttpError, type HttpResponse } from "../types.ts";
+import { type Route, type RoutedRequest, HttpError, type HttpResponse } from "../types.ts";
 
-export function withTenancy(routes: readonly Route[]): readonly Route[] {
-  const namer = new DefaultNamer();
-  return routes.map((route): Route => {
-    const tenancy = tenancyOf(route.pattern);
-    const hasJsonBodies = route.pattern !== "/v1/kv/";
-    return {
-      ...route,
-      handle: (request, context) => {
-        const { query } = request;
-        // The query of the metrics proxy belongs to the metrics server.
-        if (route.pattern !== metricsProxyPath)
-          requireDefaultPartition(
-            query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
-          );
-        if (tenancy === "cluster") return route.handle(request, context);
-        selectNamespace(request, requestNamespace(request, query));
-        if (tenancy === undefined) return route.handle(request, context);
-        const mayLeaveDefault =
-          request.namespace !== "" || (hasJsonBodies && request.method !== "GET") || tokenOf(request) !== "";
-        if (!mayLeaveDefault) return route.handle(request, context);
-        const response = route.handle(request, boundContext(request, context, namer));
-        const isRemoval = request.method === "DELETE" || route.pattern === "/v1/catalog/deregister";
-        return isRemoval && response instanceof Promise
-          ? response.catch((error: unknown) => unlessGone(request, error))
-          : response;
-      },
-    };
-  });
+/**
+ * Selects the namespace of the query or the header. Returns false if the request is certain to stay in the default
+ * one. Throws `HttpError` 400.
+ */
+export function admitTenancy(request: RoutedRequest, { pattern }: Route): boolean {
+  const { query, tenancy } = request;
+  // The query of the metrics proxy belongs to the metrics server.
+  if (pattern !== metricsProxyPath)
+    requireDefaultPartition(
+      query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
+    );
+  if (tenancy === "cluster") return false;
+  selectNamespace(request, requestNamespace(request, query));
+  if (tenancy === "default-only") return false;
+  const mayHaveJsonBody = request.method !== "GET" && pattern !== "/v1/kv/";
+  return request.namespace !== "" || mayHaveJsonBody || tokenOf(request) !== "";
+}
+
+/** Lets the route's removals succeed in a deleted namespace. */
+export function withIdempotentRemovals(route: Route): Route {
+  if (route.tenancy !== "namespace") return route;
+  return {
+    ...route,
+    handle: (request, context) => {
+      const response = route.handle(request, context);
+      const isRemoval = request.method === "DELETE" || route.pattern === "/v1/catalog/deregister";
+      return isRemoval && response instanceof Promise
+        ? response.catch((error: unknown) => unlessGone(request, error))
+        : response;
+    },
+  };
 }
 
 /** A row goes with its namespace, so tools such as Terraform may delete both in any order. */
@@ -75,18 +70,18 @@ export function selectNamespace(request: RoutedRequest, given: string | undefine
   const name = given.toLowerCase();
   const problem = name === anyNamespace ? undefined : namespaceNameProblem(name);
   if (problem !== undefined) throw new HttpError(400, problem);
-  if (name !== defaultNamespace && tenancyOf(request.path) === undefined)
+  if (name !== defaultNamespace && request.tenancy === "default-only")
     throw new HttpError(400, namespaceRefusedText);
   // Cursors name a row within one namespace.
   if (name === anyNamespace && (request.query.has("limit") || request.query.has("after")))
     throw new HttpError(400, "Cannot use a wildcard namespace with ?limit or ?after");
-  request.namespace = name;
+  request.setNamespace(name);
 }
 
 /** Reports whether the request has `ns=*`, and leaves that to the handler: its RPC then names no namespace. */
 export function takeWildcard(request: RoutedRequest): boolean {
   if (request.namespace !== anyNamespace) return false;
-  request.namespace = defaultNamespace;
+  request.setNamespace(defaultNamespace);
   return true;
 }
 
@@ -138,30 +133,6 @@ export function extractNamespace(body: JsonValue): string {
 /** Reports whether the response spells out `default` as the namespace of its rows. */
 export function namesDefault({ namespace }: RoutedRequest): boolean {
   return namespace === defaultNamespace || namespace === anyNamespace;
-}
-
-/** Reads the request's namespace at each call, because its body may change it. */
-function boundContext(request: RoutedRequest, context: HttpContext, namer: DefaultNamer): HttpContext {
-  const { rpc, cache } = context;
-  const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
-    namespace ??
-    (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));
-  const bound: { -readonly [Name in keyof HttpContext]: HttpContext[Name] } = { ...context };
-  const calls = new RequestCalls();
-  bound.rpc = {
-    call: (method, args, signal) => {
-      const calling = rpc.call(calls.address(method, namespaceOf(method)), args, signal);
-      return namesDefault(request) ? calling.then((reply) => namer.name(method.reply, reply)) : calling;
-    },
-  };
-  if (cache === undefined) return bound;
-  bound.cache = {
-    get: async (type, args, signal) => {
-      const found = await cache.get(cacheTypeIn(type, namespaceOf(type.method)), args, signal);
-      return namesDefault(request) ? { ...found, reply: namer.name(type.method.reply, found.reply) } : found;
-    },
-  };
-  return bound;
 }
 
 /** Returns the response to a server's error that concerns the namespace. */

@@ -46,18 +46,17 @@ async function callNamed<Q extends TxnOperations, R>(
   };
   const names = namespacesOf(request, args);
   if (names.length === 1) return callWithin(names[0]);
-  const calling = rpc.call(across, args, signal);
-  // The call has its namespace by now. This is for the audit log.
-  request.namespace = names.filter((name) => name !== "").join(",");
+  const named = names.filter((name) => name !== "");
+  request.auditNamespaces(named);
   try {
-    return new DefaultNamer().name(across.reply, await calling);
+    return new DefaultNamer().name(across.reply, await rpc.call(across, args, signal));
   } catch (error) {
     const message = messageOf(error);
     if (message.includes(unsupportedText))
       throw new HttpError(501, message.slice(message.indexOf(unsupportedText)));
     if (!message.includes(`can't find method ${across.name}`)) throw error;
     // A client that spells out `default` in only some operations also works with older servers.
-    if (request.namespace === defaultNamespace) return callWithin(defaultNamespace);
+    if (named.length === 1 && named[0] === defaultNamespace) return callWithin(defaultNamespace);
     throw new HttpError(501, `${unsupportedText}: one does not`);
   }
 }

@@ -57,8 +57,8 @@ export class ServerCa implements CaService {
     return (await this.#load()).sign(request, authorizer);
   }
 
-  async signIntermediate(request: string, authorizer: Authorizer): Promise<string> {
-    return (await this.#load()).signIntermediate(request, authorizer);
+  async signIntermediate(request: string): Promise<string> {
+    return (await this.#load()).signIntermediate(request);
   }
 
   async configure(wanted: CaConfiguration): Promise<void> {

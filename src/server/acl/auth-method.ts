@@ -1,5 +1,4 @@
 /** The `ACL.AuthMethod*` endpoints. Source: Consul's acl_endpoint.go. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { checkNamespaceRules, selectsNamespaces } from "../../acl/login/namespace-rules.ts";
 import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
 import { isAuthMethodName } from "../../acl/rules/names.ts";
@@ -31,9 +30,8 @@ const ttlNsMin = 60 * secondNs;
 
 const read = endpoint({
   method: methods.aclAuthMethodRead,
+  validate: requireLogins,
   handle: async (server, request, caller) => {
-    requireLogins(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: aclAuthMethods.get(scope, request.AuthMethodName) ?? null,
       index: aclAuthMethods.index(scope),
@@ -45,9 +43,8 @@ const read = endpoint({
 const list = endpoint({
   method: methods.aclAuthMethodList,
   merge: concatLists,
+  validate: requireLogins,
   handle: async (server, request, caller) => {
-    requireLogins(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: aclAuthMethods.all(scope).map((method) => scope.own(stubOf(method))),
       index: aclAuthMethods.index(scope),
@@ -128,9 +125,8 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
     list,
     endpoint({
       method: methods.aclAuthMethodSet,
+      validate: requireLogins,
       handle: (server, { AuthMethod }, caller) => {
-        requireLogins(server);
-        requirePermission(caller.authorizer, "acl:write");
         return timed(server, "authmethod.upsert", () =>
           set({ server, scope: caller.scope }, known, AuthMethod),
         );
@@ -138,9 +134,8 @@ export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint
     }),
     endpoint({
       method: methods.aclAuthMethodDelete,
+      validate: requireLogins,
       handle: async (server, { AuthMethodName: name }, caller) => {
-        requireLogins(server);
-        requirePermission(caller.authorizer, "acl:write");
         // It went with its namespace. Terraform removes the two in either order.
         if (getNamespace(caller.scope, caller.scope.namespace) === undefined) return true;
         if (aclAuthMethods.get(caller.scope, name) === undefined)

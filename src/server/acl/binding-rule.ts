@@ -1,5 +1,4 @@
 /** The `ACL.BindingRule*` endpoints. Source: Consul's acl_endpoint.go. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { addedBindTypes, checkBindingRule } from "../../acl/login/bind.ts";
 import { aclAuthMethods, aclBindingRules } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
@@ -35,9 +34,8 @@ export function rulesOf(scope: Scope, method: string): readonly AclBindingRule[]
 
 const read = endpoint({
   method: methods.aclBindingRuleRead,
+  validate: requireLogins,
   handle: async (server, request, caller) => {
-    requireLogins(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: ruleById(scope, request.BindingRuleID) ?? null,
       index: aclBindingRules.index(scope),
@@ -49,9 +47,8 @@ const read = endpoint({
 const list = endpoint({
   method: methods.aclBindingRuleList,
   merge: concatLists,
+  validate: requireLogins,
   handle: async (server, request, caller) => {
-    requireLogins(server);
-    requirePermission(caller.authorizer, "acl:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       value: rulesOf(scope, request.AuthMethod),
       index: aclBindingRules.index(scope),
@@ -62,9 +59,8 @@ const list = endpoint({
 
 const remove = endpoint({
   method: methods.aclBindingRuleDelete,
+  validate: requireLogins,
   handle: async (server, { BindingRuleID: id }, caller) => {
-    requireLogins(server);
-    requirePermission(caller.authorizer, "acl:write");
     if (ruleById(caller.scope, id) === undefined) throw aclNotFound("binding rule does not exist");
     await timed(server, "bindingrule.delete", async () => {
       const body = { BindingRuleIDs: [id] };
@@ -117,9 +113,8 @@ async function setRule(
 export function bindingRuleEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {
   const set = endpoint({
     method: methods.aclBindingRuleSet,
+    validate: requireLogins,
     handle: (server, { BindingRule: given }, caller) => {
-      requireLogins(server);
-      requirePermission(caller.authorizer, "acl:write");
       return timed(server, "bindingrule.upsert", () =>
         setRule({ server, scope: caller.scope }, known, given),
       );

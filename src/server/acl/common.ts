@@ -80,3 +80,12 @@ export function requireCurrentDatacenters(server: ServerContext, subject: string
       `${subject} requires the servers of all datacenters to run a current Proconsul: ${older} does not`,
     );
 }
+
+/** Returns an endpoint's `forward`, which sends a request to the primary datacenter unless this one serves it. */
+export function toPrimaryUnless<Q extends { readonly Datacenter: string }, R>(
+  method: RpcMethod<Q, R>,
+  isServedHere: (server: ServerContext, request: NoInfer<Q>, caller: Caller) => boolean,
+): (server: ServerContext, request: Q, caller: Caller) => Promise<R> | undefined {
+  return (server, request, caller) =>
+    isServedHere(server, request, caller) ? undefined : callPrimary({ server, caller }, method, request);
+}

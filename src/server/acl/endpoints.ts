@@ -1,7 +1,7 @@
 /** All `ACL.*` endpoints except those for login. */
 import { aclReplicationStatus } from "../../wire/rpc/acl-methods.ts";
 import { AclReplicationStatus } from "../../wire/structs/acl-requests.ts";
-import { type AnyEndpoint, endpoint, inNamespaces, forStrangersToo } from "../context.ts";
+import { type AnyEndpoint, endpoint, forStrangersToo } from "../context.ts";
 import { aclBootstrapEndpoints } from "./bootstrap.ts";
 import { aclSelfEndpoints } from "./self-endpoints.ts";
 import { aclPolicyEndpoints } from "./policy-endpoints.ts";
@@ -17,8 +17,6 @@ const replicationStatus = endpoint({
 export const aclEndpoints: readonly AnyEndpoint[] = [
   ...aclBootstrapEndpoints,
   // Agents resolve any token, with its policies and roles, through these.
-  ...inNamespaces(
-    forStrangersToo([...aclTokenEndpoints, ...aclPolicyEndpoints, ...aclRoleEndpoints, ...aclSelfEndpoints]),
-  ),
+  ...forStrangersToo([...aclTokenEndpoints, ...aclPolicyEndpoints, ...aclRoleEndpoints, ...aclSelfEndpoints]),
   replicationStatus,
 ];

@@ -24,7 +24,6 @@ import { blockingRead } from "../blocking.ts";
 import {
   type AnyEndpoint,
   endpoint,
-  inNamespaces,
   type ScopedContext,
   type ServerContext,
   forStrangersToo,
@@ -48,11 +47,11 @@ type Meta = Readonly<Record<string, string>> | null;
 /** Returns all auth method, binding rule and login endpoints. `http` reaches the identity providers. */
 export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
   const known = new ValidatorCache(http);
-  return inNamespaces([
+  return [
     ...authMethodEndpoints(known),
     ...bindingRuleEndpoints(known),
     ...forStrangersToo([login(known), logout, browserMethods, authUrl(known), callback(known)]),
-  ]);
+  ];
 }
 
 const login = (known: ValidatorCache): AnyEndpoint =>

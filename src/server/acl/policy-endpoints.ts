@@ -1,5 +1,4 @@
 /** The `ACL.Policy*` endpoints. Source: Consul's acl_endpoint.go. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { policyHash } from "../../acl/hashes.ts";
 import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
 import { policyNameProblem } from "../../acl/rules/names.ts";
@@ -17,18 +16,20 @@ import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import {
   aclNotFound,
-  callPrimary,
   freshId,
   isPrimary,
   isUuid,
   requireAcls,
   requireCurrentDatacenters,
   timed,
+  toPrimaryUnless,
 } from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkPolicySize, unslicedBytesMax } from "../../acl/rules-limit.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import type { RuleSet } from "../../acl/rules/rule-set.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { aclRead } from "../../wire/acl/row-checks.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function byId(scope: Scope, id: string): AclPolicy | undefined {
@@ -73,7 +74,7 @@ const batchRead = endpoint({
     requireAcls(server);
     const { value: Policies, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const found = (request.PolicyIDs ?? []).flatMap((id) => byId(scope, id) ?? []);
-      const value = caller.authorizer.may("acl:read") ? found : [];
+      const value = permits(caller.authorizer, aclRead, "") ? found : [];
       return { index: aclPolicies.index(scope), value };
     });
     return { Policies, ...meta };
@@ -82,10 +83,8 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclPolicySet,
+  forward: toPrimaryUnless(methods.aclPolicySet, isPrimary),
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicySet, request);
-    requirePermission(caller.authorizer, "acl:write");
     const { scope } = caller;
     const parsed = isLong(scope, request.Policy)
       ? await parseSliced({ server, scope }, request.Policy)
@@ -153,10 +152,8 @@ function checkChange(scope: Scope, given: AclPolicy, sameName: AclPolicy | undef
 
 const remove = endpoint({
   method: methods.aclPolicyDelete,
+  forward: toPrimaryUnless(methods.aclPolicyDelete, isPrimary),
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclPolicyDelete, request);
-    requirePermission(caller.authorizer, "acl:write");
     const policy = byId(caller.scope, request.PolicyID);
     if (policy === undefined) throw aclNotFound("policy does not exist");
     const builtIn = builtInOf(policy.ID);

@@ -5,7 +5,6 @@
  * Client agents record their own checks; the caller merges those. This is a Proconsul extension, so Consul servers are
  * reported as missing.
  */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { runRecorderCommand } from "../../acl/recorder-command.ts";
 import type { AclRecorder } from "../../acl/recorder.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
@@ -13,6 +12,8 @@ import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
 import type { AclRecordRequest, AclRecordResponse } from "../../wire/structs/acl-recording.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
+import { enforce } from "../../acl/declared-checks.ts";
+import { aclWrite } from "../../wire/acl/row-checks.ts";
 
 export interface RecordDeps {
   readonly recorder: AclRecorder;
@@ -24,9 +25,8 @@ export function aclRecordEndpoints(deps: RecordDeps): readonly AnyEndpoint[] {
   return [
     endpoint({
       method: aclRecord,
-      tenancy: "cluster",
       handle: async (server, request, { authorizer }) => {
-        requirePermission(deps.recorder.unwatched(authorizer), "acl:write");
+        enforce(deps.recorder.unwatched(authorizer), aclWrite, "");
         const local = runRecorderCommand(deps.recorder, request, server.settings.nodeName);
         if (request.IsRelayed) return { Tapes: local, Missing: [] };
         const others = await sendToOthers(server, request, deps);

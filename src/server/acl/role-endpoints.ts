@@ -1,5 +1,4 @@
 /** The `ACL.Role*` endpoints. Source: Consul's acl_endpoint.go. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { roleHash } from "../../acl/hashes.ts";
 import { isRoleName } from "../../acl/rules/names.ts";
 import { aclPolicies, aclRoles } from "../../state/acl/tables.ts";
@@ -13,7 +12,7 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
-import { requireAcls, aclNotFound, callPrimary, freshId, isPrimary, isUuid, timed } from "./common.ts";
+import { requireAcls, aclNotFound, freshId, isPrimary, isUuid, timed, toPrimaryUnless } from "./common.ts";
 import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
 import { indexWithLinks, resolveLinks, withRoleLinkNames, linkedRows } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
@@ -21,6 +20,8 @@ import { hasLink } from "./token-list.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkHolderSize } from "../../acl/rules-limit.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { aclRead } from "../../wire/acl/row-checks.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function checkIndexed(id: string): void {
@@ -73,7 +74,7 @@ const batchRead = endpoint({
     requireAcls(server);
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const found = (request.RoleIDs ?? []).flatMap((id) => byId(scope, id) ?? []);
-      const value = caller.authorizer.may("acl:read") ? found : [];
+      const value = permits(caller.authorizer, aclRead, "") ? found : [];
       return { index: indexWithLinks(scope, "roles"), value };
     });
     return { Roles, ...meta };
@@ -82,10 +83,8 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclRoleSet,
+  forward: toPrimaryUnless(methods.aclRoleSet, isPrimary),
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleSet, request);
-    requirePermission(caller.authorizer, "acl:write");
     const role = checked({ server, scope: caller.scope }, request.Role);
     checkGrantsFit(caller.scope, role);
     checkRowSize(caller.scope, "a token or role", {
@@ -142,10 +141,8 @@ function presentId(scope: Scope, { ID, Name }: AclRole): string {
 
 const remove = endpoint({
   method: methods.aclRoleDelete,
+  forward: toPrimaryUnless(methods.aclRoleDelete, isPrimary),
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!isPrimary(server)) return callPrimary({ server, caller }, methods.aclRoleDelete, request);
-    requirePermission(caller.authorizer, "acl:write");
     const role = byId(caller.scope, request.RoleID);
     if (role === undefined) throw aclNotFound("role does not exist");
     return timed(server, "role.delete", async () => {

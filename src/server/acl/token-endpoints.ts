@@ -1,5 +1,5 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
-import { anonymousId, requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import { anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
@@ -11,7 +11,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
 import { ExpandedTokenInfo, type AclTokenResponse } from "../../wire/structs/acl-requests.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
-import { endpoint, type AnyEndpoint } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import {
@@ -24,6 +24,7 @@ import {
   isUuid,
   resolvesTokens,
   timed,
+  toPrimaryUnless,
 } from "./common.ts";
 import { expandedInfo } from "./expanded.ts";
 import { indexWithLinks, withTokenLinkNames } from "./links.ts";
@@ -32,6 +33,8 @@ import { createToken, updateToken } from "./token-writer.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { isForeign } from "../federation/guard/provenance.ts";
 import { revokeForeignToken } from "../federation/guard/revocation.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { aclRead } from "../../wire/acl/row-checks.ts";
 
 /** Redacts the secret unless the caller has `acl:write`. */
 export function redacted<T extends { readonly SecretID: string }>(token: T, authorizer: Authorizer): T {
@@ -50,12 +53,11 @@ type TokenFacts = Pick<AclTokenResponse, "Token" | "Redacted" | "SourceDatacente
 const read = endpoint({
   method: methods.aclTokenRead,
   ignoresToken: ({ TokenIDType }) => TokenIDType !== "accessor",
+  forward: toPrimaryUnless(methods.aclTokenRead, (server, { TokenIDType }, { scope }) =>
+    TokenIDType === "accessor" ? hasLocalTokens(server) : resolvesTokens({ server, scope }),
+  ),
   handle: async (server, request, caller) => {
-    requireAcls(server);
     const isByAccessor = request.TokenIDType === "accessor";
-    if (!(isByAccessor ? hasLocalTokens(server) : resolvesTokens({ server, scope: caller.scope })))
-      return callPrimary({ server, caller }, methods.aclTokenRead, request);
-    if (isByAccessor) requirePermission(caller.authorizer, "acl:read");
     const find = (requested: Scope): ReadResult<TokenFacts> => {
       const { clock } = server;
       // Knowing the secret is enough to read the token.
@@ -95,13 +97,12 @@ const read = endpoint({
 const list = endpoint({
   method: methods.aclTokenList,
   merge: concatLists,
+  forward: (server, request, caller) => {
+    if (hasLocalTokens(server)) return undefined;
+    const wanted = { ...request, IncludeLocal: false, IncludeGlobal: true };
+    return callPrimary({ server, caller }, methods.aclTokenList, wanted);
+  },
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!hasLocalTokens(server)) {
-      const wanted = { ...request, IncludeLocal: false, IncludeGlobal: true };
-      return callPrimary({ server, caller }, methods.aclTokenList, wanted);
-    }
-    requirePermission(caller.authorizer, "acl:read");
     const { value: Tokens, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: indexWithLinks(scope, "tokens"),
       value: listedTokens(server, request, scope).map((token) => redacted(token, caller.authorizer)),
@@ -119,7 +120,7 @@ const batchRead = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { authorizer } = caller;
       const found = (request.AccessorIDs ?? []).flatMap((id) => byAccessor(scope, id) ?? []);
-      const isReader = authorizer.may("acl:read");
+      const isReader = permits(authorizer, aclRead, "");
       const Tokens = isReader
         ? found.map((one) => redacted(withTokenLinkNames(scope.coveredBy(), one), authorizer))
         : [];
@@ -133,15 +134,17 @@ const batchRead = endpoint({
 
 const set = endpoint({
   method: methods.aclTokenSet,
-  handle: async (server, request, caller) => {
-    requireAcls(server);
-    const { ACLToken: token, Create } = request;
-    // Global tokens are written only in the primary datacenter.
-    if (!token.Local && !isPrimary(server))
-      return callPrimary({ server, caller }, methods.aclTokenSet, request);
+  // Global tokens are written only in the primary datacenter.
+  forward: toPrimaryUnless(
+    methods.aclTokenSet,
+    (server, { ACLToken }) => isPrimary(server) || ACLToken.Local,
+  ),
+  validate: (server) => {
     if (!hasLocalTokens(server))
       throw new RpcError("Local tokens are disabled: a secondary datacenter needs enable_token_replication");
-    requirePermission(caller.authorizer, "acl:write");
+  },
+  handle: async (server, request, caller) => {
+    const { ACLToken: token, Create } = request;
     const isNew = token.AccessorID === "" || Create;
     return timed(server, "token.upsert", () =>
       isNew
@@ -153,10 +156,8 @@ const set = endpoint({
 
 const clone = endpoint({
   method: methods.aclTokenClone,
+  forward: toPrimaryUnless(methods.aclTokenClone, hasLocalTokens),
   handle: async (server, request, caller) => {
-    requireAcls(server);
-    if (!hasLocalTokens(server)) return callPrimary({ server, caller }, methods.aclTokenClone, request);
-    requirePermission(caller.authorizer, "acl:write");
     const { AccessorID, Name, Description } = request.ACLToken;
     const model = byAccessor(caller.scope, AccessorID);
     if (model === undefined) throw aclNotFound("token does not exist");
@@ -182,20 +183,20 @@ const clone = endpoint({
 
 const remove = endpoint({
   method: methods.aclTokenDelete,
+  forward: toPrimaryUnless(
+    methods.aclTokenDelete,
+    (server, { TokenID }, { scope }) =>
+      hasLocalTokens(server) || isHeld({ server, scope }, aclTokens.get(scope, TokenID)),
+  ),
   handle: async (server, request, caller) => {
-    requireAcls(server);
     const { TokenID } = request;
     const forward = (): Promise<string> => callPrimary({ server, caller }, methods.aclTokenDelete, request);
     const token = aclTokens.get(caller.scope, TokenID);
-    const isHeld =
-      !isPrimary(server) && token?.Local === false && isForeign(caller.scope, "tokens", token.AccessorID);
-    if (!hasLocalTokens(server) && !isHeld) return forward();
-    requirePermission(caller.authorizer, "acl:write");
     if (!isUuid(TokenID)) throw new RpcError("Accessor ID is missing or an invalid UUID");
     if (TokenID === anonymousId) throw new RpcError("Delete operation not permitted on the anonymous token");
     if (token !== undefined && token.SecretID === request.Token)
       throw new RpcError("Deletion of the request's authorization token is not permitted");
-    if (isHeld) {
+    if (token !== undefined && isHeld({ server, scope: caller.scope }, token)) {
       await revokeForeignToken(server, token.AccessorID, forward);
       return token.AccessorID;
     }
@@ -208,5 +209,10 @@ const remove = endpoint({
     });
   },
 });
+
+/** Tests for a global token that a secondary datacenter holds from another history than its primary's. */
+function isHeld({ server, scope }: ScopedContext, token: AclToken | undefined): boolean {
+  return !isPrimary(server) && token?.Local === false && isForeign(scope, "tokens", token.AccessorID);
+}
 
 export const aclTokenEndpoints: readonly AnyEndpoint[] = [read, list, batchRead, set, clone, remove];

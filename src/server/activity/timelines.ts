@@ -3,12 +3,12 @@ import { forEachSliced, SlicedResult, type SlicedWork } from "../../lib/async/sl
 import { severityLetters, visitTimelines, type CheckTimeline } from "../../state/activity/timelines.ts";
 import { healthHistoryLog, isRecordingHealth, transitionsIndex } from "../../state/catalog/health-history.ts";
 import { catalogTopics, checks, nodes, services, servicesOfNode } from "../../state/catalog/tables.ts";
-import { healthTimelines } from "../../wire/rpc/activity-methods.ts";
-import type {
-  HealthTimeline,
-  HealthTimelines,
-  HealthTimelinesRequest,
-} from "../../wire/structs/activity/reads.ts";
+import {
+  healthTimelines,
+  type HealthTimeline,
+  type HealthTimelines,
+  type HealthTimelinesRequest,
+} from "../../wire/rpc/activity-methods.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";

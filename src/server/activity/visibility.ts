@@ -6,6 +6,8 @@ import type { Permission } from "../../wire/acl/permission.ts";
 import { emptyEntry, isConfigKind } from "../../wire/structs/config/entry.ts";
 import { mayRead } from "../config/entry-authorization.ts";
 import { mayReadCheck } from "../endpoints/visible-rows.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { keyRead } from "../../wire/acl/row-checks.ts";
 
 export function mayReadActivity(authorizer: Authorizer, event: Activity): boolean {
   if (event.Kind === "key") return mayListKey(authorizer, event.subject);
@@ -23,7 +25,7 @@ export function visibilityOf(authorizer: Authorizer): ActivityVisibility | undef
 }
 
 function mayListKey(authorizer: Authorizer, key: string): boolean {
-  return authorizer.may("key:read", key) && authorizer.may("key:list", key);
+  return permits(authorizer, keyRead, key) && authorizer.may("key:list", key);
 }
 
 function mayReadEntry(

@@ -4,7 +4,7 @@
  * Initialization, reconfiguration and renewal are serialized. Signing continues meanwhile with the previous provider
  * and root, which switch together once the change is committed. Source: Consul's leader_connect_ca.go.
  */
-import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
 import { commonSettings, renewalCheckMs, signingLimits } from "../../config/build/ca-settings.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
@@ -229,8 +229,7 @@ export class CaManager {
   }
 
   /** Signs a secondary datacenter's intermediate CA. Rejects with a `ProconsulError`. */
-  async signIntermediate(pem: string, authorizer: Authorizer): Promise<string> {
-    requirePermission(authorizer, "operator:write");
+  async signIntermediate(pem: string): Promise<string> {
     const { provider } = await this.#ready();
     return provider.signIntermediate(readRequest(pem));
   }

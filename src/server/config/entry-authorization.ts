@@ -1,38 +1,27 @@
 /** Enforces the ACL permissions that each config entry kind requires. Entries are in their qualified form. */
 import type { Authorizer } from "../../acl/authorizer.ts";
-import { mayOn, requireOn } from "../../acl/qualified-permissions.ts";
+import { requireOn } from "../../acl/qualified-permissions.ts";
 import type { FindEntry } from "../../mesh/chain/entries.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
-import type { Permission } from "../../wire/acl/permission.ts";
-import { emptyEntry, nameOfEntry, rowOfKind, type ConfigEntry } from "../../wire/structs/config/entry.ts";
+import { emptyEntry, rowOfKind, type ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { qualifiedNameOf } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
+import { entryRead, entryWrite } from "../../wire/acl/entry-checks.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
 
-/** Pairs a permission with its resource name; `mesh` permissions have none. */
-function scoped(permission: Permission, entry: ConfigEntry): readonly [Permission, string] {
-  return [permission, permission.startsWith("mesh:") ? "" : nameOfEntry(entry)];
-}
-
-/** Returns the permission that this caller needs for reading, if any. */
-function permissionToRead(
-  authorizer: Authorizer,
-  entry: ConfigEntry,
-): readonly [Permission, string] | undefined {
-  const { read, isReadByServiceWriters = false } = rowOfKind(entry.Kind).permissions;
-  if (read === "public" || (isReadByServiceWriters && authorizer.mayAnywhere("service:write")))
-    return undefined;
-  return scoped(read, entry);
+function isReadAsServiceWriter(authorizer: Authorizer, { Kind }: ConfigEntry): boolean {
+  return (
+    rowOfKind(Kind).permissions.isReadByServiceWriters === true && authorizer.mayAnywhere("service:write")
+  );
 }
 
 export function mayRead(authorizer: Authorizer, entry: ConfigEntry): boolean {
-  const needed = permissionToRead(authorizer, entry);
-  return needed === undefined || mayOn(authorizer, ...needed);
+  return isReadAsServiceWriter(authorizer, entry) || permits(authorizer, entryRead, entry);
 }
 
 /** Throws `PermissionDeniedError`. */
 export function requireEntryRead(authorizer: Authorizer, entry: ConfigEntry): void {
-  const needed = permissionToRead(authorizer, entry);
-  if (needed !== undefined) requireOn(authorizer, ...needed);
+  if (!isReadAsServiceWriter(authorizer, entry)) enforce(authorizer, entryRead, entry);
 }
 
 /**
@@ -55,7 +44,7 @@ export function requireStoredRead(
 export function requireEntryWrite(authorizer: Authorizer, entry: ConfigEntry): void {
   const { write } = rowOfKind(entry.Kind).permissions;
   if (write === "controller") throw new PermissionDeniedError("only writeable by controller");
-  requireOn(authorizer, ...scoped(write, entry));
+  enforce(authorizer, entryWrite, entry);
   for (const name of new Set(routingTargets(entry))) requireOn(authorizer, "service:read", name);
 }
 

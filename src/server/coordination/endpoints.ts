@@ -1,5 +1,4 @@
 /** The `Coordination.*` endpoints. An agent waits by alternating `Apply` and the blocking query `Progress`. */
-import { permissionDenied, requirePermission } from "../../acl/authorizer.ts";
 import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { coordinationCommand } from "../../fsm/coordination/command.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -33,7 +32,6 @@ async function apply(
   caller: Caller,
 ): Promise<CoordinationReply> {
   const { scope } = caller;
-  authorize(caller, request);
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${methods.invalidRequestText}: ${problem}`);
   requireCoordination({ server, scope });
@@ -57,11 +55,6 @@ async function proposeRequest(
     if (reply.Status !== "stale") return reply;
   }
   throw new RpcError("The key changes too often to check its lock delay, try again later");
-}
-
-function authorize({ authorizer }: Caller, { Op, Key }: Pick<ProgressRequest, "Op" | "Key">): void {
-  if (Op !== "claim") requirePermission(authorizer, "key:write", Key);
-  else if (!authorizer.mayAll("key:write", Key)) throw permissionDenied(authorizer, "key:write", Key);
 }
 
 function requestProblem({
@@ -95,7 +88,6 @@ function progressOf(scope: Scope, request: ProgressRequest): CoordinationReply {
 const readProgress = endpoint({
   method: methods.coordinationProgress,
   handle: async (server, request, caller) => {
-    authorize(caller, request);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const found = progressOf(scope, request);
       // The caller waits for another status, and an idle queue's index moves with every key.

@@ -1,5 +1,5 @@
 /** Lists the holders and waiters of locks, queued or plain. */
-import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
 import { listedLocksMax } from "../../domain/kv-limits.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -22,6 +22,8 @@ import type { Contender, LockList, LockListRequest, LockParty } from "../../wire
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { keyRead, sessionRead } from "../../wire/acl/row-checks.ts";
 
 /** A page ends with the lock at which it has this many holders and waiters. */
 const partiesMax = 10_000;
@@ -37,7 +39,6 @@ export async function listLocks(
   request: LockListRequest,
   caller: Caller,
 ): Promise<LockList> {
-  requirePermission(caller.authorizer, request.IsPrefix ? "key:list" : "key:read", request.Key);
   let aclFilter = new AclFilter(caller);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
     request.IsPrefix
@@ -77,7 +78,7 @@ function readPrefix(
   for (const { Key } of kvs.scanIndex(scope, "bySession").values()) if (Key.startsWith(prefix)) keys.add(Key);
   for (const { Key, State } of contenders.all(scope, escapeKey(prefix)))
     if (State !== "paused") keys.add(Key);
-  const readable = aclFilter.rows([...keys], (authorizer, key) => authorizer.may("key:read", key));
+  const readable = aclFilter.rows([...keys], (authorizer, key) => permits(authorizer, keyRead, key));
   const remaining = readable.filter((key) => key > After).sort();
   const locks: Page["locks"][number][] = [];
   const times = new AcquisitionTimes(scope);
@@ -106,7 +107,7 @@ function partyOf(scope: Scope, authorizer: Authorizer, row: Contender): LockPart
   const { Session, Mode, Limit, Since } = row;
   const session = sessionGet(scope, Session);
   const { Name = "", Node = "" } =
-    session !== undefined && authorizer.may("session:read", session.Node) ? session : {};
+    session !== undefined && permits(authorizer, sessionRead, session.Node) ? session : {};
   const Index = isWaiting(row) ? row.CreateIndex : row.ModifyIndex;
   const LockDelay = row.State === "delaying" ? row.TimeoutMs * millisecondNs : 0;
   return { Session, Name, Node, Mode, Limit, Index, Since, LockDelay };

@@ -1,9 +1,8 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
-import { mayReadNamed } from "../../acl/qualified-permissions.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
-import { requirePermission, peerAuthorizer } from "../../acl/authorizer.ts";
+import { peerAuthorizer } from "../../acl/authorizer.ts";
 import {
   findInstances,
   instancesAtAddress,
@@ -27,7 +26,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
-import { endpoint, type AnyEndpoint, inNamespaces } from "../context.ts";
+import { endpoint, type AnyEndpoint } from "../context.ts";
 import { rowFilter } from "./filter.ts";
 import { sortByDistance, sourceOf } from "./near.ts";
 import { servicesOfAnyGateway } from "../mesh/gateway-services.ts";
@@ -35,6 +34,8 @@ import { virtualIpOf } from "../../state/mesh/virtual-ips.ts";
 import { catalogWriteEndpoints } from "./catalog-writes.ts";
 import { nodeServiceEndpoints } from "./node-services.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
+import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
@@ -57,7 +58,7 @@ const nodes = endpoint({
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
     const visible = await aclFilter.slicedRows(server, value, {
-      may: (authorizer, { Node: node }) => authorizer.may("node:read", node),
+      may: (authorizer, { Node: node }) => permits(authorizer, nodeRead, node),
       filter,
       unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
     });
@@ -102,7 +103,7 @@ const services = endpoint({
         )
         .with((found) => ({ index: at, value: found }));
     });
-    const Services = aclFilter.map(value, (authorizer, name) => authorizer.may("service:read", name));
+    const Services = aclFilter.map(value, (authorizer, name) => permits(authorizer, serviceRead, name));
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -110,9 +111,9 @@ const services = endpoint({
 /** Reduces an instance on an unreadable node to its name and tags, which the list of services shows anyway. */
 function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]): readonly ServiceNode[] {
   return aclFilter
-    .rows(instances, (authorizer, { row }) => authorizer.may("service:read", row.Service))
+    .rows(instances, (authorizer, { row }) => permits(authorizer, serviceRead, row.Service))
     .map(({ node, row }) =>
-      aclFilter.row(node.Node, (authorizer, name) => authorizer.may("node:read", name)) === undefined
+      aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined
         ? ServiceNode.make({ ServiceName: row.Service, ServiceTags: row.Tags })
         : toServiceNode({ node, row }),
     );
@@ -148,13 +149,12 @@ const serviceNodes = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
-    if (request.Connect && !scopedAuthorizer.may("service:read", request.ServiceName))
+    if (request.Connect && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
       return { ServiceNodes: [], ...meta };
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
     const visible = await aclFilter.slicedRows(server, value.rows, {
-      may: (authorizer, row) =>
-        authorizer.may("node:read", row.Node) && authorizer.may("service:read", row.ServiceName),
+      may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
       filter,
       unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows),
     });
@@ -250,20 +250,18 @@ const gatewayServices = endpoint({
 const virtualIp = endpoint({
   method: methods.catalogVirtualIp,
   handle: async (_, { ServiceName: name, PeerName: peer }, { authorizer, scope }) => {
-    requirePermission(peerAuthorizer(authorizer, peer), "service:read", name);
+    enforce(peerAuthorizer(authorizer, peer), serviceRead, name);
     return virtualIpOf(scope, qualify(scope.namespace, name), peer) ?? "";
   },
 });
 
 export const catalogEndpoints: readonly AnyEndpoint[] = [
-  ...inNamespaces([
-    ...catalogWriteEndpoints,
-    nodes,
-    services,
-    serviceNodes,
-    ...nodeServiceEndpoints,
-    gatewayServices,
-    virtualIp,
-  ]),
+  ...catalogWriteEndpoints,
+  nodes,
+  services,
+  serviceNodes,
+  ...nodeServiceEndpoints,
+  gatewayServices,
+  virtualIp,
   datacenters,
 ];

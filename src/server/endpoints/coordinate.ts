@@ -1,5 +1,4 @@
 /** The `Coordinate.*` endpoints. Source: Consul's Coordinate service. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import {
   coordinateDimensions,
   nodeCoordinates,
@@ -16,6 +15,8 @@ import { proposeCoordinates } from "./coordinate-batch.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
+import { nodeRead, nodeWrite } from "../../wire/acl/row-checks.ts";
 
 /** The initial coordinate of a node. Source: Serf's defaults. */
 const originError = 1.5;
@@ -29,7 +30,7 @@ const nodes = endpoint({
       value: coordinates.all(scope),
     }));
     const aclFilter = new AclFilter(caller);
-    const Coordinates = aclFilter.rows(value, (authorizer, row) => authorizer.may("node:read", row.Node));
+    const Coordinates = aclFilter.rows(value, (authorizer, row) => permits(authorizer, nodeRead, row.Node));
     return { Coordinates, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -42,8 +43,7 @@ const node = endpoint({
       value: nodeCoordinates(scope, request.Node),
     }));
     // The stored name may be in another letter case.
-    if (value.length > 0)
-      requirePermission(caller.authorizer, "node:read", storedNodeName(caller.scope, request.Node));
+    if (value.length > 0) enforce(caller.authorizer, nodeRead, storedNodeName(caller.scope, request.Node));
     return { Coordinates: value, ...meta };
   },
 });
@@ -54,7 +54,7 @@ const update = endpoint({
     const row: Coordinate = { Node: request.Node, Segment: request.Segment, Coord: request.Coord };
     if (!isValidCoordinate(row)) throw new RpcError("invalid coordinate");
     if (row.Coord?.Vec?.length !== coordinateDimensions) throw new RpcError("incompatible coordinate");
-    requirePermission(authorizer, "node:write", storedNodeName(scope, request.Node));
+    enforce(authorizer, nodeWrite, storedNodeName(scope, request.Node));
     server.coordinates.add(row);
     return {};
   },

@@ -1,5 +1,4 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
-import { mayReadNamed } from "../../acl/qualified-permissions.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
@@ -25,6 +24,7 @@ import { rowFilter } from "./filter.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, visibleNodes } from "./visible-rows.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { mayReadNamed } from "../../acl/declared-checks.ts";
 
 const tables = ["nodes", "services", "checks"] as const;
 

@@ -15,8 +15,10 @@ import {
   type KeyringOperationRequest,
 } from "../../wire/structs/gossip.ts";
 import { authorizeDeregistration } from "../catalog-authorization.ts";
-import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { enforce } from "../../acl/declared-checks.ts";
+import { eventWrite } from "../../wire/acl/row-checks.ts";
 
 /** The gossip pools that keyring operations reach. */
 export interface KeyringPools {
@@ -61,26 +63,27 @@ export function gossipEndpoints({ events, keyrings }: GossipDependencies): reado
   });
   const keyringOperation = endpoint({
     method: internalKeyringOperation,
-    handle: (server, request, caller) => operate(keyrings, { server, request, caller }),
+    validate: (_server, request) => void parseOperation(request),
+    handle: (server, request) => operate(keyrings, server, request),
   });
   return [eventFire, keyringOperation];
 }
 
-interface KeyringTarget {
-  readonly server: ServerContext;
-  readonly request: KeyringOperationRequest;
-  readonly caller: Caller;
-}
-
-async function operate(
-  pools: KeyringPools,
-  { server, request, caller }: KeyringTarget,
-): Promise<KeyringResponses> {
+/** Throws `RpcError`. */
+function parseOperation(request: KeyringOperationRequest): KeyOperationKind {
   const operation = operations.get(request.Operation);
   if (operation === undefined) throw new RpcError("Invalid keyring operation");
   if (request.LocalOnly && operation !== "list")
     throw new RpcError("argument error: LocalOnly can only be used for List operations");
-  requirePermission(caller.authorizer, operation === "list" ? "keyring:read" : "keyring:write");
+  return operation;
+}
+
+async function operate(
+  pools: KeyringPools,
+  server: ServerContext,
+  request: KeyringOperationRequest,
+): Promise<KeyringResponses> {
+  const operation = parseOperation(request);
   const { datacenter } = server.settings;
   const target = { operation, request, datacenter };
   if (request.LocalOnly || request.Forwarded || pools.wan === undefined)
@@ -148,9 +151,9 @@ function authorizeEvent(
   authorizer: Authorizer,
   { name, payload }: { readonly name: string; readonly payload: Uint8Array },
 ): void {
-  requirePermission(authorizer, "event:write", name);
+  enforce(authorizer, eventWrite, name);
   const event = unlessMalformed(() => decodeUserEvent(payload));
-  if (event !== undefined) requirePermission(authorizer, "event:write", event.Name);
+  if (event !== undefined) enforce(authorizer, eventWrite, event.Name);
   if (name !== deregisterEvent) return;
   requirePermission(authorizer, "operator:write");
   if (authorizer.mayAll("node:write", "")) return;

@@ -1,5 +1,4 @@
 /** Reads and sets the minimum healthy share of services. A Proconsul extension. */
-import { requirePermission } from "../../acl/authorizer.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { instancesOf } from "../../state/catalog/tables.ts";
@@ -24,6 +23,8 @@ import { flooredService } from "../health-floor.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 import { foldName } from "../../state/store/fold-name.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
+import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
 
 const nameLengthMax = 512;
 
@@ -40,8 +41,9 @@ const list = endpoint({
     const aclFilter = new AclFilter(caller);
     // Rules match the registered spelling of a name, and shares are stored in lower case.
     const readable = aclFilter.rows(value, (authorizer, { instances, rule }) =>
-      authorizer.may(
-        "service:read",
+      permits(
+        authorizer,
+        serviceRead,
         instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
       ),
     );
@@ -56,12 +58,11 @@ const set = endpoint({
   method: methods.healthSetFloor,
   handle: async (server, { Service, MinHealthyPercent }, { authorizer, scope }) => {
     const { consensus } = server;
-    requirePermission(authorizer, "service:write", Service);
     // The share covers every spelling of the name.
     const registered = Array.from(instancesOf(scope, Service), ({ row }) => row.Service);
     const storedOwner = floorOwner(scope, Service);
     for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
-      requirePermission(authorizer, "service:write", name);
+      enforce(authorizer, serviceWrite, name);
     if (Service === "" || Service.length > nameLengthMax)
       throw new RpcError(
         `${methods.invalidFloorText}: the service name must have 1 to ${nameLengthMax} characters`,

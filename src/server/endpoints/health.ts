@@ -28,6 +28,8 @@ import { healthFloorEndpoints } from "./health-floors.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
 import { hasInstances, nodeChecks } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { serviceRead } from "../../wire/acl/row-checks.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -125,7 +127,7 @@ function instancesRead(
   if (request.ServiceName === "") throw new RpcError("Must provide service name");
   // Proxies have their own names, so check the requested service explicitly.
   const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
-  if ((request.Connect || request.Ingress) && !scopedAuthorizer.may("service:read", request.ServiceName))
+  if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
     throw new PermissionDeniedError();
   const read = (scope: Scope): ReadResult<Selection> => {
     if (!request.Ingress) return healthOfService(scope, request);

@@ -15,6 +15,8 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "./filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
@@ -54,7 +56,7 @@ async function readNode(
   request: NodeRequest,
   caller: Caller,
 ): ReturnType<typeof blockingRead<NodeServices | null>> {
-  const read = nodeRead(request);
+  const read = servicesRead(request);
   const filter = rowFilter({ server, caller }, request, NodeService);
   return visibleServices(
     caller,
@@ -77,12 +79,12 @@ function visibleServices(
   const aclFilter = new AclFilter(caller, PeerName);
   const node = value?.Node ?? null;
   if (value === null || node === null) return { value, meta };
-  if (aclFilter.row(node.Node, (authorizer, name) => authorizer.may("node:read", name)) === undefined)
+  if (aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined)
     return { value: null, meta: aclFilter.markFiltered(meta) };
   const services = value.Services ?? {};
   const Services = aclFilter.map(
     services,
-    (authorizer, _, row) => authorizer.may("service:read", row.Service),
+    (authorizer, _, row) => permits(authorizer, serviceRead, row.Service),
     filter,
   );
   return {
@@ -91,7 +93,7 @@ function visibleServices(
   };
 }
 
-function nodeRead(request: NodeRequest): (scope: Scope) => ReadResult<NodeServices | null> {
+function servicesRead(request: NodeRequest): (scope: Scope) => ReadResult<NodeServices | null> {
   if (request.Node === "") throw new RpcError("Must provide node");
   const read = (scope: Scope): ReadResult<NodeServices | null> => ({
     index: scope.maxIndex("nodes", "services"),

@@ -1,6 +1,8 @@
 /** ACL checks for prepared queries. Source: Consul's ACL rules for prepared queries. */
-import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
 import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
+import { queryRead, queryWrite } from "../../wire/acl/row-checks.ts";
 
 /** Placeholder for a query's redacted token. Clients must not send it back. */
 export const redactedToken = "<hidden>";
@@ -19,9 +21,9 @@ export function queryAccess(authorizer: Authorizer): QueryAccess {
   const hasName = ({ Name, Template }: PreparedQuery): boolean => Name !== "" || Template.Type !== "";
   return {
     mayRead: (query) =>
-      hasName(query) ? authorizer.may("query:read", query.Name) : authorizer.may("acl:write"),
+      hasName(query) ? permits(authorizer, queryRead, query.Name) : authorizer.may("acl:write"),
     demandWrite: (query) => {
-      if (hasName(query)) requirePermission(authorizer, "query:write", query.Name);
+      if (hasName(query)) enforce(authorizer, queryWrite, query.Name);
     },
     redacted: (query) =>
       query.Token === "" || authorizer.may("acl:write") ? query : { ...query, Token: redactedToken },

@@ -6,27 +6,24 @@ import type { NodeInfo } from "../../wire/structs/dump.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { mapSlices, type Pacing } from "../wake-gate.ts";
 import type { AclFilter } from "../acl-filter.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { nodeRead, serviceRead, instanceRead, checkRead } from "../../wire/acl/row-checks.ts";
 
 /** Requires read on both the node and the service. */
-export function mayReadInstance(
-  authorizer: Authorizer,
-  { Node: node, Service: service }: CheckServiceNode,
-): boolean {
-  return (
-    authorizer.may("node:read", node?.Node ?? "") && authorizer.may("service:read", service?.Service ?? "")
-  );
+export function mayReadInstance(authorizer: Authorizer, instance: CheckServiceNode): boolean {
+  return permits(authorizer, instanceRead, instance);
 }
 
 /** On a readable node, node checks are visible and service checks require service read. */
 function mayReadOnNode(authorizer: Authorizer, { ServiceName }: Pick<HealthCheck, "ServiceName">): boolean {
-  return ServiceName === "" || authorizer.may("service:read", ServiceName);
+  return ServiceName === "" || permits(authorizer, serviceRead, ServiceName);
 }
 
 export function mayReadCheck(
   authorizer: Authorizer,
   check: Pick<HealthCheck, "Node" | "ServiceName">,
 ): boolean {
-  return authorizer.may("node:read", check.Node) && mayReadOnNode(authorizer, check);
+  return permits(authorizer, checkRead, check);
 }
 
 /** A node check in the history of `service` reveals an instance on that node, so it requires read on that too. */
@@ -36,7 +33,7 @@ export function mayReadTransition(
   service: string,
 ): boolean {
   const isOfHost = service !== "" && transition.ServiceID === "";
-  return mayReadCheck(authorizer, transition) && (!isOfHost || authorizer.may("service:read", service));
+  return mayReadCheck(authorizer, transition) && (!isOfHost || permits(authorizer, serviceRead, service));
 }
 
 /** Filters the services and checks of a readable node. */
@@ -44,7 +41,7 @@ export function visibleNode(aclFilter: AclFilter, node: NodeInfo): NodeInfo {
   const services = node.Services ?? [];
   const checks = node.Checks ?? [];
   const Services = aclFilter.rows(services, (authorizer, { Service }) =>
-    authorizer.may("service:read", Service),
+    permits(authorizer, serviceRead, Service),
   );
   const Checks = aclFilter.rows(checks, mayReadOnNode);
   return Services === services && Checks === checks ? node : { ...node, Services, Checks };
@@ -58,7 +55,7 @@ export async function visibleNodes(
 ): Promise<readonly NodeInfo[]> {
   const parts = await mapSlices(server, nodes, (slice) =>
     aclFilter
-      .rows(slice, (authorizer, { Node: node }) => authorizer.may("node:read", node))
+      .rows(slice, (authorizer, { Node: node }) => permits(authorizer, nodeRead, node))
       .map((node) => visibleNode(aclFilter, node))
       .filter((node) => filter?.(node) ?? true),
   );

@@ -5,14 +5,14 @@ import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { leaseRegister, leaseRenew, leaseRevoke, unknownLeaseText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { endpoint, type AnyEndpoint, inNamespaces } from "../context.ts";
+import { endpoint, type AnyEndpoint } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
 import type { LeaseName, LeaseStore } from "./lease-store.ts";
 import { leaseListEndpoint, leaseOf } from "./list.ts";
 
 export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
-  return inNamespaces([
+  return [
     leaseListEndpoint(leases),
     endpoint({
       method: leaseRegister,
@@ -37,7 +37,7 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
       method: leaseRevoke,
       handle: (_server, { ID }, { authorizer, scope }) => leases.revoke(parseLeaseId(scope, ID), authorizer),
     }),
-  ]);
+  ];
 }
 
 function parseLeaseId(scope: Scope, id: string): LeaseName {

@@ -51,7 +51,9 @@ export class NamespaceDispatcher {
     }
     const isHome =
       namespace === "" &&
-      (!caller.scope.hasNamespaces || endpoint.tenancy !== "namespace" || caller.tokenNamespace === "");
+      (!caller.scope.hasNamespaces ||
+        endpoint.method.tenancy !== "namespace" ||
+        caller.tokenNamespace === "");
     if (isHome) return handleAuthorized(this.#root, call);
     if (namespace === anyNamespace) {
       // A wildcard must not get a namespace's tokens past its rate.
@@ -133,12 +135,13 @@ function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boo
   return false;
 }
 
-function resolveNamespace({ endpoint: { tenancy }, caller }: TokenCall, given: string): string {
-  if (tenancy === "cluster") return "";
+function resolveNamespace({ endpoint, caller }: TokenCall, given: string): string {
+  const { tenancy, ignoresNamespace } = endpoint.method;
+  if (ignoresNamespace === true) return "";
   // As in Consul, a token's namespace says nothing about those of a peer.
   if (given === tokenNamespace)
-    return tenancy === undefined || caller.scope.peerName !== "" ? "" : caller.tokenNamespace;
+    return tenancy === "cluster" || caller.scope.peerName !== "" ? "" : caller.tokenNamespace;
   const namespace = foldNamespace(given);
-  if (tenancy === undefined && namespace !== "") throw new RpcError(namespaceRefusedText);
+  if (tenancy === "cluster" && namespace !== "") throw new RpcError(namespaceRefusedText);
   return namespace;
 }

@@ -43,6 +43,8 @@ import { unlessRefused } from "../refused.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { concatLists } from "./wildcard.ts";
 import { newChecksError } from "./row-limits.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { serviceRead } from "../../wire/acl/row-checks.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -113,9 +115,7 @@ function creationProblem(scope: Scope, { Name }: Namespace): string | undefined 
 /** Only marks the namespace. `namespaceRemoval` does the rest. */
 const remove = endpoint({
   method: namespaceDelete,
-  tenancy: "cluster",
-  handle: async ({ consensus, clock, primary, settings }, request, { authorizer, scope, signal }) => {
-    requirePermission(authorizer, "operator:write");
+  handle: async ({ consensus, clock, primary, settings }, request, { scope, signal }) => {
     const Name = validName(request.Name);
     if (Name === defaultNamespace)
       throw new RpcError(`${invalidNamespaceText}: the default namespace cannot be deleted`);
@@ -175,7 +175,6 @@ function mayCount(authorizer: Authorizer): boolean {
 
 const list = endpoint({
   method: namespaceList,
-  tenancy: "cluster",
   handle: async (server, request, caller) => {
     if (
       request.Name !== "" &&
@@ -199,7 +198,6 @@ const list = endpoint({
 
 const services = endpoint({
   method: namespaceServices,
-  tenancy: "namespace",
   merge: concatLists,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -213,7 +211,7 @@ const services = endpoint({
       ),
     }));
     const aclFilter = new AclFilter(caller);
-    const Services = aclFilter.rows(value, (authorizer, { Name }) => authorizer.may("service:read", Name));
+    const Services = aclFilter.rows(value, (authorizer, { Name }) => permits(authorizer, serviceRead, Name));
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -221,10 +219,8 @@ const services = endpoint({
 /** Lets an agent refuse a registration that its sync could not store. */
 const admit = endpoint({
   method: namespaceAdmit,
-  tenancy: "namespace",
   isUnmetered: () => true,
-  handle: async (_server, { Instances, Checks }, { authorizer, scope }) => {
-    if (!authorizer.maySome("service:write")) throw permissionDenied(authorizer, "service:write");
+  handle: async (_server, { Instances, Checks }, { scope }) => {
     const quota = getNamespace(scope, scope.namespace)?.Quota ?? NamespaceQuota.zero;
     const before = usageOf(scope);
     const after = { ...before, Instances: before.Instances + Instances, Checks: before.Checks + Checks };
@@ -238,7 +234,7 @@ const admit = endpoint({
 });
 
 export const namespaceEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: namespaceWrite, tenancy: "cluster", handle: write }),
+  endpoint({ method: namespaceWrite, handle: write }),
   remove,
   list,
   services,

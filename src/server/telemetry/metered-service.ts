@@ -61,7 +61,7 @@ export class MeteredService implements RpcService {
     this.#deps = deps;
   }
 
-  /** In-flight requests that are not safe to retry. */
+  /** Writes in flight. */
   get writeCount(): number {
     return this.#writeCount;
   }
@@ -81,10 +81,11 @@ export class MeteredService implements RpcService {
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const { clock, metrics } = this.#deps;
     const seen = request as SeenRequest;
-    const isRead = seen.MinQueryIndex !== undefined;
-    const isBlocking = isRead && (seen.MinQueryIndex ?? 0) > 0;
-    if (isRead) metrics.count("rpc.query");
-    else this.#writeCount += 1;
+    const isWrite = method.kind === "write";
+    const isBlocking = (seen.MinQueryIndex ?? 0) > 0;
+    // The counter covers each request with query options, whatever its kind.
+    if (seen.MinQueryIndex !== undefined) metrics.count("rpc.query");
+    if (isWrite) this.#writeCount += 1;
     if (isBlocking) this.#blocking(1);
     const startMs = clock.monotonicMs();
     try {
@@ -94,7 +95,7 @@ export class MeteredService implements RpcService {
       return reply;
     } finally {
       if (isBlocking) this.#blocking(-1);
-      if (!isRead) this.#writeCount -= 1;
+      if (isWrite) this.#writeCount -= 1;
       const timer = timers.get(method.name);
       if (timer !== undefined) metrics.timer(timer, clock.monotonicMs() - startMs);
     }

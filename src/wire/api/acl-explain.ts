@@ -35,6 +35,7 @@ export const aclExplainApi = area(
       GET: {
         summary: "Reports whether a token has a permission, which rule decides, and which rule is missing.",
         permissions: [],
+        tenancy: "namespace",
         query: {
           right: text("Permission to check, such as `key:write` or `operator:read`."),
           name: text(
@@ -52,6 +53,7 @@ export const aclExplainApi = area(
       POST: {
         summary: "Explains up to 64 permission checks for one token.",
         permissions: [],
+        tenancy: "namespace",
         query: about,
         body: list(AclExplainRequest),
         response: list(AclExplanation),
@@ -69,6 +71,7 @@ export const aclRecordApi = area(
         summary: "Returns the recorded ACL checks and the minimal rules that cover them.",
         details: recordingDetails,
         permissions: ["acl:write"],
+        tenancy: "namespace",
         query: {
           join: integerParameter(
             "Number of related names that merge into one rule; `0` disables merging. The default is 10.",
@@ -79,12 +82,14 @@ export const aclRecordApi = area(
       PUT: {
         summary: "Starts recording a token's ACL checks, discarding any earlier recording.",
         permissions: ["acl:write"],
+        tenancy: "namespace",
         query: { for: duration("Recording duration, at most `168h`. The default is `1h`.") },
         response: nothing,
       },
       DELETE: {
         summary: "Stops and discards a recording.",
         permissions: ["acl:write"],
+        tenancy: "namespace",
         response: nothing,
       },
     },

@@ -23,7 +23,6 @@ export const aclLoginApi = area(
     "/v1/acl/login": {
       POST: parsedRpc(methods.aclLogin, {
         summary: "Exchanges an auth method's bearer token for an ACL token.",
-        permissions: [],
         query: datacenter,
         body: AclLoginParams,
         response: AclToken,
@@ -34,7 +33,6 @@ export const aclLoginApi = area(
     "/v1/acl/logout": {
       POST: parsedRpc(methods.aclLogout, {
         summary: "Deletes the request's token, which must have been created by a login.",
-        permissions: [],
         query: datacenter,
         response: bool,
         reply: () => true,
@@ -43,7 +41,6 @@ export const aclLoginApi = area(
     "/v1/acl/oidc/auth-url": {
       POST: parsedRpc(aclOidcAuthUrl, {
         summary: "Returns the OIDC provider's authorization URL for a browser login.",
-        permissions: [],
         query: datacenter,
         body: AclOidcAuthUrlRequest,
         response: AclOidcAuthUrlResponse,
@@ -52,7 +49,6 @@ export const aclLoginApi = area(
     "/v1/acl/oidc/callback": {
       POST: parsedRpc(aclOidcCallback, {
         summary: "Exchanges an OIDC authorization code for an ACL token.",
-        permissions: [],
         query: datacenter,
         body: AclOidcCallbackRequest,
         response: AclToken,
@@ -61,7 +57,6 @@ export const aclLoginApi = area(
     "/v1/internal/ui/oidc-auth-methods": {
       GET: rpc(aclBrowserMethods, {
         summary: "Lists the OIDC auth methods, for login pages. It needs no token.",
-        permissions: [],
         query: reads,
         response: list(AclBrowserMethod),
         reply: "Methods",
@@ -70,7 +65,6 @@ export const aclLoginApi = area(
     "/v1/acl/auth-methods": {
       GET: rpc(methods.aclAuthMethodList, {
         summary: "Lists auth methods, without their configuration.",
-        permissions: ["acl:read"],
         query: reads,
         response: list(ptr(AclAuthMethodListStub)),
         reply: "AuthMethods",
@@ -80,7 +74,6 @@ export const aclLoginApi = area(
       PUT: parsedRpc(methods.aclAuthMethodSet, {
         summary: "Creates or replaces an auth method.",
         details: authMethodDetails,
-        permissions: ["acl:write"],
         query: datacenter,
         body: AclAuthMethod,
         response: AclAuthMethod,
@@ -89,7 +82,6 @@ export const aclLoginApi = area(
     "/v1/acl/auth-method/{name}": {
       GET: rpc(methods.aclAuthMethodRead, {
         summary: "Reads an auth method.",
-        permissions: ["acl:read"],
         query: reads,
         response: AclAuthMethod,
         request: { AuthMethodName: "{name}" },
@@ -100,14 +92,12 @@ export const aclLoginApi = area(
       }),
       PUT: parsedRpc(methods.aclAuthMethodSet, {
         summary: "Replaces an auth method.",
-        permissions: ["acl:write"],
         query: datacenter,
         body: AclAuthMethod,
         response: AclAuthMethod,
       }),
       DELETE: rpc(methods.aclAuthMethodDelete, {
         summary: "Deletes an auth method, its binding rules and the tokens that it issued.",
-        permissions: ["acl:write"],
         query: datacenter,
         response: bool,
         request: { AuthMethodName: "{name}" },
@@ -119,7 +109,6 @@ export const aclLoginApi = area(
     "/v1/acl/binding-rules": {
       GET: rpc(methods.aclBindingRuleList, {
         summary: "Lists binding rules.",
-        permissions: ["acl:read"],
         query: { ...reads, authmethod: text("Filters by auth method name.") },
         response: list(ptr(AclBindingRule)),
         request: { AuthMethod: "?authmethod" },
@@ -129,7 +118,6 @@ export const aclLoginApi = area(
     "/v1/acl/binding-rule": {
       PUT: parsedRpc(methods.aclBindingRuleSet, {
         summary: "Creates a binding rule.",
-        permissions: ["acl:write"],
         query: datacenter,
         body: AclBindingRule,
         response: AclBindingRule,
@@ -138,7 +126,6 @@ export const aclLoginApi = area(
     "/v1/acl/binding-rule/{id}": {
       GET: rpc(methods.aclBindingRuleRead, {
         summary: "Reads a binding rule.",
-        permissions: ["acl:read"],
         query: reads,
         response: AclBindingRule,
         request: { BindingRuleID: "{id}" },
@@ -149,14 +136,12 @@ export const aclLoginApi = area(
       }),
       PUT: parsedRpc(methods.aclBindingRuleSet, {
         summary: "Replaces a binding rule.",
-        permissions: ["acl:write"],
         query: datacenter,
         body: AclBindingRule,
         response: AclBindingRule,
       }),
       DELETE: rpc(methods.aclBindingRuleDelete, {
         summary: "Deletes a binding rule.",
-        permissions: ["acl:write"],
         query: datacenter,
         response: bool,
         request: { BindingRuleID: "{id}" },

@@ -23,19 +23,15 @@ import {
 import { tokenDetails, policyDetails } from "./details/acl.ts";
 import { area, flag, text } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
-import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
 /** Optional caller-supplied secret for the initial management token. */
 export const AclBootstrapBody = struct("api.BootstrapRequest", { BootstrapSecret: str });
-
-const write = { permissions: ["acl:write"] } as const;
-const read = { permissions: ["acl:read"], query: reads } as const;
 
 const absent = (what: string): string => `Requested ${what} does not exist: ACL not found`;
 /** An unknown request token produces the same error as an unknown object. */
 const deletion = (what: string) =>
   ({
-    ...write,
     response: bool,
     reply: () => true,
     notFound: { text: "ACL not found", message: `Cannot find ${what} to delete` },
@@ -49,8 +45,8 @@ export const aclTokenApi = area(
   {
     "/v1/acl/bootstrap": {
       PUT: {
+        ...servedBy(methods.aclBootstrap),
         summary: "Creates the initial management token. Works only once per cluster.",
-        permissions: [],
         body: AclBootstrapBody,
         response: AclBootstrapReply,
         example: "curl -X PUT http://127.0.0.1:8500/v1/acl/bootstrap",
@@ -59,7 +55,6 @@ export const aclTokenApi = area(
     "/v1/acl/tokens": {
       GET: parsedRpc(methods.aclTokenList, {
         summary: "Lists tokens. Secrets are redacted unless the caller has `acl:write`.",
-        ...read,
         query: {
           ...reads,
           policy: text("Filters by policy ID."),
@@ -77,7 +72,6 @@ export const aclTokenApi = area(
       PUT: parsedRpc(methods.aclTokenSet, {
         summary: "Creates a token. Omitted IDs are generated.",
         details: tokenDetails,
-        ...write,
         body: AclToken,
         response: AclToken,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/token \\
@@ -85,12 +79,18 @@ export const aclTokenApi = area(
       }),
     },
     "/v1/acl/token/self": {
-      GET: { summary: "Reads the request's own token.", permissions: [], query: reads, response: AclToken },
+      GET: {
+        summary: "Reads the request's own token.",
+        permissions: [],
+        tenancy: "namespace",
+        query: reads,
+        response: AclToken,
+      },
     },
     "/v1/acl/token/{accessor}": {
       GET: {
+        ...servedBy(methods.aclTokenRead),
         summary: "Reads a token by accessor ID. The secret is redacted unless the caller has `acl:write`.",
-        ...read,
         query: {
           ...reads,
           expanded: flag("Includes the full policies and roles that apply to the token.", AclTokenExpanded),
@@ -99,7 +99,6 @@ export const aclTokenApi = area(
       },
       PUT: parsedRpc(methods.aclTokenSet, {
         summary: "Replaces a token's permissions, name and description.",
-        ...write,
         body: AclToken,
         response: AclToken,
       }),
@@ -113,16 +112,15 @@ export const aclTokenApi = area(
     "/v1/acl/token/{accessor}/clone": {
       PUT: parsedRpc(methods.aclTokenClone, {
         summary: "Clones a token. The body may set a new `Name` and `Description`.",
-        ...write,
         body: AclToken,
         response: AclToken,
       }),
     },
     "/v1/internal/acl/authorize": {
       POST: {
+        ...servedBy(methods.aclAuthorize),
         summary: "Checks up to 64 permissions of the request's token.",
         details: "The `Access` `read-any` asks if the token may read at least one name of the resource.",
-        permissions: [],
         query: datacenter,
         body: list(AclAuthorizationRequest),
         response: list(AclAuthorizationResponse),
@@ -131,7 +129,6 @@ export const aclTokenApi = area(
     "/v1/acl/replication": {
       GET: rpc(methods.aclReplicationStatus, {
         summary: "Reads the ACL replication status of a secondary datacenter.",
-        permissions: [],
         query: reads,
         response: AclReplicationStatus,
       }),
@@ -146,7 +143,7 @@ export const aclPolicyApi = area(
     "/v1/acl/policies": {
       GET: rpc(methods.aclPolicyList, {
         summary: "Lists policies, without their rules.",
-        ...read,
+        query: reads,
         response: list(AclPolicyListStub),
         reply: ({ Policies }) => withoutNulls(Policies),
       }),
@@ -155,7 +152,6 @@ export const aclPolicyApi = area(
       PUT: parsedRpc(methods.aclPolicySet, {
         summary: "Creates a policy.",
         details: policyDetails,
-        ...write,
         body: AclPolicy,
         response: AclPolicy,
         example: `curl -X PUT -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/policy \\
@@ -165,7 +161,7 @@ export const aclPolicyApi = area(
     "/v1/acl/policy/{id}": {
       GET: rpc(methods.aclPolicyRead, {
         summary: "Reads a policy.",
-        ...read,
+        query: reads,
         response: AclPolicy,
         request: { PolicyID: "{id}" },
         missing: "Missing policy ID",
@@ -174,7 +170,6 @@ export const aclPolicyApi = area(
       }),
       PUT: parsedRpc(methods.aclPolicySet, {
         summary: "Replaces a policy.",
-        ...write,
         body: AclPolicy,
         response: AclPolicy,
       }),
@@ -188,7 +183,7 @@ export const aclPolicyApi = area(
     "/v1/acl/policy/name/{name}": {
       GET: parsedRpc(methods.aclPolicyRead, {
         summary: "Reads a policy by name.",
-        ...read,
+        query: reads,
         response: AclPolicy,
         reply: "Policy",
         absent: absent("policy"),
@@ -197,7 +192,6 @@ export const aclPolicyApi = area(
     "/v1/acl/roles": {
       GET: rpc(methods.aclRoleList, {
         summary: "Lists roles.",
-        ...read,
         query: { ...reads, policy: text("Filters by policy ID.") },
         response: list(AclRole),
         request: { Policy: "?policy" },
@@ -207,7 +201,6 @@ export const aclPolicyApi = area(
     "/v1/acl/role": {
       PUT: parsedRpc(methods.aclRoleSet, {
         summary: "Creates a role.",
-        ...write,
         body: AclRole,
         response: AclRole,
       }),
@@ -215,7 +208,7 @@ export const aclPolicyApi = area(
     "/v1/acl/role/{id}": {
       GET: rpc(methods.aclRoleRead, {
         summary: "Reads a role.",
-        ...read,
+        query: reads,
         response: AclRole,
         request: { RoleID: "{id}" },
         missing: "Missing role ID",
@@ -224,7 +217,6 @@ export const aclPolicyApi = area(
       }),
       PUT: parsedRpc(methods.aclRoleSet, {
         summary: "Replaces a role.",
-        ...write,
         body: AclRole,
         response: AclRole,
       }),
@@ -238,7 +230,7 @@ export const aclPolicyApi = area(
     "/v1/acl/role/name/{name}": {
       GET: rpc(methods.aclRoleRead, {
         summary: "Reads a role by name.",
-        ...read,
+        query: reads,
         response: AclRole,
         request: { RoleName: "{name}" },
         missing: "Missing role Name",
@@ -257,6 +249,7 @@ export const aclTemplateApi = area(
       GET: {
         summary: "Lists the templates by name.",
         permissions: ["acl:read"],
+        tenancy: "namespace",
         response: map(AclPolicyTemplate),
       },
     },
@@ -264,6 +257,7 @@ export const aclTemplateApi = area(
       GET: {
         summary: "Reads a template, such as `builtin/service`.",
         permissions: ["acl:read"],
+        tenancy: "namespace",
         response: AclPolicyTemplate,
       },
     },
@@ -271,6 +265,7 @@ export const aclTemplateApi = area(
       POST: {
         summary: "Renders the policy that a template yields for the variables in the body. Stores nothing.",
         permissions: ["acl:read"],
+        tenancy: "namespace",
         body: AclTemplateVariables,
         response: AclPolicy,
         example: `curl -H "X-Consul-Token: $TOKEN" http://127.0.0.1:8500/v1/acl/templated-policy/preview/builtin/service \\

@@ -5,24 +5,24 @@ import {
   activityList,
   healthTimelines,
   invalidActivityText,
+  HealthTimeline,
 } from "../rpc/activity-methods.ts";
 import { list } from "../schema/collections.ts";
-import { ActivityCount, ActivityEvent, HealthTimeline } from "../structs/activity/reads.ts";
-import { activityDetails, timelineDetails } from "./details/activity.ts";
-import { area, duration, flag, integerParameter, text, texts } from "./operation.ts";
+import { ActivityCount, ActivityEvent } from "../structs/activity/reads.ts";
+import { activityDetails } from "./details/activity.ts";
+import { area, duration, flag, integerParameter, text, texts, required, time } from "./operation.ts";
 import { reads } from "./parameters.ts";
-import { parsedRpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc } from "./rpc-operation.ts";
 
 const selectors = {
   ...reads,
   kind: texts(`Selects events of this kind: ${activityKinds.map((kind) => `\`${kind}\``).join(", ")}.`),
   search: text("Selects events that contain all of these words, in any case. `-word` excludes."),
-  since: text("Selects events at or after this RFC 3339 time."),
-  until: text("Selects events before this RFC 3339 time."),
+  since: time("Selects events at or after this RFC 3339 time."),
+  until: time("Selects events before this RFC 3339 time."),
 } as const;
 
 const shared = {
-  permissions: ["key:read", "node:read", "service:read"],
   reportsConsistency: true,
   errors: { [invalidActivityText]: 400 },
 } as const;
@@ -61,17 +61,20 @@ export const activityApi = area("Activity", introduction, {
     }),
   },
   "/v1/health/timelines": {
-    GET: parsedRpc(healthTimelines, {
+    GET: rpc(healthTimelines, {
       summary: "Summarizes an hour of each service's health.",
-      details: timelineDetails,
-      permissions: ["node:read", "service:read"],
+      details: `* \`Statuses\` has 30 letters, one for the worst status in each two minutes, oldest first: \`p\`assing, \`w\`arning,
+  \`c\`ritical, or \`u\`nknown where the history of a check no longer reaches.
+* \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes.
+* A service includes the checks of the nodes that it runs on now. Names without a failure are left out.`,
       query: {
         ...reads,
-        until: text("End of the hour, as an RFC 3339 time. Required."),
+        until: required(time("End of the hour, as an RFC 3339 time. Required.")),
         nodes: flag("Summarizes each node instead."),
         new: flag("Also lists those registered within the hour, with `-` for the intervals before."),
       },
       response: list(HealthTimeline),
+      request: { Until: "?until", ByNode: "?nodes", MarksNew: "?new" },
       reply: "Timelines",
       reportsConsistency: true,
       headers: { "X-Proconsul-History": ({ IsRecording }) => (IsRecording ? "on" : "mixed-cluster") },

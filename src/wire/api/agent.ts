@@ -32,6 +32,9 @@ import {
 } from "./responses.ts";
 import { blocking, consistency, datacenter, filter } from "./parameters.ts";
 import { AgentToken } from "../structs/acl.ts";
+import { streamRead } from "../rpc/stream-methods.ts";
+import { internalEventFire } from "../rpc/gossip-methods.ts";
+import { servedBy } from "./rpc-operation.ts";
 
 const wan = {
   wan: flag("`wan=1` uses the WAN gossip pool instead of the LAN pool."),
@@ -46,6 +49,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Reads the agent's configuration, gossip member entry, coordinate and statistics.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       response: AgentSelf,
     },
   },
@@ -53,6 +57,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Reads the agent's version.",
       permissions: [],
+      tenancy: "cluster",
       response: AgentVersion,
     },
   },
@@ -60,6 +65,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Reads information about the agent's host.",
       permissions: ["operator:read"],
+      tenancy: "cluster",
       response: AgentHost,
     },
   },
@@ -67,6 +73,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Lists the gossip members known to the agent.",
       permissions: ["node:read"],
+      tenancy: "cluster",
       query: { ...wan, segment: text("Only `_all` is supported, and has no effect."), ...filter },
       response: list(Member),
     },
@@ -75,6 +82,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Reads the metrics of the last completed interval.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       query: {
         format: text(
           "`prometheus` selects the Prometheus text format; see [Monitoring](../operate/monitoring.md). Counters start at 0, except that `cache.TYPE.*` and series with an unbounded label appear on their first event. Gauges and timers appear with their first value, and quantiles cover ten seconds.",
@@ -88,6 +96,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Returns the last hour of the main metrics, from the agent's memory. A Proconsul extension.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       response: MetricsHistory,
     },
   },
@@ -95,6 +104,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Streams the metrics of each interval until the client disconnects.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       response: plain("One JSON object per line, in the format of `/v1/agent/metrics`."),
     },
   },
@@ -102,6 +112,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     GET: {
       summary: "Streams the agent's log until the client disconnects.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       query: {
         loglevel: text("Minimum level: `trace`, `debug`, `info`, `warn` or `error`. The default is `info`."),
         logjson: flag("Formats each line as a JSON object."),
@@ -114,6 +125,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     PUT: {
       summary: "Joins a cluster through the member at this address.",
       permissions: ["agent:write"],
+      tenancy: "cluster",
       query: wan,
       response: nothing,
     },
@@ -122,6 +134,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
     PUT: {
       summary: "Forces a failed member into the left state.",
       permissions: ["operator:write"],
+      tenancy: "cluster",
       query: { ...wan, prune: flag("Removes the member from the member list immediately.") },
       response: nothing,
     },
@@ -131,17 +144,24 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
       summary:
         "Gracefully leaves the cluster and shuts the agent down. A server first waits while that would cost the quorum, and responds with 409 after `quorum_wait_time`.",
       permissions: ["agent:write"],
+      tenancy: "cluster",
       query: { force: flag("Leaves even if that costs the quorum. A Proconsul extension.") },
       response: nothing,
     },
   },
   "/v1/agent/reload": {
-    PUT: { summary: "Reloads the agent's configuration.", permissions: ["agent:write"], response: nothing },
+    PUT: {
+      summary: "Reloads the agent's configuration.",
+      permissions: ["agent:write"],
+      tenancy: "cluster",
+      response: nothing,
+    },
   },
   "/v1/agent/maintenance": {
     PUT: {
       summary: "Enables or disables maintenance mode for the node.",
       permissions: ["node:write"],
+      tenancy: "cluster",
       query: maintenance,
       response: nothing,
       example: "curl -X PUT 'http://127.0.0.1:8500/v1/agent/maintenance?enable=true&reason=new+disk'",
@@ -159,6 +179,7 @@ export const agentTokenApi = area(
           "Updates an agent token: `default`, `agent`, `agent_recovery`, `replication`, `dns` or " +
           "`config_file_service_registration`.",
         permissions: ["agent:write"],
+        tenancy: "cluster",
         body: AgentToken,
         response: nothing,
       },
@@ -174,6 +195,7 @@ export const agentServiceApi = area(
       GET: {
         summary: "Lists the agent's services, keyed by ID.",
         permissions: ["service:read"],
+        tenancy: "namespace",
         query: filter,
         response: map(AgentService),
       },
@@ -182,6 +204,7 @@ export const agentServiceApi = area(
       GET: {
         summary: "Reads a service. With `hash`, blocks until it changes.",
         permissions: ["service:read"],
+        tenancy: "namespace",
         query: {
           hash: text("Blocks until the service's `ContentHash` differs from this value."),
           wait: duration("Maximum time to block. The default is `5m`, and the limit is `10m`."),
@@ -194,6 +217,7 @@ export const agentServiceApi = area(
         summary: "Registers a service with its checks, replacing any service with the same ID.",
         details: serviceRegistrationDetails,
         permissions: ["service:write"],
+        tenancy: "namespace",
         query: {
           "replace-existing-checks": choice(
             "If `true` or empty, removes existing checks that are not in the body.",
@@ -209,6 +233,7 @@ export const agentServiceApi = area(
       PUT: {
         summary: "Deregisters a service and its checks.",
         permissions: ["service:write"],
+        tenancy: "namespace",
         response: nothing,
       },
     },
@@ -216,6 +241,7 @@ export const agentServiceApi = area(
       PUT: {
         summary: "Enables or disables maintenance mode for a service.",
         permissions: ["service:write"],
+        tenancy: "namespace",
         query: maintenance,
         response: nothing,
       },
@@ -225,6 +251,7 @@ export const agentServiceApi = area(
         summary:
           "Reports a service's health as a status code: 200 passing, 429 warning, 503 critical, 404 not found.",
         permissions: ["service:read"],
+        tenancy: "namespace",
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: AgentServiceHealth,
       },
@@ -234,6 +261,7 @@ export const agentServiceApi = area(
         summary:
           "Reports the worst health of all local instances of a service, with the same status codes as by ID.",
         permissions: ["service:read"],
+        tenancy: "namespace",
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: list(AgentServiceHealth),
       },
@@ -247,6 +275,7 @@ const report = (status: string) =>
     PUT: {
       summary: `Sets a TTL check to \`${status}\`.`,
       permissions: eitherWrite,
+      tenancy: "namespace",
       query: { note: text("Sets the check's output.") },
       response: nothing,
     },
@@ -260,6 +289,7 @@ export const agentCheckApi = area(
       GET: {
         summary: "Lists the agent's checks, keyed by ID.",
         permissions: ["node:read", "service:read"],
+        tenancy: "namespace",
         query: filter,
         response: map(HealthCheck),
       },
@@ -269,6 +299,7 @@ export const agentCheckApi = area(
         summary: "Registers a check. `ServiceID` associates it with a service.",
         details: checkDetails,
         permissions: eitherWrite,
+        tenancy: "namespace",
         body: CheckDefinition,
         response: nothing,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/agent/check/register' \\
@@ -276,7 +307,12 @@ export const agentCheckApi = area(
       },
     },
     "/v1/agent/check/deregister/{id}": {
-      PUT: { summary: "Deregisters a check.", permissions: eitherWrite, response: nothing },
+      PUT: {
+        summary: "Deregisters a check.",
+        permissions: eitherWrite,
+        tenancy: "namespace",
+        response: nothing,
+      },
     },
     "/v1/agent/check/pass/{id}": report("passing"),
     "/v1/agent/check/warn/{id}": report("warning"),
@@ -285,6 +321,7 @@ export const agentCheckApi = area(
       PUT: {
         summary: "Sets the `Status` (`passing`, `warning` or `critical`) and `Output` of a TTL check.",
         permissions: eitherWrite,
+        tenancy: "namespace",
         body: CheckUpdate,
         response: nothing,
       },
@@ -298,8 +335,8 @@ export const eventApi = area(
   {
     "/v1/event/fire/{name}": {
       PUT: {
+        ...servedBy(internalEventFire),
         summary: "Fires a user event.",
-        permissions: ["event:write"],
         query: {
           ...datacenter,
           node: text("Regular expression that selects nodes by name."),
@@ -314,6 +351,7 @@ export const eventApi = area(
       GET: {
         summary: "Lists the last 256 events that the agent received.",
         permissions: ["event:read"],
+        tenancy: "cluster",
         query: { name: text("Filters by event name."), ...blocking },
         response: list(UserEvent),
       },
@@ -324,9 +362,9 @@ export const eventApi = area(
 export const streamApi = area("Change stream", "A Proconsul extension.", {
   "/v1/stream": {
     GET: {
+      ...servedBy(streamRead),
       summary: "Streams the current state and all later changes as server-sent events.",
       details: streamDetails,
-      permissions: ["event:read", "key:read", "node:read", "service:read", "session:read"],
       query: {
         topic: texts(
           "`kv:PREFIX`, `folder:PREFIX`, `key:NAME`, `health:SERVICE`, `checks:STATE`, `services`, `nodes`, " +
@@ -351,6 +389,7 @@ export const securityApi = area("Security", "See [Hardening](../secure/checklist
     GET: {
       summary: "Reports weaknesses in the agent's security configuration. A Proconsul extension.",
       permissions: ["agent:read"],
+      tenancy: "cluster",
       response: list(SecurityPoint),
       example: "curl http://127.0.0.1:8500/v1/agent/security",
     },
@@ -365,6 +404,7 @@ export const profileApi = area(
       GET: {
         summary: "Captures a profile of the agent: `profile`, `trace`, `heap`, `goroutine` or `cmdline`.",
         permissions: ["operator:read"],
+        tenancy: "cluster",
         query: {
           seconds: integerParameter(
             "Duration in seconds. The default is 30 for `profile` and 1 for `trace`.",

@@ -11,6 +11,7 @@ import {
   NodeServiceList,
   NodeServices,
   RegisterRequest,
+  TimedHealthCheck,
 } from "../structs/catalog.ts";
 import { CatalogSummary, NodeInfo } from "../structs/dump.ts";
 import { GatewayService } from "../structs/operator-state.ts";
@@ -29,7 +30,7 @@ import {
   serviceSummaryDetails,
   stickyDetails,
 } from "./details/services.ts";
-import { area, flag, plain, text, texts } from "./operation.ts";
+import { area, flag, plain, text } from "./operation.ts";
 import {
   cached,
   centralConfig,
@@ -41,8 +42,37 @@ import {
   pages,
   peer,
   reads,
+  tags,
 } from "./parameters.ts";
-import { rpc } from "./rpc-operation.ts";
+import { rpc, servedBy, parsedRpc } from "./rpc-operation.ts";
+import {
+  internalCatalogOverview,
+  internalServiceDump,
+  internalNodeInfo,
+  internalNodeDump,
+} from "../rpc/dump-methods.ts";
+import {
+  internalServiceTopology,
+  internalGatewayServiceDump,
+  internalExportedToPeer,
+} from "../rpc/mesh-methods.ts";
+import {
+  healthChecksInState,
+  healthNodeChecks,
+  healthServiceChecks,
+  healthServiceNodes,
+  catalogNodeServiceList,
+  catalogNodeServices,
+  catalogServiceNodes,
+  catalogServices,
+  catalogNodes,
+  catalogDatacenters,
+  catalogDeregister,
+  catalogRegister,
+} from "../rpc/methods.ts";
+import { catalogServiceCache } from "../rpc/cache-types.ts";
+import { withTags } from "../summaries/lists.ts";
+import { olderServerText } from "../rpc/error-text.ts";
 
 const both = ["node:read", "service:read"] as const;
 const instances = {
@@ -50,11 +80,30 @@ const instances = {
   ...peer,
   ...filter,
   ...cached,
-  tag: texts("Filters instances by tag. If repeated, all tags must match."),
+  ...tags,
   ...nodeMeta,
   ...near,
   ...centralConfig,
   ...pages,
+} as const;
+
+/** Every server has these methods in the default namespace. */
+const discovery = { reportsConsistency: true, unsupported: `A namespace ${olderServerText}` } as const;
+
+const instanceList = {
+  ...discovery,
+  missing: "Missing service name",
+  cache: catalogServiceCache,
+  reply: "ServiceNodes",
+  list: {
+    cursor: (row: ServiceNode) => [row.Node, row.ServiceName, row.ServiceID],
+    // Clients expect empty lists and maps where the store has null.
+    show: (row: ServiceNode): ServiceNode => ({
+      ...row,
+      ServiceTags: row.ServiceTags ?? [],
+      ServiceMeta: row.ServiceMeta ?? {},
+    }),
+  },
 } as const;
 
 export const catalogApi = area(
@@ -64,9 +113,9 @@ export const catalogApi = area(
   {
     "/v1/catalog/register": {
       PUT: {
+        ...servedBy(catalogRegister),
         summary: "Registers or updates a node, optionally with a service and checks.",
         details: catalogWriteDetails,
-        permissions: ["node:write", "service:write"],
         body: RegisterRequest,
         response: bool,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/catalog/register' \\
@@ -75,9 +124,9 @@ export const catalogApi = area(
     },
     "/v1/catalog/deregister": {
       PUT: {
+        ...servedBy(catalogDeregister),
         summary: "Deregisters a node, or one of its services or checks.",
         details: stickyDetails,
-        permissions: ["node:write", "service:write"],
         query: {
           sticky: flag(
             "Also deregisters it on the node's agent, so that anti-entropy does not restore it; " +
@@ -90,57 +139,65 @@ export const catalogApi = area(
     },
     "/v1/catalog/datacenters": {
       GET: {
+        ...servedBy(catalogDatacenters),
         summary: "Lists the datacenters, nearest first.",
-        permissions: [],
         query: cached,
         response: list(str),
       },
     },
     "/v1/catalog/nodes": {
-      GET: {
+      GET: parsedRpc(catalogNodes, {
         summary: "Lists the nodes.",
-        permissions: ["node:read"],
         query: { ...reads, ...peer, ...filter, ...nodeMeta, ...near, ...pages },
         response: list(Node),
-      },
+        ...discovery,
+        reply: "Nodes",
+        list: { cursor: (node: Node) => [node.Node] },
+      }),
     },
     "/v1/catalog/services": {
       GET: {
+        ...servedBy(catalogServices),
         summary: "Lists all service names with their tags.",
         details: serviceListDetails,
-        permissions: ["service:read"],
         query: { ...reads, ...peer, ...filter, ...cached, ...nodeMeta, ...pages },
         response: map(list(str)),
       },
     },
     "/v1/catalog/service/{service}": {
-      GET: {
+      GET: rpc(catalogServiceNodes, {
         summary: "Lists the instances of a service, regardless of health.",
-        permissions: both,
         query: instances,
         response: list(ServiceNode),
-      },
+        request: { ServiceName: "{service}", MergeCentralConfig: "?merge-central-config" },
+        ...instanceList,
+      }),
     },
     "/v1/catalog/connect/{service}": {
-      GET: {
+      GET: rpc(catalogServiceNodes, {
         summary: "Lists the mesh-capable instances of a service: proxies and Connect-native instances.",
-        permissions: both,
         query: instances,
         response: list(ServiceNode),
-      },
+        request: {
+          ServiceName: "{service}",
+          MergeCentralConfig: "?merge-central-config",
+          Connect: () => true,
+        },
+        ...instanceList,
+      }),
     },
     "/v1/catalog/node/{node}": {
       GET: {
+        ...servedBy(catalogNodeServices),
         summary: "Reads a node and its services, keyed by ID. Returns `null` if the node does not exist.",
-        permissions: both,
         query: { ...reads, ...peer, ...filter },
         response: ptr(NodeServices),
       },
     },
     "/v1/catalog/node-services/{node}": {
       GET: {
+        ...servedBy(catalogNodeServiceList),
         summary: "Reads a node with its services as a list.",
-        permissions: both,
         query: { ...reads, ...peer, ...filter, ...centralConfig },
         response: NodeServiceList,
       },
@@ -174,11 +231,21 @@ const healthy = {
   ...timestamps,
 } as const;
 
+const checkList = {
+  ...discovery,
+  reply: "HealthChecks",
+  list: {
+    cursor: (check: HealthCheck) => [check.Node, check.CheckID],
+    show: withTags,
+    variant: { flag: "timestamps", codec: TimedHealthCheck },
+  },
+} as const;
+
 export const healthApi = area("Health", "Health checks and service health across a datacenter.", {
   "/v1/health/service/{service}": {
     GET: {
+      ...servedBy(healthServiceNodes),
       summary: "Lists the instances of a service with their nodes and checks.",
-      permissions: both,
       query: healthy,
       response: list(CheckServiceNode),
       example: "curl 'http://127.0.0.1:8500/v1/health/service/web?passing&near=_agent'",
@@ -186,43 +253,49 @@ export const healthApi = area("Health", "Health checks and service health across
   },
   "/v1/health/connect/{service}": {
     GET: {
+      ...servedBy(healthServiceNodes),
       summary: "Lists the mesh-capable instances of a service with their nodes and checks.",
-      permissions: both,
       query: healthy,
       response: list(CheckServiceNode),
     },
   },
   "/v1/health/ingress/{service}": {
     GET: {
+      ...servedBy(healthServiceNodes),
       summary: "Lists the ingress gateway instances of a service with their nodes and checks.",
-      permissions: both,
       query: healthy,
       response: list(CheckServiceNode),
     },
   },
   "/v1/health/checks/{service}": {
-    GET: {
+    GET: rpc(healthServiceChecks, {
       summary: "Lists the checks of a service.",
-      permissions: both,
       query: { ...checks, ...nodeMeta, ...near },
       response: list(HealthCheck),
-    },
+      request: { ServiceName: "{service}" },
+      missing: "Missing service name",
+      ...checkList,
+    }),
   },
   "/v1/health/node/{node}": {
-    GET: {
+    GET: rpc(healthNodeChecks, {
       summary: "Lists the checks of a node.",
-      permissions: both,
       query: checks,
       response: list(HealthCheck),
-    },
+      request: { Node: "{node}" },
+      missing: "Missing node name",
+      ...checkList,
+    }),
   },
   "/v1/health/state/{state}": {
-    GET: {
+    GET: rpc(healthChecksInState, {
       summary: "Lists the checks in a state: `passing`, `warning`, `critical` or `any`.",
-      permissions: both,
       query: { ...checks, ...nodeMeta, ...near },
       response: list(HealthCheck),
-    },
+      request: { State: "{state}" },
+      missing: "Missing check state",
+      ...checkList,
+    }),
   },
 });
 
@@ -233,6 +306,7 @@ export const explainApi = area("Service ownership", "A Proconsul extension.", {
         "Reports a service's owner, and [why it reappears](../build/services.md#why-a-deregistered-service-reappears).",
       details: ownershipDetails,
       permissions: both,
+      tenancy: "namespace",
       query: { ...datacenter, ...consistency },
       response: ServiceExplanation,
     },
@@ -248,17 +322,17 @@ export const uiApi = area(
   {
     "/v1/internal/ui/nodes": {
       GET: {
+        ...servedBy(internalNodeDump),
         summary: "Lists nodes with their services and checks, including those imported from peers.",
         details: nodeSummaryDetails,
-        permissions: both,
         query: { ...lists, summary: flag(shortRows, list(NodeState)) },
         response: list(NodeInfo),
       },
     },
     "/v1/internal/ui/node/{node}": {
       GET: {
+        ...servedBy(internalNodeInfo),
         summary: "Reads a node with its services and checks.",
-        permissions: both,
         query: { ...reads, ...peer },
         response: NodeInfo,
         mayBeAbsent: true,
@@ -266,33 +340,33 @@ export const uiApi = area(
     },
     "/v1/internal/ui/services": {
       GET: {
+        ...servedBy(internalServiceDump),
         summary: "Lists services with instance and check counts, including those imported from peers.",
         details: serviceSummaryDetails,
-        permissions: both,
         query: { ...lists, summary: flag(shortRows, list(ServiceState)) },
         response: list(ServiceSummary),
       },
     },
     "/v1/internal/ui/exported-services": {
       GET: {
+        ...servedBy(internalExportedToPeer),
         summary: "Lists the names of the services exported to a peer.",
-        permissions: ["service:read"],
         query: { peer: text("Peer name. Required."), ...reads },
         response: list(ServiceSummary),
       },
     },
     "/v1/internal/ui/gateway-services-nodes/{gateway}": {
       GET: {
+        ...servedBy(internalGatewayServiceDump),
         summary: "Lists the services linked to a gateway, with their gateway addresses.",
-        permissions: ["service:read"],
         query: reads,
         response: list(LinkedServiceSummary),
       },
     },
     "/v1/internal/ui/service-topology/{service}": {
       GET: {
+        ...servedBy(internalServiceTopology),
         summary: "Lists the upstreams and downstreams of a mesh service, with their intention decisions.",
-        permissions: ["service:read"],
         query: {
           kind: text(
             "Service kind: empty for an ordinary service, `ingress-gateway` or `api-gateway`. Required.",
@@ -304,8 +378,8 @@ export const uiApi = area(
     },
     "/v1/internal/ui/catalog-overview": {
       GET: {
+        ...servedBy(internalCatalogOverview),
         summary: "Counts nodes, services and checks by health status.",
-        permissions: ["operator:read"],
         query: { ...datacenter, ...consistency },
         response: CatalogSummary,
       },
@@ -324,6 +398,7 @@ export const uiMetricsApi = area(
         summary:
           "Proxies the path and query to the server at `ui_config.metrics_proxy.base_url`. Send the ACL token in a header: `?token=` grants nothing here, and is forwarded unless it equals that token or the agent's default token.",
         permissions: both,
+        tenancy: "cluster",
         query: { query: text("Prometheus query. Other parameters are forwarded too.") },
         response: plain("The metrics server's response."),
       },

@@ -5,6 +5,9 @@ import {
   raftConfiguration,
   statusLeader,
   statusPeers,
+  coordinateNode,
+  coordinateNodes,
+  raftRemovePeerById,
 } from "../rpc/methods.ts";
 import {
   coordinateDatacenters,
@@ -17,6 +20,9 @@ import {
   operatorResumeReplication,
   operatorSetFeatureGate,
   operatorTransferLeader,
+  operatorUsage,
+  operatorAutopilotState,
+  operatorServerHealth,
 } from "../rpc/operator-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
@@ -40,7 +46,7 @@ import {
 import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
-import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 import { RollbackVerdict } from "../structs/quorum.ts";
 import { unknownReleaseText } from "../rpc/error-text.ts";
 
@@ -50,7 +56,6 @@ export const statusApi = area("Status", "The Raft leader and peers of a datacent
   "/v1/status/leader": {
     GET: rpc(statusLeader, {
       summary: "Returns the leader's address, or an empty string if there is no leader.",
-      permissions: [],
       query: datacenter,
       response: str,
     }),
@@ -58,7 +63,6 @@ export const statusApi = area("Status", "The Raft leader and peers of a datacent
   "/v1/status/peers": {
     GET: rpc(statusPeers, {
       summary: "Lists the addresses of the Raft peers.",
-      permissions: [],
       query: datacenter,
       response: list(str),
     }),
@@ -78,8 +82,8 @@ export const operatorApi = area(
     },
     "/v1/operator/raft/peer": {
       DELETE: {
+        ...servedBy(raftRemovePeerById),
         summary: "Removes a permanently failed server from the Raft configuration.",
-        permissions: ["operator:write"],
         query: {
           ...datacenter,
           id: text("Server ID."),
@@ -117,24 +121,24 @@ export const operatorApi = area(
     },
     "/v1/operator/autopilot/health": {
       GET: {
+        ...servedBy(operatorServerHealth),
         summary: "Reports the health of all servers. Returns status 429 if any is unhealthy.",
-        permissions: ["operator:read"],
         query: nonBlockingReads,
         response: OperatorHealthReply,
       },
     },
     "/v1/operator/autopilot/state": {
       GET: {
+        ...servedBy(operatorAutopilotState),
         summary: "Reads the full autopilot state.",
-        permissions: ["operator:read"],
         query: nonBlockingReads,
         response: AutopilotState,
       },
     },
     "/v1/operator/usage": {
       GET: {
+        ...servedBy(operatorUsage),
         summary: "Counts nodes, services and instances.",
-        permissions: ["operator:read"],
         query: { ...consistency, global: flag("Includes all datacenters.") },
         response: UsageResponse,
       },
@@ -190,8 +194,8 @@ export const operatorApi = area(
     },
     "/v1/operator/feature/{name}": {
       GET: {
+        ...servedBy(operatorFeatureGates),
         summary: "Reads a feature gate.",
-        permissions: ["operator:read"],
         query: reads,
         response: FeatureGate,
       },
@@ -217,6 +221,7 @@ const relay = {
 const keyChange = (summary: string): Operation & { readonly permissions: readonly ["keyring:write"] } => ({
   summary,
   permissions: ["keyring:write"],
+  tenancy: "cluster",
   query: relay,
   body: KeyringBody,
   response: nothing,
@@ -230,6 +235,7 @@ export const keyringApi = area(
       GET: {
         summary: "Lists the keys and the number of nodes that have each.",
         permissions: ["keyring:read"],
+        tenancy: "cluster",
         query: { ...relay, "local-only": choice("If `true`, queries only the local datacenter.") },
         response: list(ptr(KeyringResponse)),
       },
@@ -245,6 +251,7 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
     GET: {
       summary: "Saves a snapshot.",
       permissions: ["acl:write"],
+      tenancy: "cluster",
       query: { ...datacenter, stale: consistency.stale },
       response: { media: "application/x-gzip", description: "The snapshot archive." },
       example: "curl -o backup.snap 'http://127.0.0.1:8500/v1/snapshot'",
@@ -252,6 +259,7 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
     PUT: {
       summary: "Restores a snapshot, replacing the current state.",
       permissions: ["acl:write"],
+      tenancy: "cluster",
       query: {
         ...datacenter,
         "raise-index": flag("Raises indexes as in a rebuilt cluster, after a loss of log entries."),
@@ -272,23 +280,22 @@ export const coordinateApi = area(
     "/v1/coordinate/datacenters": {
       GET: rpc(coordinateDatacenters, {
         summary: "Lists the servers of every datacenter with their coordinates.",
-        permissions: [],
         response: list(DatacenterMap),
         reply: (maps) => (maps ?? []).map((one) => ({ ...one, Coordinates: one.Coordinates ?? [] })),
       }),
     },
     "/v1/coordinate/nodes": {
       GET: {
+        ...servedBy(coordinateNodes),
         summary: "Lists the coordinates of all nodes.",
-        permissions: ["node:read"],
         query: { ...reads, ...segment },
         response: list(Coordinate),
       },
     },
     "/v1/coordinate/node/{node}": {
       GET: {
+        ...servedBy(coordinateNode),
         summary: "Reads the coordinate of a node.",
-        permissions: ["node:read"],
         query: { ...reads, ...segment },
         response: list(Coordinate),
         mayBeAbsent: true,
@@ -297,7 +304,6 @@ export const coordinateApi = area(
     "/v1/coordinate/update": {
       PUT: parsedRpc(coordinateUpdate, {
         summary: "Sets the coordinate of a node that has no agent.",
-        permissions: ["node:write"],
         query: datacenter,
         body: CoordinateUpdateRequest,
         response: nothing,

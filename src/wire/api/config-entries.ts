@@ -23,6 +23,7 @@ export const configEntryApi = area(
         summary:
           "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
         permissions: ["service:write", "intention:write", "mesh:write"],
+        tenancy: "namespace",
         query: { ...datacenter, cas: integerParameter(`${isLatest}; 0 only creates.`) },
         body: entry("The config entry, including `Kind` and `Name`."),
         response: bool,
@@ -34,6 +35,7 @@ export const configEntryApi = area(
       GET: {
         summary: "Lists the config entries of a kind.",
         permissions: ["service:read", "intention:read"],
+        tenancy: "namespace",
         query: { ...reads, ...filter },
         response: { ...entry("A list of config entries."), isList: true },
       },
@@ -43,12 +45,14 @@ export const configEntryApi = area(
         summary:
           "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
         permissions: ["service:read", "intention:read"],
+        tenancy: "namespace",
         query: { ...reads, ...filter },
         response: entry("The config entry."),
       },
       DELETE: {
         summary: "Deletes a config entry.",
         permissions: ["service:write", "intention:write", "mesh:write"],
+        tenancy: "namespace",
         query: {
           ...datacenter,
           cas: integerParameter(

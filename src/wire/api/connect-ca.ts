@@ -1,12 +1,17 @@
 /** Service mesh CA endpoints. */
 import { PeeringTrustBundle } from "../peering/structs.ts";
-import { connectCaConfigurationGet } from "../rpc/connect-ca-methods.ts";
+import {
+  connectCaConfigurationGet,
+  connectCaRoots,
+  connectCaConfigurationSet,
+} from "../rpc/connect-ca-methods.ts";
 import { list } from "../schema/collections.ts";
 import { CaConfiguration, CaRootList, IssuedCert } from "../structs/connect-ca.ts";
 import { caConfigurationDetails, leafDetails } from "./details/ca.ts";
 import { area, choice, nothing } from "./operation.ts";
 import { blocking, datacenter, reads } from "./parameters.ts";
-import { rpc } from "./rpc-operation.ts";
+import { rpc, servedBy } from "./rpc-operation.ts";
+import { trustBundleRead } from "../rpc/peering-methods.ts";
 
 export const caApi = area(
   "Certificate authority",
@@ -14,8 +19,8 @@ export const caApi = area(
   {
     "/v1/connect/ca/roots": {
       GET: {
+        ...servedBy(connectCaRoots),
         summary: "Lists the trusted CA root certificates.",
-        permissions: [],
         query: { ...reads, pem: choice("If `true`, returns only the certificates, as PEM.") },
         response: CaRootList,
         example: "curl 'http://127.0.0.1:8500/v1/connect/ca/roots?pem=true'",
@@ -24,14 +29,13 @@ export const caApi = area(
     "/v1/connect/ca/configuration": {
       GET: rpc(connectCaConfigurationGet, {
         summary: "Reads the CA configuration.",
-        permissions: ["operator:write"],
         query: datacenter,
         response: CaConfiguration,
       }),
       PUT: {
+        ...servedBy(connectCaConfigurationSet),
         summary: "Replaces the CA configuration. A new key or provider rotates the root without downtime.",
         details: caConfigurationDetails,
-        permissions: ["operator:write"],
         query: datacenter,
         body: CaConfiguration,
         response: nothing,
@@ -46,16 +50,16 @@ export const agentCaApi = area(
   {
     "/v1/agent/connect/ca/roots": {
       GET: {
+        ...servedBy(connectCaRoots),
         summary: "Lists the trusted CA root certificates.",
-        permissions: [],
         query: reads,
         response: CaRootList,
       },
     },
     "/v1/agent/connect/ca/peer/{name}": {
       GET: {
+        ...servedBy(trustBundleRead),
         summary: "Reads a peer's trust bundle, for calling its services. A Proconsul extension.",
-        permissions: ["service:write"],
         query: blocking,
         response: PeeringTrustBundle,
       },
@@ -64,6 +68,7 @@ export const agentCaApi = area(
       GET: {
         summary: "Lists the trust bundles of the peers that a service is exported to. A Proconsul extension.",
         permissions: ["service:write"],
+        tenancy: "namespace",
         query: blocking,
         response: list(PeeringTrustBundle),
         example: "curl http://127.0.0.1:8500/v1/agent/connect/ca/callers/web",
@@ -74,6 +79,7 @@ export const agentCaApi = area(
         summary: "Returns a service's leaf certificate and private key, renewing them if due.",
         details: leafDetails,
         permissions: ["service:write"],
+        tenancy: "namespace",
         query: { ...datacenter, ...blocking },
         response: IssuedCert,
         example: "curl http://127.0.0.1:8500/v1/agent/connect/ca/leaf/web",

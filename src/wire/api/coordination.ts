@@ -1,12 +1,17 @@
 /** Lock listings, work queues and barriers. */
-import { coordinationRefusals, coordinationStatus } from "../rpc/coordination-methods.ts";
+import {
+  coordinationRefusals,
+  coordinationStatus,
+  coordinationApply,
+  coordinationLocks,
+} from "../rpc/coordination-methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { LockState } from "../structs/coordination.ts";
 import { DirEntry } from "../structs/kv.ts";
 import { area, duration, flag, integerParameter, text } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
-import { rpc } from "./rpc-operation.ts";
+import { rpc, servedBy } from "./rpc-operation.ts";
 
 const session = { ...datacenter, session: text("The caller's session.") } as const;
 
@@ -16,9 +21,9 @@ export const coordinationApi = area(
   {
     "/v1/locks/{key}": {
       GET: {
+        ...servedBy(coordinationLocks),
         summary: "Lists the holders and waiters of a lock, or of all locks under a prefix.",
         details: "A key that nobody holds or awaits is not listed.",
-        permissions: ["key:read"],
         query: {
           ...reads,
           recurse: flag("Lists all locks with this prefix."),
@@ -30,11 +35,11 @@ export const coordinationApi = area(
     },
     "/v1/queue/claim/{key}": {
       PUT: {
+        ...servedBy(coordinationApply),
         summary:
           "Claims the oldest free sequence key with this prefix. Returns a list of that entry, or an empty one.",
         details:
           "A session that already has an item of the queue gets it again. The token must be able to write the whole prefix.",
-        permissions: ["key:write"],
         query: {
           ...session,
           wait: duration("Waits this long for an item, at most `10m`. The default is not to wait."),
@@ -44,26 +49,26 @@ export const coordinationApi = area(
     },
     "/v1/queue/ack/{key}": {
       PUT: {
+        ...servedBy(coordinationApply),
         summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
-        permissions: ["key:write"],
         query: { ...session, "idempotency-key": text("A repetition with this key returns `true` again.") },
         response: bool,
       },
     },
     "/v1/queue/release/{key}": {
       PUT: {
+        ...servedBy(coordinationApply),
         summary:
           "Returns a claimed item to its place in the queue. Returns `false` if the session does not have it.",
-        permissions: ["key:write"],
         query: session,
         response: bool,
       },
     },
     "/v1/barrier/{key}": {
       PUT: {
+        ...servedBy(coordinationApply),
         summary:
           "Waits until enough sessions wait at this key. Returns `false` after a timeout, or if the session ends.",
-        permissions: ["key:write"],
         query: {
           ...session,
           count: integerParameter("Number of sessions that open the barrier, at most 1,024."),
@@ -85,6 +90,7 @@ export const coordinationApi = area(
         query: datacenter,
         response: bool,
         ...coordinationRefusals,
+        tenancy: "cluster",
       }),
     },
   },

@@ -20,7 +20,6 @@ export const discoveryChainApi = area(
     "/v1/discovery-chain/{service}": {
       GET: rpc(discoveryChainGet, {
         summary: "Compiles the discovery chain of a service.",
-        permissions: ["service:read"],
         query,
         response: DiscoveryChainHttpResponse,
         example: "curl http://127.0.0.1:8500/v1/discovery-chain/web",
@@ -30,7 +29,6 @@ export const discoveryChainApi = area(
       }),
       POST: parsedRpc(discoveryChainGet, {
         summary: "Compiles the discovery chain of a service, with overrides from the body.",
-        permissions: ["service:read"],
         query,
         body: DiscoveryChainOverrides,
         response: DiscoveryChainHttpResponse,

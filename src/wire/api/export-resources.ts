@@ -32,6 +32,7 @@ export const exportResourceApi = area(
       GET: {
         summary: "Reads a group of exports.",
         permissions: ["mesh:read"],
+        tenancy: "default-only",
         query: datacenter,
         response: ExportResource,
       },
@@ -39,6 +40,7 @@ export const exportResourceApi = area(
         summary:
           "Exports each of the services to each of the consumers. Returns 409 if the config entry was written directly.",
         permissions: ["mesh:write"],
+        tenancy: "default-only",
         query: datacenter,
         body: ExportResourceWrite,
         response: ExportResource,
@@ -46,6 +48,7 @@ export const exportResourceApi = area(
       DELETE: {
         summary: "Deletes a group, and the exports that no other group has.",
         permissions: ["mesh:write"],
+        tenancy: "default-only",
         query: datacenter,
         response: struct("ExportResourceDeleted", {}),
       },

@@ -28,7 +28,6 @@ export const leaseApi = area(
     "/v1/leases": {
       GET: rpc(methods.leaseList, {
         summary: "Lists up to 1,000 leases with their last renewal, the failing ones first.",
-        permissions: ["node:read", "service:read"],
         query: {
           ...datacenter,
           ...consistency,
@@ -45,7 +44,6 @@ export const leaseApi = area(
         summary:
           "Registers a service with a lease, or replaces that registration. Creating or changing the node requires `node:write`.",
         details: leaseDetails,
-        permissions: ["service:write", "node:write"],
         query: datacenter,
         body: LeaseRegistration,
         response: Lease,
@@ -57,7 +55,6 @@ export const leaseApi = area(
     "/v1/lease/renew/{id}": {
       PUT: parsedRpc(methods.leaseRenew, {
         summary: "Renews a lease. Status 404 means that the service must register again.",
-        permissions: ["service:write"],
         query: datacenter,
         body: LeaseHealth,
         response: Lease,
@@ -67,7 +64,6 @@ export const leaseApi = area(
     "/v1/lease/revoke/{id}": {
       PUT: rpc(methods.leaseRevoke, {
         summary: "Ends a lease and deregisters its service. Returns `false` if the lease does not exist.",
-        permissions: ["service:write"],
         query: datacenter,
         response: bool,
         request: { ID: "{id}" },
@@ -87,6 +83,7 @@ export const externalCheckApi = area(
           "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
         details: externalCheckDetails,
         permissions: ["key:read"],
+        tenancy: "namespace",
         query: datacenter,
         response: ExternalChecks,
         example: "curl http://127.0.0.1:8500/v1/operator/external-checks",

@@ -17,7 +17,6 @@ export const healthHistoryApi = area(
       GET: parsedRpc(healthHistory, {
         summary: "Lists the last status changes of checks, newest first.",
         details: healthHistoryDetails,
-        permissions: ["node:read", "service:read"],
         query: {
           ...reads,
           ...filter,
@@ -41,7 +40,6 @@ export const healthHistoryApi = area(
       GET: rpc(healthFloors, {
         summary:
           "Lists the services that have a minimum healthy share, with the failing instances that it keeps.",
-        permissions: ["node:read", "service:read"],
         query: { ...reads, service: text("Selects one service.") },
         response: list(HealthFloor),
         request: { Service: "?service" },
@@ -53,7 +51,6 @@ export const healthHistoryApi = area(
       PUT: parsedRpc(healthSetFloor, {
         summary: "Sets the minimum healthy share of a service.",
         details: minimumShareDetails,
-        permissions: ["service:write"],
         query: datacenter,
         body: HealthFloorSetting,
         response: bool,
@@ -61,7 +58,6 @@ export const healthHistoryApi = area(
       }),
       DELETE: rpc(healthSetFloor, {
         summary: "Removes the minimum healthy share of a service.",
-        permissions: ["service:write"],
         query: datacenter,
         response: bool,
         request: { Service: "{service}" },

@@ -4,6 +4,8 @@ import {
   intentionCheck,
   intentionList,
   internalGatewayIntentions,
+  intentionGet,
+  intentionMatch,
 } from "../rpc/intention-methods.ts";
 import { list, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
@@ -14,13 +16,13 @@ import {
   Intention,
   IntentionQueryCheckResponse,
 } from "../structs/intention.ts";
-import { area, text, texts } from "./operation.ts";
+import { area, text, texts, required } from "./operation.ts";
 import { cached, datacenter, filter, reads } from "./parameters.ts";
-import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
 const between = {
-  source: text("Source service, as `NAME` or `NAMESPACE/NAME`; `*` for all."),
-  destination: text("Destination service, as `NAME` or `NAMESPACE/NAME`; `*` for all."),
+  source: required(text("Source service, as `NAME` or `NAMESPACE/NAME`; `*` for all.")),
+  destination: required(text("Destination service, as `NAME` or `NAMESPACE/NAME`; `*` for all.")),
 } as const;
 
 export const intentionApi = area(
@@ -30,14 +32,12 @@ export const intentionApi = area(
     "/v1/connect/intentions": {
       GET: parsedRpc(intentionList, {
         summary: "Lists intentions, highest precedence first.",
-        permissions: ["intention:read"],
         query: { ...reads, ...filter },
         response: list(Intention),
         reply: "Intentions",
       }),
       POST: parsedRpc(intentionApply, {
         summary: "Creates a legacy intention with an ID. New clients should use the `exact` endpoint.",
-        permissions: ["intention:write"],
         query: datacenter,
         body: Intention,
         response: CreatedId,
@@ -46,15 +46,14 @@ export const intentionApi = area(
     },
     "/v1/connect/intentions/exact": {
       GET: {
+        ...servedBy(intentionGet),
         summary: "Reads an intention by source and destination.",
-        permissions: ["intention:read"],
         query: { ...reads, ...between },
         response: Intention,
       },
       PUT: parsedRpc(intentionApply, {
         summary:
           "Creates or replaces an intention by source and destination. Requires `Action` or `Permissions`.",
-        permissions: ["intention:write"],
         query: { ...datacenter, ...between },
         body: Intention,
         response: bool,
@@ -64,7 +63,6 @@ export const intentionApi = area(
       }),
       DELETE: parsedRpc(intentionApply, {
         summary: "Deletes an intention by source and destination, if it exists.",
-        permissions: ["intention:write"],
         query: { ...datacenter, ...between },
         response: bool,
         reply: () => true,
@@ -72,13 +70,13 @@ export const intentionApi = area(
     },
     "/v1/connect/intentions/match": {
       GET: {
+        ...servedBy(intentionMatch),
         summary: "Lists the intentions that match the given services, keyed by service name.",
-        permissions: ["intention:read"],
         query: {
           ...reads,
           ...cached,
-          by: text("Side to match: `source` or `destination`."),
-          name: texts("Service name."),
+          by: required(text("Side to match: `source` or `destination`.")),
+          name: required(texts("Service name.")),
         },
         response: map(list(Intention)),
       },
@@ -87,7 +85,6 @@ export const intentionApi = area(
       GET: parsedRpc(intentionCheck, {
         summary:
           "Checks whether a service may connect to another. An intention with L7 permissions counts as a denial.",
-        permissions: ["service:read"],
         query: { ...reads, ...between, "source-type": text("Only `consul` is supported.") },
         response: IntentionQueryCheckResponse,
         example: "curl 'http://127.0.0.1:8500/v1/connect/intentions/check?source=web&destination=db'",
@@ -95,14 +92,13 @@ export const intentionApi = area(
     },
     "/v1/connect/intentions/{id}": {
       GET: {
+        ...servedBy(intentionGet),
         summary: "Reads a legacy intention by ID.",
-        permissions: ["intention:read"],
         query: reads,
         response: Intention,
       },
       PUT: parsedRpc(intentionApply, {
         summary: "Replaces a legacy intention by ID.",
-        permissions: ["intention:write"],
         query: datacenter,
         body: Intention,
         response: CreatedId,
@@ -110,7 +106,6 @@ export const intentionApi = area(
       }),
       DELETE: rpc(intentionApply, {
         summary: "Deletes a legacy intention by ID.",
-        permissions: ["intention:write"],
         query: datacenter,
         response: bool,
         request: { Op: () => "delete", Intention: ({ id = "" }) => Intention.make({ ID: id }) },
@@ -120,7 +115,6 @@ export const intentionApi = area(
     "/v1/internal/ui/gateway-intentions/{gateway}": {
       GET: parsedRpc(internalGatewayIntentions, {
         summary: "Lists the intentions for the services linked to a gateway.",
-        permissions: ["service:read"],
         query: reads,
         response: list(Intention),
         reply: "Intentions",
@@ -130,6 +124,7 @@ export const intentionApi = area(
       POST: {
         summary: "Checks locally whether a client certificate's identity may connect to a service.",
         permissions: ["service:write"],
+        tenancy: "namespace",
         body: ConnectAuthorizeRequest,
         response: ConnectAuthorizeResponse,
       },

@@ -7,7 +7,16 @@ import {
   kvsSetHistoryLimits,
   unknownVersionText,
 } from "../rpc/history-methods.ts";
-import { sessionApply, sessionGet, sessionList, sessionNode, sessionRenew } from "../rpc/methods.ts";
+import {
+  sessionApply,
+  sessionGet,
+  sessionList,
+  sessionNode,
+  sessionRenew,
+  txnApply,
+  kvsApply,
+  kvsGet,
+} from "../rpc/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, int, str } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
@@ -17,9 +26,9 @@ import { Session } from "../structs/session.ts";
 import { ApiTxnOp, ConditionalTxn } from "../structs/txn.ts";
 import { TxnHttpResponse } from "./responses.ts";
 import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
-import { area, bytesOf, duration, flag, plain, text, integerParameter } from "./operation.ts";
+import { area, bytesOf, duration, flag, plain, text, integerParameter, required } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
-import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 import { coordinationWriteDetails, txnDetails } from "./details/coordination.ts";
 
 const searchesPage = "see [Search](../build/kv.md#search)";
@@ -56,9 +65,9 @@ export const kvApi = area(
   {
     "/v1/kv/{key}": {
       GET: {
+        ...servedBy(kvsGet),
         summary: "Reads a key, or lists the entries or key names under a prefix.",
         details: keyReadDetails,
-        permissions: ["key:read"],
         query: {
           ...reads,
           raw: flag("Returns the raw value without JSON encoding.", plain("The value.")),
@@ -77,9 +86,9 @@ export const kvApi = area(
         example: "curl 'http://127.0.0.1:8500/v1/kv/app/color?raw'",
       },
       PUT: {
+        ...servedBy(kvsApply),
         summary: "Writes a key. Returns `false` if a check-and-set or lock operation fails.",
         details: `${keyWriteDetails}\n\n${coordinationWriteDetails}`,
-        permissions: ["key:write"],
         query: {
           ...datacenter,
           flags: integerParameter("An opaque integer stored with the value."),
@@ -114,8 +123,8 @@ export const kvApi = area(
         example: "curl -X PUT -d blue 'http://127.0.0.1:8500/v1/kv/app/color'",
       },
       DELETE: {
+        ...servedBy(kvsApply),
         summary: "Deletes a key, or all keys with a prefix.",
-        permissions: ["key:write"],
         query: {
           ...datacenter,
           recurse: flag("Deletes all keys with this prefix."),
@@ -137,11 +146,10 @@ export const kvHistoryApi = area(
       PUT: parsedRpc(kvsRevert, {
         summary:
           "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
-        permissions: ["key:write"],
         query: {
           ...datacenter,
-          key: text("The key."),
-          version: integerParameter("The version to restore."),
+          key: required(text("The key.")),
+          version: required(integerParameter("The version to restore.")),
           cas: integerParameter(
             "Check-and-set: writes only if the key's `ModifyIndex` equals this value; 0 if it is deleted.",
           ),
@@ -154,7 +162,6 @@ export const kvHistoryApi = area(
     "/v1/kv-history/purge": {
       PUT: parsedRpc(kvsPurge, {
         summary: "Removes the history of a key or a prefix. Current values stay.",
-        permissions: ["key:write"],
         query: {
           ...datacenter,
           key: text("The key."),
@@ -169,7 +176,6 @@ export const kvHistoryApi = area(
     "/v1/kv-history/limits": {
       GET: rpc(kvsHistoryLimits, {
         summary: "Reads the limits of the key history.",
-        permissions: ["operator:read"],
         query: reads,
         response: KeyHistoryLimits,
         reply: "Limits",
@@ -179,7 +185,6 @@ export const kvHistoryApi = area(
       PUT: parsedRpc(kvsSetHistoryLimits, {
         summary: "Replaces the limits of the key history. Omitted fields get their defaults.",
         details: keyHistoryLimitsDetails,
-        permissions: ["operator:write"],
         query: datacenter,
         body: KeyHistoryLimits,
         response: bool,
@@ -197,10 +202,10 @@ export const txnApi = area(
   {
     "/v1/txn": {
       PUT: {
+        ...servedBy(txnApply),
         summary:
           "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
         details: txnDetails,
-        permissions: ["key:read", "key:write", "node:read", "node:write", "service:read", "service:write"],
         query: {
           ...datacenter,
           ...consistency,
@@ -227,7 +232,6 @@ export const sessionApi = area(
     "/v1/session/create": {
       PUT: parsedRpc(sessionApply, {
         summary: "Creates a session.",
-        permissions: ["session:write"],
         query: datacenter,
         body: Session,
         response: CreatedId,
@@ -238,7 +242,6 @@ export const sessionApi = area(
     "/v1/session/destroy/{id}": {
       PUT: rpc(sessionApply, {
         summary: "Destroys a session.",
-        permissions: ["session:write"],
         query: datacenter,
         response: bool,
         request: { Op: () => "destroy", Session: ({ id = "" }) => Session.make({ ID: id }) },
@@ -249,7 +252,6 @@ export const sessionApi = area(
     "/v1/session/renew/{id}": {
       PUT: parsedRpc(sessionRenew, {
         summary: "Renews a session's TTL.",
-        permissions: ["session:write"],
         query: datacenter,
         response: list(Session),
         reply: "Sessions",
@@ -259,7 +261,6 @@ export const sessionApi = area(
     "/v1/session/info/{id}": {
       GET: rpc(sessionGet, {
         summary: "Reads a session.",
-        permissions: ["session:read"],
         query: reads,
         response: list(Session),
         request: { SessionID: "{id}", Session: "{id}" },
@@ -270,7 +271,6 @@ export const sessionApi = area(
     "/v1/session/node/{node}": {
       GET: rpc(sessionNode, {
         summary: "Lists the sessions of a node.",
-        permissions: ["session:read"],
         query: reads,
         response: list(Session),
         request: { Node: "{node}" },
@@ -281,7 +281,6 @@ export const sessionApi = area(
     "/v1/session/list": {
       GET: rpc(sessionList, {
         summary: "Lists all sessions.",
-        permissions: ["session:read"],
         query: reads,
         response: list(Session),
         reply: "Sessions",

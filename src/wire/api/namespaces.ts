@@ -13,7 +13,6 @@ const query = {
   usage: flag("Adds `Usage` for a token that has `operator:read`, or may read all of the namespace."),
 };
 const writing = {
-  permissions: ["operator:write"],
   query: datacenter,
   body: Namespace,
   response: Namespace,
@@ -30,12 +29,13 @@ export const namespaceApi = area(
         response: list(Namespace),
         request: { WithUsage: "?usage" },
         reply: "Namespaces",
+        permissions: [],
       }),
     },
     "/v1/namespaces/services": {
       GET: rpc(inNamespace(namespaceServices, anyNamespace), {
         summary: "Lists the services of all namespaces. A Proconsul extension.",
-        permissions: ["service:read"],
+        tenancy: "cluster",
         query: reads,
         response: list(NamespacedService),
         reply: "Services",
@@ -50,7 +50,6 @@ export const namespaceApi = area(
     "/v1/namespace/{name}": {
       GET: rpc(namespaceList, {
         summary: "Reads a namespace. Any permission in it suffices.",
-        permissions: ["operator:read"],
         query,
         response: Namespace,
         request: { Name: "{name}", WithUsage: "?usage" },
@@ -65,7 +64,6 @@ export const namespaceApi = area(
       }),
       DELETE: rpc(namespaceDelete, {
         summary: "Deletes a namespace with all its contents, in the background.",
-        permissions: ["operator:write"],
         query: datacenter,
         response: nothing,
         request: { Name: "{name}" },

@@ -15,6 +15,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
   flag: { type: "boolean" },
   choice: { type: "boolean" },
   text: { type: "string" },
+  time: { type: "string" },
   integer: { type: "integer" },
   duration: { type: "string", examples: ["10s"] },
 };

@@ -2,7 +2,7 @@
  * Types for declaring the HTTP API: paths and their operations by method.
  *
  *     export const kvApi = area("KV store", "…", {
- *       "/v1/kv/{key}": { GET: { summary: "Reads a key.", permissions: ["key:read"], response: list(DirEntry) } },
+ *       "/v1/kv/{key}": { GET: { ...servedBy(kvsGet), summary: "Reads a key.", response: list(DirEntry) } },
  *     });
  *
  * The HTTP server dispatches by these tables (`src/http/table-routes.ts`), so an undocumented path cannot exist. The
@@ -15,7 +15,7 @@ import type { RpcBinding } from "./rpc-binding.ts";
 export type Method = "GET" | "PUT" | "POST" | "DELETE";
 
 /** A `flag` is set by its presence; a `choice` takes `true` or `false`. */
-type ParameterKind = "flag" | "choice" | "text" | "integer" | "duration";
+type ParameterKind = "flag" | "choice" | "text" | "integer" | "duration" | "time";
 
 /** Type and description of a query parameter. */
 export interface Parameter<Kind extends ParameterKind = ParameterKind> {
@@ -23,6 +23,7 @@ export interface Parameter<Kind extends ParameterKind = ParameterKind> {
   readonly description: string;
   /** May be given several times. */
   readonly isRepeated?: true;
+  readonly isRequired?: true;
   /** Response when this parameter is set, if its shape differs from the default. */
   readonly response?: Content;
 }
@@ -49,6 +50,8 @@ export const integerParameter = (description: string, response?: Content): Param
   kind: "integer",
 });
 export const duration = (description: string): Parameter<"duration"> => ({ kind: "duration", description });
+export const time = (description: string): Parameter<"time"> => ({ kind: "time", description });
+export const required = <P extends Parameter>(parameter: P): P => ({ ...parameter, isRequired: true });
 
 /** A request or response body without a schema. */
 export interface OpaqueContent {
@@ -84,6 +87,12 @@ export function isUnionContent(content: Content): content is UnionContent {
   return "structs" in content;
 }
 
+/**
+ * A `cluster` route ignores the request's namespace, since clients send theirs with every request. A `default-only`
+ * route refuses any other.
+ */
+export type Tenancy = "namespace" | "cluster" | "default-only";
+
 export interface Operation {
   /** One-sentence summary. */
   readonly summary: string;
@@ -91,6 +100,9 @@ export interface Operation {
   readonly details?: string;
   /** Required ACL permissions. If several, each applies to the results of its resource. Empty: none required. */
   readonly permissions: readonly Permission[];
+  readonly tenancy: Tenancy;
+  /** The response is a function of the request and the replies of retainable methods. */
+  readonly isRetainable?: boolean;
   readonly query?: Parameters;
   readonly body?: Content;
   readonly response: Content;

@@ -42,6 +42,10 @@ export const peer = {
 export const near = {
   near: text("Sorts by round-trip time from this node; `_agent` means the agent's node."),
 } as const;
+export const tags = {
+  tag: texts("Filters instances by tag. If repeated, all tags must match."),
+} as const;
+
 export const nodeMeta = {
   "node-meta": texts("Filters by node metadata, given as `key:value`."),
 } as const;

@@ -83,7 +83,6 @@ export const peeringApi = area(
       POST: parsedRpc(peeringGenerateToken, {
         summary:
           "Generates a peering token for another cluster. Invalidates earlier unused tokens of this peering.",
-        permissions: ["peering:write"],
         body: GenerateTokenRequest,
         response: GenerateTokenResponse,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/token -d '{"PeerName": "west"}'`,
@@ -93,7 +92,6 @@ export const peeringApi = area(
       POST: parsedRpc(peeringEstablish, {
         summary:
           "Establishes a peering with the cluster that generated the token, once that cluster accepts it.",
-        permissions: ["peering:write"],
         body: EstablishRequest,
         response: PeeringDone,
         example: `curl -X POST http://127.0.0.1:8500/v1/peering/establish \\
@@ -103,7 +101,6 @@ export const peeringApi = area(
     "/v1/peering/{name}": {
       GET: rpc(peeringRead, {
         summary: "Reads a peering and its stream status.",
-        permissions: ["peering:read"],
         query: reads,
         response: PeeringResponse,
         request: { Name: "{name}", AllowStale: () => false },
@@ -114,7 +111,6 @@ export const peeringApi = area(
       }),
       DELETE: rpc(peeringDelete, {
         summary: "Terminates a peering on both sides. Imported data is removed asynchronously.",
-        permissions: ["peering:write"],
         response: nothing,
         request: { Name: "{name}" },
         missing: missingName,
@@ -123,7 +119,6 @@ export const peeringApi = area(
     "/v1/peerings": {
       GET: rpc(peeringList, {
         summary: "Lists all peerings, sorted by name.",
-        permissions: ["peering:read"],
         query: reads,
         response: list(PeeringResponse),
         request: { AllowStale: () => false },

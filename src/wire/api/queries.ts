@@ -5,6 +5,7 @@ import {
   preparedQueryGet,
   preparedQueryList,
   queryNotFoundText,
+  preparedQueryExecute,
 } from "../rpc/prepared-query-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { CreatedId } from "../structs/common.ts";
@@ -15,7 +16,7 @@ import {
 } from "../structs/prepared-query.ts";
 import { area, choice, nothing, integerParameter } from "./operation.ts";
 import { cached, consistency, datacenter, near } from "./parameters.ts";
-import { parsedRpc, rpc } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
 const reads = { ...datacenter, ...consistency } as const;
 const lookup = { notFound: { text: queryNotFoundText }, reportsConsistency: true } as const;
@@ -28,7 +29,6 @@ export const queryApi = area(
     "/v1/query": {
       GET: rpc(preparedQueryList, {
         summary: "Lists prepared queries.",
-        permissions: ["query:read"],
         query: reads,
         response: queries,
         reply: "Queries",
@@ -36,7 +36,6 @@ export const queryApi = area(
       }),
       POST: rpc(preparedQueryApply, {
         summary: "Creates a prepared query.",
-        permissions: ["query:write"],
         query: datacenter,
         body: PreparedQuery,
         response: CreatedId,
@@ -49,7 +48,6 @@ export const queryApi = area(
     "/v1/query/{id}": {
       GET: rpc(preparedQueryGet, {
         summary: "Reads a prepared query.",
-        permissions: ["query:read"],
         query: reads,
         response: queries,
         request: { QueryID: "{id}" },
@@ -58,14 +56,12 @@ export const queryApi = area(
       }),
       PUT: parsedRpc(preparedQueryApply, {
         summary: "Replaces a prepared query.",
-        permissions: ["query:write"],
         query: datacenter,
         body: PreparedQuery,
         response: nothing,
       }),
       DELETE: rpc(preparedQueryApply, {
         summary: "Deletes a prepared query.",
-        permissions: ["query:write"],
         query: datacenter,
         response: nothing,
         request: { Op: () => "delete", Query: ({ id = "" }) => PreparedQuery.make({ ID: id }) },
@@ -73,8 +69,8 @@ export const queryApi = area(
     },
     "/v1/query/{id}/execute": {
       GET: {
+        ...servedBy(preparedQueryExecute),
         summary: "Executes a prepared query by ID or name.",
-        permissions: ["node:read", "service:read"],
         query: {
           ...reads,
           ...cached,
@@ -88,7 +84,6 @@ export const queryApi = area(
     "/v1/query/{id}/explain": {
       GET: parsedRpc(preparedQueryExplain, {
         summary: "Returns the query that a name resolves to, with its template rendered.",
-        permissions: ["query:read"],
         query: reads,
         response: PreparedQueryExplainResponse,
         ...lookup,

@@ -16,6 +16,7 @@ export const quorumApi = area(
         summary:
           "Queries every server and explains the state of the quorum. Shows every server's name, ID and address, regardless of `node` rules. Between agents, its RPC `Status.Report` needs no token, like the other status RPCs. A Proconsul extension.",
         permissions: ["agent:read"],
+        tenancy: "cluster",
         response: QuorumDiagnosis,
         example: "curl http://127.0.0.1:8500/v1/agent/diagnose",
       },
@@ -25,6 +26,7 @@ export const quorumApi = area(
         summary:
           "Serves readiness probes: responds with 503 until a server votes and has caught up, or a client knows a leader. Read replicas and standbys need no vote. While no leader responds, the last verdict holds. A Proconsul extension.",
         permissions: [],
+        tenancy: "cluster",
         response: ReadyVerdict,
         example: "curl http://127.0.0.1:8500/v1/agent/ready",
       },
@@ -33,6 +35,7 @@ export const quorumApi = area(
       GET: {
         summary: "Reports whether this agent can stop without costing the quorum. A Proconsul extension.",
         permissions: ["agent:read"],
+        tenancy: "cluster",
         query: stopQuery,
         response: StopVerdict,
         example: "curl http://127.0.0.1:8500/v1/agent/may-stop",
@@ -41,6 +44,7 @@ export const quorumApi = area(
         summary:
           "Like `GET`, but after a yes the other servers count this one as stopped, until `hold` or the server's process ends. A Proconsul extension.",
         permissions: ["agent:write"],
+        tenancy: "cluster",
         query: {
           ...stopQuery,
           hold: duration("Duration of the reservation. The default is `1m`, and the limit is `10m`."),

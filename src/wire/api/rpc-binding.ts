@@ -1,6 +1,7 @@
 /** The link between an operation and its RPC. `rpc-operation.ts` declares it. */
 import type { CacheableRequest, CacheType } from "../rpc/cache-types.ts";
-import type { FieldOf, RpcMethod } from "../rpc/method.ts";
+import type { RpcMethod } from "../rpc/method.ts";
+import type { FieldOf, Codec } from "../schema/codec.ts";
 
 /** A struct of any type. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -32,6 +33,15 @@ export interface Outputs<Q, R> {
   readonly cache?: CacheType<Q & CacheableRequest, R>;
 }
 
+export interface ListOutput<Row> {
+  /** Returns a row's sort keys, which together are unique. */
+  readonly cursor: (row: Row) => readonly string[];
+  /** Converts a stored row to the one that clients get. */
+  readonly show?: (row: Row) => Row;
+  /** Renders the rows with this codec if the request has the flag. */
+  readonly variant?: { readonly flag: string; readonly codec: Codec<Row> };
+}
+
 /** A declaration with its types erased, as the handler reads it. */
 export interface RpcBinding extends Omit<Outputs<Fields, Fields>, "headers"> {
   readonly method: RpcMethod<Fields, Fields>;
@@ -39,6 +49,7 @@ export interface RpcBinding extends Omit<Outputs<Fields, Fields>, "headers"> {
   readonly hasParser: boolean;
   readonly request?: Readonly<Record<string, string | ((path: PathVariables) => unknown)>>;
   readonly missing?: string;
+  readonly list?: ListOutput<unknown>;
   readonly reply?: string | ((reply: Fields, request: Fields) => unknown);
   readonly headers?: Readonly<Record<string, string | ((reply: Fields) => string | undefined)>>;
 }

@@ -3,7 +3,7 @@ import { aclRoleRead } from "../rpc/acl-methods.ts";
 import { str } from "../schema/scalars.ts";
 import { AclRole } from "../structs/acl.ts";
 import { flag, isOpaqueContent, isUnionContent, text } from "./operation.ts";
-import { rpc } from "./rpc-operation.ts";
+import { rpc, servedBy } from "./rpc-operation.ts";
 import { areas, entriesOf } from "./table.ts";
 
 const bound = areas
@@ -16,18 +16,14 @@ const bound = areas
 /** Its body only carries overrides. */
 const readsByPost = new Set(["POST /v1/discovery-chain/{service}"]);
 
-/** A read that only the leader can serve, so its kind is `write`. */
-const leaderOnlyReads = new Set([
-  "GET /v1/acl/replication",
-  "GET /v1/operator/replication",
-  "GET /v1/operator/rollback",
-]);
-
 describe("an operation agrees with its RPC", () => {
   test.each(bound)("$name", ({ name, method, path, operation, binding }) => {
-    const { kind, requires, request } = binding.method;
-    expect(kind === "write").toBe(method === "GET" ? leaderOnlyReads.has(name) : !readsByPost.has(name));
-    if (requires !== undefined) expect(operation.permissions).toContain(requires.permission);
+    const { kind, request } = binding.method;
+    expect(kind === "write").toBe(method !== "GET" && !readsByPost.has(name));
+    const inherited = servedBy(binding.method);
+    // An operation states a trait only where it differs from its method's.
+    for (const trait of ["permissions", "tenancy"] as const)
+      if (trait in binding) expect(operation[trait]).not.toEqual(inherited[trait]);
     if (binding.cache !== undefined) expect(binding.cache.method.name).toBe(binding.method.name);
     expect(binding.cache !== undefined).toBe("cached" in (operation.query ?? {}));
     if (method === "GET" && "dc" in (operation.query ?? {}))

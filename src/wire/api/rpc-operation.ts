@@ -11,13 +11,15 @@
  *     }),
  *
  * Every request gets the token, and the datacenter: `?dc` if the operation accepts it, else the agent's. A `GET` also
- * gets the consistency, blocking and filter parameters. A reply with query metadata yields the query headers.
+ * gets the consistency, blocking and filter parameters, and those of `peer`, `near`, `nodeMeta` and `tags` that it
+ * accepts. A reply with query metadata yields the query headers.
  */
 import type { Permission } from "../acl/permission.ts";
-import type { FieldOf, RpcMethod } from "../rpc/method.ts";
-import type { Codec } from "../schema/codec.ts";
-import type { OpaqueContent, Operation, Parameter, Parameters } from "./operation.ts";
-import type { Outputs, PathVariables, RpcBinding } from "./rpc-binding.ts";
+import type { RpcMethod } from "../rpc/method.ts";
+import type { Codec, FieldOf } from "../schema/codec.ts";
+import type { OpaqueContent, Operation, Parameter, Parameters, Tenancy } from "./operation.ts";
+import type { Outputs, PathVariables, RpcBinding, ListOutput } from "./rpc-binding.ts";
+import { listedPermissions } from "../acl/access.ts";
 
 /** Source of a request field: a query parameter of its type, a path variable, the body, or a function of the path. */
 type Input<Value, Query, Body> =
@@ -27,7 +29,7 @@ type Input<Value, Query, Body> =
   | ([Body] extends [never] ? never : Body extends Value ? "body" : never)
   | ((path: PathVariables) => Value);
 
-/** Parsed value of a query parameter. A duration is in nanoseconds. An absent parameter has the zero value. */
+/** Parsed value of a query parameter. A duration is in nanoseconds, a time in milliseconds. An absent one is zero. */
 type ValueOf<P> = P extends { readonly isRepeated: true }
   ? readonly string[]
   : P extends Parameter<"text">
@@ -39,13 +41,21 @@ type ValueOf<P> = P extends { readonly isRepeated: true }
 /** The reply's field that is the response, or a function that builds it. A null list or map is sent empty. */
 type Reply<Q, R, T> = FieldOf<R, T | null> | ((reply: R, request: Q) => T | null);
 
+type RowOf<T> = T extends readonly (infer Row)[] ? Row : never;
+
+type MethodTraits = Pick<Operation, "permissions" | "tenancy" | "isRetainable">;
+type AnyMethod = Pick<RpcMethod<unknown, unknown>, "access" | "tenancy" | "isRetainable">;
+
 type Declaration<Q, R, T, Query, Body> = Omit<
   Operation,
-  "permissions" | "query" | "body" | "response" | "rpc"
+  keyof MethodTraits | "query" | "body" | "response" | "rpc"
 > &
   Outputs<NoInfer<Q>, NoInfer<R>> & {
-    /** Defaults to the permission that the method requires. */
+    /** These two default to the method's. */
     readonly permissions?: readonly Permission[];
+    readonly tenancy?: Tenancy;
+    /** Serves the response in pages, and shares its rendering between readers. */
+    readonly list?: NoInfer<ListOutput<RowOf<T>>>;
     readonly query?: Query;
     readonly body?: Codec<Body>;
     readonly response: Codec<T> | OpaqueContent;
@@ -87,11 +97,11 @@ export function parsedRpc<Q, R, T = unknown, Query extends Parameters = NoParame
   return bind(method, declaration, true);
 }
 
-function bind<Bound>(
-  method: Pick<RpcMethod<unknown, unknown>, "requires">,
-  declaration: object,
-  hasParser: boolean,
-): Bound {
-  const permissions = method.requires === undefined ? [] : [method.requires.permission];
-  return { permissions, ...declaration, rpc: { ...declaration, method, hasParser } } as Bound;
+/** Returns what an operation inherits from its method. One with a handler of its own spreads this. */
+export function servedBy({ access, tenancy, isRetainable }: AnyMethod): MethodTraits {
+  return { permissions: listedPermissions(access), tenancy, isRetainable: isRetainable === true };
+}
+
+function bind<Bound>(method: AnyMethod, declaration: object, hasParser: boolean): Bound {
+  return { ...servedBy(method), ...declaration, rpc: { ...declaration, method, hasParser } } as Bound;
 }

@@ -40,6 +40,7 @@ export const openApiArea = area(
       GET: {
         summary: "Returns the OpenAPI 3.1 document of this API. A Proconsul extension.",
         permissions: [],
+        tenancy: "cluster",
         response: json("The OpenAPI document."),
       },
     },
@@ -122,13 +123,6 @@ type Named<P> = P extends unknown
       }[keyof P[Path] & string];
     }[keyof P & string]
   : never;
-
-/** Any prefix of a path template that ends in a slash, such as `/v1/kv/`, or a whole template. */
-export type PathStart = StartOf<TablePath>;
-
-type StartOf<P extends string, Before extends string = ""> = P extends `${infer Part}/${infer Rest}`
-  ? `${Before}${Part}/` | StartOf<Rest, `${Before}${Part}/`>
-  : `${Before}${P}`;
 
 type KeyOf<T> = T extends unknown ? keyof T & string : never;
 

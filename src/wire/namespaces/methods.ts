@@ -12,18 +12,64 @@ import {
   AdmissionRequest,
 } from "./structs.ts";
 import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../structs/txn.ts";
+import { serviceRead, txnAccess } from "../acl/row-checks.ts";
 
-export const namespaceWrite = write("Namespace.Write", NamespaceWriteRequest, Namespace);
-export const namespaceDelete = write("Namespace.Delete", NamespaceDeleteRequest, bool);
-export const namespaceList = read("Namespace.List", NamespaceQuery, IndexedNamespaces);
-export const namespaceServices = read("Namespace.Services", DCSpecificRequest, IndexedNamespacedServices);
+export const namespaceWrite = write("Namespace.Write", {
+  request: NamespaceWriteRequest,
+  reply: Namespace,
+  access: {
+    custom: { reason: "A namespace rule can replace the permission.", permissions: ["operator:write"] },
+  },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
+export const namespaceDelete = write("Namespace.Delete", {
+  request: NamespaceDeleteRequest,
+  reply: bool,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
+export const namespaceList = read("Namespace.List", {
+  request: NamespaceQuery,
+  reply: IndexedNamespaces,
+  access: {
+    custom: {
+      reason: "Any permission within a namespace also allows reading it.",
+      permissions: ["operator:read"],
+    },
+  },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
+export const namespaceServices = read("Namespace.Services", {
+  request: DCSpecificRequest,
+  reply: IndexedNamespacedServices,
+  access: { checks: serviceRead },
+  tenancy: "namespace",
+});
 
 /** Replies with the reason for a refusal, or "". */
-export const namespaceAdmit = read("Namespace.Admit", AdmissionRequest, str);
+export const namespaceAdmit = read("Namespace.Admit", {
+  request: AdmissionRequest,
+  reply: str,
+  access: { requires: [{ permission: "service:write", extent: "some" }] },
+  tenancy: "namespace",
+});
 
 /** The operations name their namespaces. An older server would skip the names, but refuses the methods. */
-export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", TxnRequest, TxnResponse);
-export const txnReadAcross = read("Txn.ReadAcrossNamespaces", TxnReadRequest, TxnReadResponse);
+export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", {
+  request: TxnRequest,
+  reply: TxnResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const txnReadAcross = read("Txn.ReadAcrossNamespaces", {
+  request: TxnReadRequest,
+  reply: TxnReadResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
 
 /** Follows "The" in the refusal while a server lacks these methods. */
 export const crossNamespaceFeature = { noun: "transaction", name: "across namespaces" } as const;

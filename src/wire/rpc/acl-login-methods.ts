@@ -7,11 +7,25 @@ import {
   AclOidcCallbackRequest,
 } from "../structs/acl-login.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-import { limitedAs, read, write } from "./method.ts";
+import { read, write } from "./method.ts";
 
-export const aclOidcAuthUrl = limitedAs(
-  "read",
-  write("ACL.OIDCAuthURL", AclOidcAuthUrlRequest, AclOidcAuthUrlResponse),
-);
-export const aclOidcCallback = limitedAs("read", write("ACL.OIDCCallback", AclOidcCallbackRequest, AclToken));
-export const aclBrowserMethods = read("ACL.BrowserMethods", DCSpecificRequest, AclBrowserMethodList);
+export const aclOidcAuthUrl = write("ACL.OIDCAuthURL", {
+  request: AclOidcAuthUrlRequest,
+  reply: AclOidcAuthUrlResponse,
+  access: { open: "The auth method authenticates the caller." },
+  tenancy: "namespace",
+  rateClass: "read",
+});
+export const aclOidcCallback = write("ACL.OIDCCallback", {
+  request: AclOidcCallbackRequest,
+  reply: AclToken,
+  access: { open: "The auth method authenticates the caller." },
+  tenancy: "namespace",
+  rateClass: "read",
+});
+export const aclBrowserMethods = read("ACL.BrowserMethods", {
+  request: DCSpecificRequest,
+  reply: AclBrowserMethodList,
+  access: { open: "The login page has no token yet." },
+  tenancy: "namespace",
+});

@@ -4,95 +4,202 @@ import { bool, str } from "../schema/scalars.ts";
 import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../structs/acl.ts";
 import * as acl from "../structs/acl-requests.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-import { idempotent, limitedAs, read, requiring, withRestrictions, write } from "./method.ts";
+import { read, write, leaderRead } from "./method.ts";
+import { aclRead } from "../acl/row-checks.ts";
 
-export const aclBootstrap = limitedAs(
-  "read",
-  write("ACL.BootstrapTokens", acl.AclBootstrapRequest, AclToken),
-);
-export const aclTokenRead = read("ACL.TokenRead", acl.AclTokenGetRequest, acl.AclTokenResponse);
-export const aclTokenBatchRead = read(
-  "ACL.TokenBatchRead",
-  acl.AclTokenBatchGetRequest,
-  acl.AclTokenBatchResponse,
-);
-export const aclTokenClone = limitedAs("read", write("ACL.TokenClone", acl.AclTokenSetRequest, AclToken));
-export const aclTokenSet = write("ACL.TokenSet", acl.AclTokenSetRequest, AclToken);
-export const aclTokenDelete = write("ACL.TokenDelete", acl.AclTokenDeleteRequest, str);
-export const aclTokenList = read("ACL.TokenList", acl.AclTokenListRequest, acl.AclTokenListResponse);
+export const aclBootstrap = write("ACL.BootstrapTokens", {
+  request: acl.AclBootstrapRequest,
+  reply: AclToken,
+  access: { open: "It creates the first token, once." },
+  tenancy: "cluster",
+  rateClass: "read",
+});
+export const aclTokenRead = read("ACL.TokenRead", {
+  request: acl.AclTokenGetRequest,
+  reply: acl.AclTokenResponse,
+  access: { requires: [{ permission: "acl:read", when: ({ TokenIDType }) => TokenIDType === "accessor" }] },
+  tenancy: "namespace",
+});
+export const aclTokenBatchRead = read("ACL.TokenBatchRead", {
+  request: acl.AclTokenBatchGetRequest,
+  reply: acl.AclTokenBatchResponse,
+  access: { checks: aclRead },
+  tenancy: "namespace",
+});
+export const aclTokenClone = write("ACL.TokenClone", {
+  request: acl.AclTokenSetRequest,
+  reply: AclToken,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+  rateClass: "read",
+});
+export const aclTokenSet = write("ACL.TokenSet", {
+  request: acl.AclTokenSetRequest,
+  reply: AclToken,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclTokenDelete = write("ACL.TokenDelete", {
+  request: acl.AclTokenDeleteRequest,
+  reply: str,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclTokenList = read("ACL.TokenList", {
+  request: acl.AclTokenListRequest,
+  reply: acl.AclTokenListResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
 
-export const aclPolicyRead = requiring(
-  "acl:read",
-  read("ACL.PolicyRead", acl.AclPolicyGetRequest, acl.AclPolicyResponse),
-);
-export const aclPolicyBatchRead = read(
-  "ACL.PolicyBatchRead",
-  acl.AclPolicyBatchGetRequest,
-  acl.AclPolicyBatchResponse,
-);
+export const aclPolicyRead = read("ACL.PolicyRead", {
+  request: acl.AclPolicyGetRequest,
+  reply: acl.AclPolicyResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
+export const aclPolicyBatchRead = read("ACL.PolicyBatchRead", {
+  request: acl.AclPolicyBatchGetRequest,
+  reply: acl.AclPolicyBatchResponse,
+  access: { checks: aclRead },
+  tenancy: "namespace",
+});
 /** Returns the caller's own policies; requires no permission. */
-export const aclPolicyResolve = read(
-  "ACL.PolicyResolve",
-  acl.AclPolicyBatchGetRequest,
-  acl.AclPolicyBatchResponse,
-);
-export const aclPolicySet = write("ACL.PolicySet", acl.AclPolicySetRequest, AclPolicy);
-export const aclPolicyDelete = write("ACL.PolicyDelete", acl.AclPolicyDeleteRequest, str);
-export const aclPolicyList = requiring(
-  "acl:read",
-  read("ACL.PolicyList", acl.AclPolicyListRequest, acl.AclPolicyListResponse),
-);
+export const aclPolicyResolve = read("ACL.PolicyResolve", {
+  request: acl.AclPolicyBatchGetRequest,
+  reply: acl.AclPolicyBatchResponse,
+  access: { open: "It concerns only the caller's own token." },
+  tenancy: "namespace",
+});
+export const aclPolicySet = write("ACL.PolicySet", {
+  request: acl.AclPolicySetRequest,
+  reply: AclPolicy,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclPolicyDelete = write("ACL.PolicyDelete", {
+  request: acl.AclPolicyDeleteRequest,
+  reply: str,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclPolicyList = read("ACL.PolicyList", {
+  request: acl.AclPolicyListRequest,
+  reply: acl.AclPolicyListResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
 
-export const aclRoleRead = requiring(
-  "acl:read",
-  read("ACL.RoleRead", acl.AclRoleGetRequest, acl.AclRoleResponse),
-);
-export const aclRoleBatchRead = read(
-  "ACL.RoleBatchRead",
-  acl.AclRoleBatchGetRequest,
-  acl.AclRoleBatchResponse,
-);
+export const aclRoleRead = read("ACL.RoleRead", {
+  request: acl.AclRoleGetRequest,
+  reply: acl.AclRoleResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
+export const aclRoleBatchRead = read("ACL.RoleBatchRead", {
+  request: acl.AclRoleBatchGetRequest,
+  reply: acl.AclRoleBatchResponse,
+  access: { checks: aclRead },
+  tenancy: "namespace",
+});
 /** Returns the caller's own roles; requires no permission. */
-export const aclRoleResolve = read("ACL.RoleResolve", acl.AclRoleBatchGetRequest, acl.AclRoleBatchResponse);
-export const aclRoleSet = write("ACL.RoleSet", acl.AclRoleSetRequest, AclRole);
-export const aclRoleDelete = write("ACL.RoleDelete", acl.AclRoleDeleteRequest, str);
-export const aclRoleList = requiring(
-  "acl:read",
-  read("ACL.RoleList", acl.AclRoleListRequest, acl.AclRoleListResponse),
-);
+export const aclRoleResolve = read("ACL.RoleResolve", {
+  request: acl.AclRoleBatchGetRequest,
+  reply: acl.AclRoleBatchResponse,
+  access: { open: "It concerns only the caller's own token." },
+  tenancy: "namespace",
+});
+export const aclRoleSet = write("ACL.RoleSet", {
+  request: acl.AclRoleSetRequest,
+  reply: AclRole,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclRoleDelete = write("ACL.RoleDelete", {
+  request: acl.AclRoleDeleteRequest,
+  reply: str,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclRoleList = read("ACL.RoleList", {
+  request: acl.AclRoleListRequest,
+  reply: acl.AclRoleListResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
 
-export const aclBindingRuleRead = read(
-  "ACL.BindingRuleRead",
-  acl.AclBindingRuleGetRequest,
-  acl.AclBindingRuleResponse,
-);
-export const aclBindingRuleSet = write("ACL.BindingRuleSet", acl.AclBindingRuleSetRequest, AclBindingRule);
-export const aclBindingRuleDelete = write("ACL.BindingRuleDelete", acl.AclBindingRuleDeleteRequest, bool);
-export const aclBindingRuleList = read(
-  "ACL.BindingRuleList",
-  acl.AclBindingRuleListRequest,
-  acl.AclBindingRuleListResponse,
-);
+export const aclBindingRuleRead = read("ACL.BindingRuleRead", {
+  request: acl.AclBindingRuleGetRequest,
+  reply: acl.AclBindingRuleResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
+export const aclBindingRuleSet = write("ACL.BindingRuleSet", {
+  request: acl.AclBindingRuleSetRequest,
+  reply: AclBindingRule,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclBindingRuleDelete = write("ACL.BindingRuleDelete", {
+  request: acl.AclBindingRuleDeleteRequest,
+  reply: bool,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclBindingRuleList = read("ACL.BindingRuleList", {
+  request: acl.AclBindingRuleListRequest,
+  reply: acl.AclBindingRuleListResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
 
-export const aclAuthMethodRead = withRestrictions(
-  read("ACL.AuthMethodRead", acl.AclAuthMethodGetRequest, acl.AclAuthMethodResponse),
-);
-export const aclAuthMethodSet = write("ACL.AuthMethodSet", acl.AclAuthMethodSetRequest, AclAuthMethod);
-export const aclAuthMethodDelete = write("ACL.AuthMethodDelete", acl.AclAuthMethodDeleteRequest, bool);
-export const aclAuthMethodList = read(
-  "ACL.AuthMethodList",
-  acl.AclAuthMethodListRequest,
-  acl.AclAuthMethodListResponse,
-);
+export const aclAuthMethodRead = read("ACL.AuthMethodRead", {
+  request: acl.AclAuthMethodGetRequest,
+  reply: acl.AclAuthMethodResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+  carriesRestrictions: true,
+});
+export const aclAuthMethodSet = write("ACL.AuthMethodSet", {
+  request: acl.AclAuthMethodSetRequest,
+  reply: AclAuthMethod,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclAuthMethodDelete = write("ACL.AuthMethodDelete", {
+  request: acl.AclAuthMethodDeleteRequest,
+  reply: bool,
+  access: { requires: "acl:write" },
+  tenancy: "namespace",
+});
+export const aclAuthMethodList = read("ACL.AuthMethodList", {
+  request: acl.AclAuthMethodListRequest,
+  reply: acl.AclAuthMethodListResponse,
+  access: { requires: "acl:read" },
+  tenancy: "namespace",
+});
 
-export const aclLogin = write("ACL.Login", acl.AclLoginRequest, AclToken);
-export const aclLogout = write("ACL.Logout", acl.AclLogoutRequest, bool);
-export const aclAuthorize = read(
-  "ACL.Authorize",
-  acl.RemoteAclAuthorizationRequest,
-  list(acl.AclAuthorizationResponse),
-);
-export const aclReplicationStatus = limitedAs(
-  "read",
-  idempotent(write("ACL.ReplicationStatus", DCSpecificRequest, acl.AclReplicationStatus)),
-);
+export const aclLogin = write("ACL.Login", {
+  request: acl.AclLoginRequest,
+  reply: AclToken,
+  access: { open: "The auth method authenticates the caller." },
+  tenancy: "namespace",
+});
+export const aclLogout = write("ACL.Logout", {
+  request: acl.AclLogoutRequest,
+  reply: bool,
+  access: { open: "It concerns only the caller's own token." },
+  tenancy: "namespace",
+});
+export const aclAuthorize = read("ACL.Authorize", {
+  request: acl.RemoteAclAuthorizationRequest,
+  reply: list(acl.AclAuthorizationResponse),
+  access: { open: "It concerns only the caller's own token." },
+  tenancy: "namespace",
+});
+export const aclReplicationStatus = leaderRead("ACL.ReplicationStatus", {
+  request: DCSpecificRequest,
+  reply: acl.AclReplicationStatus,
+  access: { open: "It is public in Consul." },
+  tenancy: "cluster",
+});

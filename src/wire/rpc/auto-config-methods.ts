@@ -2,12 +2,15 @@
 import type { ProtoMessageType } from "../protobuf/message.ts";
 import type { Codec } from "../schema/codec.ts";
 import { AutoConfigRequest, AutoConfigResponse } from "../structs/auto-config.ts";
-import { limitedAs, write } from "./method.ts";
+import { write } from "./method.ts";
 
-export const autoConfigInitial = limitedAs(
-  "read",
-  write("AutoConfig.InitialConfiguration", inBytes(AutoConfigRequest), inBytes(AutoConfigResponse)),
-);
+export const autoConfigInitial = write("AutoConfig.InitialConfiguration", {
+  request: inBytes(AutoConfigRequest),
+  reply: inBytes(AutoConfigResponse),
+  access: { open: "A JWT authenticates the caller." },
+  tenancy: "cluster",
+  rateClass: "read",
+});
 
 /** Wraps a protobuf message in a MessagePack byte string. Never user-visible. */
 function inBytes<T>(message: ProtoMessageType<T, NoInfer<T>>): Codec<T> {

@@ -19,4 +19,14 @@ export const SignedResponse = struct("SignedResponse", {
 });
 export type SignedResponse = Infer<typeof SignedResponse>;
 
-export const autoEncryptSign = write("AutoEncrypt.Sign", CaSignRequest, SignedResponse);
+export const autoEncryptSign = write("AutoEncrypt.Sign", {
+  request: CaSignRequest,
+  reply: SignedResponse,
+  access: {
+    custom: {
+      reason: "The SPIFFE ID in the signing request selects the permission.",
+      permissions: ["service:write", "node:write", "mesh:write", "acl:write"],
+    },
+  },
+  tenancy: "cluster",
+});

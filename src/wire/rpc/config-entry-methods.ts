@@ -2,27 +2,44 @@
 import { bool } from "../schema/scalars.ts";
 import * as requests from "../structs/config/requests.ts";
 import { ServiceConfigRequest, ServiceConfigResponse } from "../structs/service-config.ts";
-import { read, requiring, write, withRestrictions } from "./method.ts";
+import { read, write } from "./method.ts";
+import { entryRead, entryWrite } from "../acl/entry-checks.ts";
 
-export const configEntryApply = write("ConfigEntry.Apply", requests.ConfigEntryRequest, bool);
-export const configEntryDelete = write(
-  "ConfigEntry.Delete",
-  requests.ConfigEntryRequest,
-  requests.ConfigEntryDeleteResponse,
-);
-export const configEntryGet = withRestrictions(
-  read("ConfigEntry.Get", requests.ConfigEntryQuery, requests.ConfigEntryResponse),
-);
-export const configEntryList = read(
-  "ConfigEntry.List",
-  requests.ConfigEntryQuery,
-  requests.IndexedConfigEntries,
-);
-export const configEntryListAll = withRestrictions(
-  read("ConfigEntry.ListAll", requests.ConfigEntryListAllRequest, requests.IndexedGenericConfigEntries),
-);
-export const resolveServiceConfig = requiring(
-  "service:read",
-  read("ConfigEntry.ResolveServiceConfig", ServiceConfigRequest, ServiceConfigResponse),
-  "Name",
-);
+export const configEntryApply = write("ConfigEntry.Apply", {
+  request: requests.ConfigEntryRequest,
+  reply: bool,
+  access: { checks: entryWrite },
+  tenancy: "namespace",
+});
+export const configEntryDelete = write("ConfigEntry.Delete", {
+  request: requests.ConfigEntryRequest,
+  reply: requests.ConfigEntryDeleteResponse,
+  access: { checks: entryWrite },
+  tenancy: "namespace",
+});
+export const configEntryGet = read("ConfigEntry.Get", {
+  request: requests.ConfigEntryQuery,
+  reply: requests.ConfigEntryResponse,
+  access: { checks: entryRead },
+  tenancy: "namespace",
+  carriesRestrictions: true,
+});
+export const configEntryList = read("ConfigEntry.List", {
+  request: requests.ConfigEntryQuery,
+  reply: requests.IndexedConfigEntries,
+  access: { checks: entryRead },
+  tenancy: "namespace",
+});
+export const configEntryListAll = read("ConfigEntry.ListAll", {
+  request: requests.ConfigEntryListAllRequest,
+  reply: requests.IndexedGenericConfigEntries,
+  access: { checks: entryRead },
+  tenancy: "namespace",
+  carriesRestrictions: true,
+});
+export const resolveServiceConfig = read("ConfigEntry.ResolveServiceConfig", {
+  request: ServiceConfigRequest,
+  reply: ServiceConfigResponse,
+  access: { requires: "service:read", on: "Name" },
+  tenancy: "namespace",
+});

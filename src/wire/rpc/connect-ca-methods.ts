@@ -11,15 +11,41 @@ import {
 } from "../structs/connect-ca.ts";
 import { read, write } from "./method.ts";
 
-export const connectCaRoots = read("ConnectCA.Roots", DCSpecificRequest, IndexedCaRoots);
-export const connectCaConfigurationGet = read(
-  "ConnectCA.ConfigurationGet",
-  DCSpecificRequest,
-  CaConfiguration,
-);
-export const connectCaConfigurationSet = write("ConnectCA.ConfigurationSet", CaRequest, any);
-export const connectCaSign = write("ConnectCA.Sign", CaSignRequest, IssuedCert);
-export const connectCaSignIntermediate = write("ConnectCA.SignIntermediate", CaSignRequest, str);
+export const connectCaRoots = read("ConnectCA.Roots", {
+  request: DCSpecificRequest,
+  reply: IndexedCaRoots,
+  access: { open: "Root certificates are public." },
+  tenancy: "cluster",
+});
+export const connectCaConfigurationGet = read("ConnectCA.ConfigurationGet", {
+  request: DCSpecificRequest,
+  reply: CaConfiguration,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+});
+export const connectCaConfigurationSet = write("ConnectCA.ConfigurationSet", {
+  request: CaRequest,
+  reply: any,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+});
+export const connectCaSign = write("ConnectCA.Sign", {
+  request: CaSignRequest,
+  reply: IssuedCert,
+  access: {
+    custom: {
+      reason: "The SPIFFE ID in the signing request selects the permission.",
+      permissions: ["service:write", "node:write", "mesh:write", "acl:write"],
+    },
+  },
+  tenancy: "cluster",
+});
+export const connectCaSignIntermediate = write("ConnectCA.SignIntermediate", {
+  request: CaSignRequest,
+  reply: str,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+});
 
 /** Error messages of `ConnectCA.Sign` that agents match on, as in Consul. */
 export const caNotReadyText = "CA is uninitialized and unable to sign certificates yet";

@@ -12,13 +12,57 @@ import {
 import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../structs/txn.ts";
 import { olderServerText } from "./error-text.ts";
 import { read, write } from "./method.ts";
+import { keyRead, sessionRead, txnAccess } from "../acl/row-checks.ts";
+import type { Checks } from "../acl/access.ts";
 
-export const coordinationApply = write("Coordination.Apply", CoordinationRequest, CoordinationReply);
-export const coordinationProgress = read("Coordination.Progress", ProgressRequest, ProgressReply);
-export const coordinationLocks = read("Coordination.Locks", LockListRequest, LockList);
-export const coordinationStatus = read("Coordination.Status", DCSpecificRequest, bool);
-export const txnApplyExtended = write("Txn.ApplyExtended", TxnRequest, TxnResponse);
-export const txnReadExtended = read("Txn.ReadExtended", TxnReadRequest, TxnReadResponse);
+/** A claim can take any item below its key. */
+const contenderWrite: Checks<Pick<ProgressRequest, "Op" | "Key">> = [
+  { permission: "key:write", on: ({ Key }) => Key, when: ({ Op }) => Op !== "claim" },
+  { permission: "key:write", on: ({ Key }) => Key, when: ({ Op }) => Op === "claim", extent: "prefix" },
+];
+
+export const coordinationApply = write("Coordination.Apply", {
+  request: CoordinationRequest,
+  reply: CoordinationReply,
+  access: { requires: contenderWrite },
+  tenancy: "namespace",
+});
+export const coordinationProgress = read("Coordination.Progress", {
+  request: ProgressRequest,
+  reply: ProgressReply,
+  access: { requires: contenderWrite },
+  tenancy: "namespace",
+});
+export const coordinationLocks = read("Coordination.Locks", {
+  request: LockListRequest,
+  reply: LockList,
+  access: {
+    requires: [
+      { permission: "key:read", on: ({ Key }) => Key, when: ({ IsPrefix }) => !IsPrefix },
+      { permission: "key:list", on: ({ Key }) => Key, when: ({ IsPrefix }) => IsPrefix },
+    ],
+    checks: [...keyRead, ...sessionRead],
+  },
+  tenancy: "namespace",
+});
+export const coordinationStatus = read("Coordination.Status", {
+  request: DCSpecificRequest,
+  reply: bool,
+  access: { open: "It reveals only that the servers have the feature." },
+  tenancy: "namespace",
+});
+export const txnApplyExtended = write("Txn.ApplyExtended", {
+  request: TxnRequest,
+  reply: TxnResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const txnReadExtended = read("Txn.ReadExtended", {
+  request: TxnReadRequest,
+  reply: TxnReadResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
 
 /** Follows "The" in the refusal while a server lacks these methods. */
 export const coordinationFeature = { noun: "coordination", name: "API" } as const;

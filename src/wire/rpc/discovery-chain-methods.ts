@@ -1,7 +1,12 @@
 /** Discovery chain RPC. Source: Consul's discovery_chain_endpoint.go. */
 import { DiscoveryChainRequest, DiscoveryChainResponse } from "../structs/discovery-chain.ts";
-import { read, withRestrictions } from "./method.ts";
+import { read } from "./method.ts";
+import { qualifiedServiceRead } from "../acl/row-checks.ts";
 
-export const discoveryChainGet = withRestrictions(
-  read("DiscoveryChain.Get", DiscoveryChainRequest, DiscoveryChainResponse),
-);
+export const discoveryChainGet = read("DiscoveryChain.Get", {
+  request: DiscoveryChainRequest,
+  reply: DiscoveryChainResponse,
+  access: { checks: qualifiedServiceRead },
+  tenancy: "namespace",
+  carriesRestrictions: true,
+});

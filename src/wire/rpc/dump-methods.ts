@@ -6,12 +6,30 @@ import {
   IndexedNodesWithGateways,
   ServiceDumpRequest,
 } from "../structs/dump.ts";
-import { read, requiring } from "./method.ts";
+import { read } from "./method.ts";
+import { nodeRead, serviceRead, instanceRead } from "../acl/row-checks.ts";
 
-export const internalNodeInfo = read("Internal.NodeInfo", NodeSpecificRequest, IndexedNodeDump);
-export const internalNodeDump = read("Internal.NodeDump", DCSpecificRequest, IndexedNodeDump);
-export const internalCatalogOverview = requiring(
-  "operator:read",
-  read("Internal.CatalogOverview", DCSpecificRequest, CatalogSummary),
-);
-export const internalServiceDump = read("Internal.ServiceDump", ServiceDumpRequest, IndexedNodesWithGateways);
+export const internalNodeInfo = read("Internal.NodeInfo", {
+  request: NodeSpecificRequest,
+  reply: IndexedNodeDump,
+  access: { checks: [...nodeRead, ...serviceRead] },
+  tenancy: "namespace",
+});
+export const internalNodeDump = read("Internal.NodeDump", {
+  request: DCSpecificRequest,
+  reply: IndexedNodeDump,
+  access: { checks: [...nodeRead, ...serviceRead] },
+  tenancy: "namespace",
+});
+export const internalCatalogOverview = read("Internal.CatalogOverview", {
+  request: DCSpecificRequest,
+  reply: CatalogSummary,
+  access: { requires: "operator:read" },
+  tenancy: "namespace",
+});
+export const internalServiceDump = read("Internal.ServiceDump", {
+  request: ServiceDumpRequest,
+  reply: IndexedNodesWithGateways,
+  access: { checks: instanceRead },
+  tenancy: "namespace",
+});

@@ -8,19 +8,30 @@ import {
   FederationStateResponse,
   IndexedFederationStates,
 } from "../structs/federation-state.ts";
-import { read, requiring, write } from "./method.ts";
+import { read, write } from "./method.ts";
+import { instanceRead } from "../acl/row-checks.ts";
 
-export const federationStateApply = write("FederationState.Apply", FederationStateRequest, bool);
-export const federationStateGet = requiring(
-  "operator:read",
-  read("FederationState.Get", FederationStateQuery, FederationStateResponse),
-);
-export const federationStateList = requiring(
-  "operator:read",
-  read("FederationState.List", DCSpecificRequest, IndexedFederationStates),
-);
-export const federationStateGateways = read(
-  "FederationState.ListMeshGateways",
-  DCSpecificRequest,
-  DatacenterIndexedCheckServiceNodes,
-);
+export const federationStateApply = write("FederationState.Apply", {
+  request: FederationStateRequest,
+  reply: bool,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+});
+export const federationStateGet = read("FederationState.Get", {
+  request: FederationStateQuery,
+  reply: FederationStateResponse,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+});
+export const federationStateList = read("FederationState.List", {
+  request: DCSpecificRequest,
+  reply: IndexedFederationStates,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+});
+export const federationStateGateways = read("FederationState.ListMeshGateways", {
+  request: DCSpecificRequest,
+  reply: DatacenterIndexedCheckServiceNodes,
+  access: { checks: instanceRead },
+  tenancy: "cluster",
+});

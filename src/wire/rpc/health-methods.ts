@@ -3,10 +3,26 @@ import { bool } from "../schema/scalars.ts";
 import { HealthFloorRequest, HealthFloorsRequest, IndexedHealthFloors } from "../structs/health-floor.ts";
 import { HealthHistory, HealthHistoryRequest } from "../structs/health-history.ts";
 import { read, write } from "./method.ts";
+import { serviceWrite, instanceRead, checkRead } from "../acl/row-checks.ts";
 
-export const healthHistory = read("Health.History", HealthHistoryRequest, HealthHistory);
-export const healthFloors = read("Health.Floors", HealthFloorsRequest, IndexedHealthFloors);
-export const healthSetFloor = write("Health.SetFloor", HealthFloorRequest, bool);
+export const healthHistory = read("Health.History", {
+  request: HealthHistoryRequest,
+  reply: HealthHistory,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+});
+export const healthFloors = read("Health.Floors", {
+  request: HealthFloorsRequest,
+  reply: IndexedHealthFloors,
+  access: { checks: instanceRead },
+  tenancy: "namespace",
+});
+export const healthSetFloor = write("Health.SetFloor", {
+  request: HealthFloorRequest,
+  reply: bool,
+  access: { requires: "service:write", on: "Service", checks: serviceWrite },
+  tenancy: "namespace",
+});
 
 /** Begins the error of Health.SetFloor. */
 export const invalidFloorText = "Invalid minimum healthy share";

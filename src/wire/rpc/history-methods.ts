@@ -12,14 +12,47 @@ import {
   KeyVersionsRequest,
 } from "../structs/kv-history.ts";
 import { read, write } from "./method.ts";
+import { keyRead, keyWrite, treeWrite } from "../acl/row-checks.ts";
 
-export const kvsVersions = read("KVS.Versions", KeyVersionsRequest, KeyVersions);
-export const kvsDeleted = read("KVS.Deleted", DeletedKeysRequest, DeletedKeys);
+export const kvsVersions = read("KVS.Versions", {
+  request: KeyVersionsRequest,
+  reply: KeyVersions,
+  access: { requires: "key:read", on: "Key" },
+  tenancy: "namespace",
+});
+export const kvsDeleted = read("KVS.Deleted", {
+  request: DeletedKeysRequest,
+  reply: DeletedKeys,
+  access: { requires: "key:list", on: "Prefix", checks: keyRead },
+  tenancy: "namespace",
+});
 /** Returns false for a failed check-and-set. */
-export const kvsRevert = write("KVS.Revert", KeyRevertRequest, bool);
-export const kvsPurge = write("KVS.Purge", KeyPurgeRequest, bool);
-export const kvsHistoryLimits = read("KVS.HistoryLimits", DCSpecificRequest, IndexedKeyHistoryLimits);
-export const kvsSetHistoryLimits = write("KVS.SetHistoryLimits", KeyHistoryLimitsRequest, bool);
+export const kvsRevert = write("KVS.Revert", {
+  request: KeyRevertRequest,
+  reply: bool,
+  access: { checks: keyWrite },
+  tenancy: "namespace",
+});
+export const kvsPurge = write("KVS.Purge", {
+  request: KeyPurgeRequest,
+  reply: bool,
+  access: { checks: [...keyWrite, ...treeWrite] },
+  tenancy: "namespace",
+});
+export const kvsHistoryLimits = read("KVS.HistoryLimits", {
+  request: DCSpecificRequest,
+  reply: IndexedKeyHistoryLimits,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
+export const kvsSetHistoryLimits = write("KVS.SetHistoryLimits", {
+  request: KeyHistoryLimitsRequest,
+  reply: bool,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
 
 /** Begins the error of KVS.Revert for a version that is not retained. */
 export const unknownVersionText = "Version not found";

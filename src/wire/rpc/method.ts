@@ -1,35 +1,57 @@
-/** An RPC method: its wire name, kind, rate class, permission and codecs. */
+/** An RPC method: its wire name, codecs, kind, permissions and place in namespaces. */
 import { ProconsulError } from "../../lib/errors.ts";
-import type { Permission } from "../acl/permission.ts";
 import type { RetainedReply } from "./dependency.ts";
 import type { Codec } from "../schema/codec.ts";
+import { normalizeAccess, type Access, type DeclaredAccess } from "../acl/access.ts";
+import { assert } from "../../lib/assert.ts";
 
 /**
- * A `write` runs on the leader. So does a `read`, unless it allows stale results. Any server
- * handles a `local` method.
+ * A `write` runs on the leader. So does a `read`, unless it allows stale results, and a `leader-read`, whose data only
+ * the leader has. Any server handles a `local` method.
  */
-export type MethodKind = "read" | "write" | "local";
+type MethodKind = "read" | "leader-read" | "write" | "local";
 
 /** The server's global rate limit that counts a call. */
 export type RateClass = "read" | "write" | "exempt";
 
-export interface RpcMethod<Q, R> {
-  /** Wire name, such as `KVS.Get`. */
-  readonly name: string;
-  readonly kind: MethodKind;
-  readonly rateClass: RateClass;
-  /** Absent if the endpoint checks permissions itself, or needs none. */
-  readonly requires?: { readonly permission: Permission; readonly on: string | undefined };
+interface Traits<Q, R> {
   readonly request: Codec<Q>;
   readonly reply: Codec<R>;
+  /**
+   * With `namespace`, the endpoint's caller and context are bound to the call's namespace. A `cluster` method refuses
+   * any but the default one, unless it `ignoresNamespace`.
+   */
+  readonly tenancy: "namespace" | "cluster";
+  readonly ignoresNamespace?: true;
   /** gRPC path, if the method is called over gRPC. Request and reply are then encoded as protobuf. */
   readonly grpc?: string;
   /** Set if agents enforce access by the reply. The request's header then has the caller's feature level. */
   readonly carriesRestrictions?: true;
-  /** Overrides the default of `isIdempotent`. */
+  /** Overrides the default of `isIdempotent`, for a renewal, or for a read with an effect outside the log. */
   readonly isIdempotent?: boolean;
-  /** See `retainable`. */
+  /**
+   * Marks a read whose reply depends on nothing but the request without `Source.Ip`, the token, and what the endpoint
+   * reads through its caller's scope. `Rpc.retain` then returns a dependency for it, and its routes retain responses.
+   */
   readonly isRetainable?: true;
+}
+
+interface Declaration<Q, R> extends Traits<Q, R> {
+  readonly access: DeclaredAccess<NoInfer<Q>>;
+  /**
+   * Overrides the kind's class where Consul's differs (agent/consul/rate). `exempt` lets operators reach an overloaded
+   * cluster.
+   */
+  readonly rateClass?: RateClass;
+}
+
+export interface RpcMethod<Q, R> extends Traits<Q, R> {
+  /** Wire name, such as `KVS.Get`. */
+  readonly name: string;
+  readonly kind: MethodKind;
+  readonly rateClass: RateClass;
+  /** The request's type is erased, so that registries can hold any method. */
+  readonly access: Access<never>;
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
@@ -37,17 +59,15 @@ export interface RpcMethod<Q, R> {
 }
 
 function declare(kind: MethodKind) {
-  const rateClass = kind === "write" ? "write" : "read";
-  return <Q, R>(name: string, request: Codec<Q>, reply: Codec<R>): RpcMethod<Q, R> => ({
-    name,
-    kind,
-    rateClass,
-    request,
-    reply,
-  });
+  return <Q, R>(name: string, declared: Declaration<Q, R>): RpcMethod<Q, R> => {
+    assert(kind === "read" || declared.isRetainable === undefined, "only a read is retained");
+    const { rateClass = kind === "write" ? "write" : "read" } = declared;
+    return { name, kind, rateClass, ...declared, access: normalizeAccess(declared.access) };
+  };
 }
 
 export const read = declare("read");
+export const leaderRead = declare("leader-read");
 export const write = declare("write");
 export const local = declare("local");
 
@@ -56,49 +76,10 @@ export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | 
   return method.isIdempotent ?? method.kind !== "write";
 }
 
-/** Declares a method that needs the leader, but is safe to repeat. */
-export function idempotent<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return { ...method, isIdempotent: true };
-}
-
-/** Declares a method that has an effect outside the log, and must not be repeated. */
-export function atMostOnce<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return { ...method, isIdempotent: false };
-}
-
-/** Overrides the rate class where Consul's differs from the method's kind. Source: Consul's agent/consul/rate. */
-export function limitedAs<Q, R>(rateClass: RateClass, method: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return { ...method, rateClass };
-}
-
-/** Exempts a method from the rate limits, because operators must be able to reach an overloaded cluster. */
-export function unlimited<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return limitedAs("exempt", method);
-}
-
-/** Declares the permission that servers check before the endpoint runs. `on` is the field that names the resource. */
-export function requiring<Q, R>(
-  permission: Permission,
-  method: RpcMethod<Q, R>,
-  on?: FieldOf<Q, string>,
-): RpcMethod<Q, R> {
-  return { ...method, requires: { permission, on } };
-}
-
-/** Names of the fields of `T` that hold a `Value`. */
-export type FieldOf<T, Value> = { [Name in keyof T & string]: T[Name] extends Value ? Name : never }[keyof T &
-  string];
-
-export function withRestrictions<Q, R>(plain: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return { ...plain, carriesRestrictions: true };
-}
-
-/**
- * Declares a read whose reply depends on nothing but the request without `Source.Ip`, the token, and what the endpoint
- * reads through its caller's scope. `Rpc.retain` then returns a dependency for it.
- */
-export function retainable<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
-  return { ...method, isRetainable: true };
+/** Tests whether only the leader may handle a call. */
+export function needsLeader({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">, request: unknown): boolean {
+  if (kind !== "read") return kind !== "local";
+  return (request as { readonly AllowStale?: boolean } | null)?.AllowStale !== true;
 }
 
 /** RPC client for local or remote servers. */

@@ -8,81 +8,252 @@ import * as kv from "../structs/kv.ts";
 import * as operator from "../structs/operator.ts";
 import * as session from "../structs/session.ts";
 import * as txn from "../structs/txn.ts";
-import { idempotent, local, read, requiring, unlimited, write, retainable } from "./method.ts";
+import { local, read, write } from "./method.ts";
+import {
+  keyRead,
+  keyWrite,
+  treeWrite,
+  nodeRead,
+  serviceRead,
+  sessionRead,
+  sessionWrite,
+  instanceRead,
+  serviceNodeRead,
+  checkRead,
+  txnAccess,
+} from "../acl/row-checks.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
-export const kvsApply = write("KVS.Apply", kv.KVSRequest, kv.KVSReply);
-export const kvsGet = retainable(read("KVS.Get", kv.KeyRequest, kv.IndexedDirEntries));
-export const kvsList = retainable(read("KVS.List", kv.KeyRequest, kv.IndexedDirEntries));
-export const kvsListKeys = retainable(read("KVS.ListKeys", kv.KeyListRequest, kv.IndexedKeyList));
-export const txnApply = write("Txn.Apply", txn.TxnRequest, txn.TxnResponse);
-export const txnRead = read("Txn.Read", txn.TxnReadRequest, txn.TxnReadResponse);
-export const sessionApply = write("Session.Apply", session.SessionRequest, str);
-export const sessionGet = read("Session.Get", session.SessionSpecificRequest, session.IndexedSessions);
-export const sessionList = read("Session.List", session.SessionSpecificRequest, session.IndexedSessions);
-export const sessionNode = read("Session.NodeSessions", NodeSpecificRequest, session.IndexedSessions);
-export const sessionRenew = idempotent(
-  write("Session.Renew", session.SessionSpecificRequest, session.IndexedSessions),
-);
+export const kvsApply = write("KVS.Apply", {
+  request: kv.KVSRequest,
+  reply: kv.KVSReply,
+  access: { checks: [...keyWrite, ...treeWrite] },
+  tenancy: "namespace",
+});
+export const kvsGet = read("KVS.Get", {
+  request: kv.KeyRequest,
+  reply: kv.IndexedDirEntries,
+  access: { requires: "key:read", on: "Key" },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const kvsList = read("KVS.List", {
+  request: kv.KeyRequest,
+  reply: kv.IndexedDirEntries,
+  access: { requires: "key:list", on: "Key", checks: keyRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const kvsListKeys = read("KVS.ListKeys", {
+  request: kv.KeyListRequest,
+  reply: kv.IndexedKeyList,
+  access: { requires: "key:list", on: "Prefix", checks: keyRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const txnApply = write("Txn.Apply", {
+  request: txn.TxnRequest,
+  reply: txn.TxnResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const txnRead = read("Txn.Read", {
+  request: txn.TxnReadRequest,
+  reply: txn.TxnReadResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const sessionApply = write("Session.Apply", {
+  request: session.SessionRequest,
+  reply: str,
+  access: { checks: sessionWrite },
+  tenancy: "namespace",
+});
+export const sessionGet = read("Session.Get", {
+  request: session.SessionSpecificRequest,
+  reply: session.IndexedSessions,
+  access: { checks: sessionRead },
+  tenancy: "namespace",
+});
+export const sessionList = read("Session.List", {
+  request: session.SessionSpecificRequest,
+  reply: session.IndexedSessions,
+  access: { checks: sessionRead },
+  tenancy: "namespace",
+});
+export const sessionNode = read("Session.NodeSessions", {
+  request: NodeSpecificRequest,
+  reply: session.IndexedSessions,
+  access: { checks: sessionRead },
+  tenancy: "namespace",
+});
+export const sessionRenew = write("Session.Renew", {
+  request: session.SessionSpecificRequest,
+  reply: session.IndexedSessions,
+  access: { checks: sessionWrite },
+  tenancy: "namespace",
+  isIdempotent: true,
+});
 
-export const catalogRegister = write("Catalog.Register", catalog.RegisterRequest, Empty);
-export const catalogDeregister = write("Catalog.Deregister", catalog.DeregisterRequest, Empty);
-export const catalogDatacenters = local("Catalog.ListDatacenters", DatacentersRequest, list(str));
-export const catalogNodes = retainable(read("Catalog.ListNodes", DCSpecificRequest, catalog.IndexedNodes));
-export const catalogServices = retainable(
-  read("Catalog.ListServices", DCSpecificRequest, catalog.IndexedServices),
-);
-export const catalogServiceNodes = retainable(
-  read("Catalog.ServiceNodes", catalog.ServiceSpecificRequest, catalog.IndexedServiceNodes),
-);
-export const catalogNodeServices = retainable(
-  read("Catalog.NodeServices", NodeSpecificRequest, catalog.IndexedNodeServices),
-);
+export const catalogRegister = write("Catalog.Register", {
+  request: catalog.RegisterRequest,
+  reply: Empty,
+  access: {
+    custom: {
+      reason: "The stored rows that it changes select the permissions.",
+      permissions: ["node:write", "service:write"],
+    },
+  },
+  tenancy: "namespace",
+});
+export const catalogDeregister = write("Catalog.Deregister", {
+  request: catalog.DeregisterRequest,
+  reply: Empty,
+  access: {
+    custom: {
+      reason: "The stored rows that it changes select the permissions.",
+      permissions: ["node:write", "service:write"],
+    },
+  },
+  tenancy: "namespace",
+});
+export const catalogDatacenters = local("Catalog.ListDatacenters", {
+  request: DatacentersRequest,
+  reply: list(str),
+  access: { open: "It is public in Consul." },
+  tenancy: "cluster",
+});
+export const catalogNodes = read("Catalog.ListNodes", {
+  request: DCSpecificRequest,
+  reply: catalog.IndexedNodes,
+  access: { checks: nodeRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const catalogServices = read("Catalog.ListServices", {
+  request: DCSpecificRequest,
+  reply: catalog.IndexedServices,
+  access: { checks: serviceRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const catalogServiceNodes = read("Catalog.ServiceNodes", {
+  request: catalog.ServiceSpecificRequest,
+  reply: catalog.IndexedServiceNodes,
+  access: { checks: serviceNodeRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const catalogNodeServices = read("Catalog.NodeServices", {
+  request: NodeSpecificRequest,
+  reply: catalog.IndexedNodeServices,
+  access: { checks: [...nodeRead, ...serviceRead] },
+  tenancy: "namespace",
+  isRetainable: true,
+});
 /** Returns the virtual IP of a mesh service, or "" if it has none. */
-export const catalogVirtualIp = read("Catalog.VirtualIPForService", catalog.ServiceSpecificRequest, str);
-export const catalogNodeServiceList = retainable(
-  read("Catalog.NodeServiceList", NodeSpecificRequest, catalog.IndexedNodeServiceList),
-);
-export const healthChecksInState = retainable(
-  read("Health.ChecksInState", catalog.ChecksInStateRequest, catalog.IndexedHealthChecks),
-);
-export const healthNodeChecks = retainable(
-  read("Health.NodeChecks", NodeSpecificRequest, catalog.IndexedHealthChecks),
-);
-export const healthServiceChecks = retainable(
-  read("Health.ServiceChecks", catalog.ServiceSpecificRequest, catalog.IndexedHealthChecks),
-);
-export const healthServiceNodes = retainable(
-  read("Health.ServiceNodes", catalog.ServiceSpecificRequest, catalog.IndexedCheckServiceNodes),
-);
+export const catalogVirtualIp = read("Catalog.VirtualIPForService", {
+  request: catalog.ServiceSpecificRequest,
+  reply: str,
+  access: { checks: serviceRead },
+  tenancy: "namespace",
+});
+export const catalogNodeServiceList = read("Catalog.NodeServiceList", {
+  request: NodeSpecificRequest,
+  reply: catalog.IndexedNodeServiceList,
+  access: { checks: [...nodeRead, ...serviceRead] },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const healthChecksInState = read("Health.ChecksInState", {
+  request: catalog.ChecksInStateRequest,
+  reply: catalog.IndexedHealthChecks,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const healthNodeChecks = read("Health.NodeChecks", {
+  request: NodeSpecificRequest,
+  reply: catalog.IndexedHealthChecks,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const healthServiceChecks = read("Health.ServiceChecks", {
+  request: catalog.ServiceSpecificRequest,
+  reply: catalog.IndexedHealthChecks,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
+export const healthServiceNodes = read("Health.ServiceNodes", {
+  request: catalog.ServiceSpecificRequest,
+  reply: catalog.IndexedCheckServiceNodes,
+  access: { checks: instanceRead },
+  tenancy: "namespace",
+  isRetainable: true,
+});
 
-export const coordinateNodes = read("Coordinate.ListNodes", DCSpecificRequest, operator.IndexedCoordinates);
-export const coordinateNode = requiring(
-  "node:read",
-  read("Coordinate.Node", NodeSpecificRequest, operator.IndexedCoordinates),
-  "Node",
-);
-export const statusLeader = unlimited(local("Status.Leader", DCSpecificRequest, str));
-export const statusPeers = unlimited(local("Status.Peers", DCSpecificRequest, list(str)));
-export const raftConfiguration = requiring(
-  "operator:read",
-  unlimited(read("Operator.RaftGetConfiguration", DCSpecificRequest, operator.RaftConfigurationResponse)),
-);
-export const raftRemovePeerByAddress = requiring(
-  "operator:write",
-  unlimited(write("Operator.RaftRemovePeerByAddress", operator.RaftRemovePeerRequest, Empty)),
-);
-export const raftRemovePeerById = requiring(
-  "operator:write",
-  unlimited(write("Operator.RaftRemovePeerByID", operator.RaftRemovePeerRequest, Empty)),
-);
-export const autopilotGetConfiguration = requiring(
-  "operator:read",
-  unlimited(read("Operator.AutopilotGetConfiguration", DCSpecificRequest, operator.AutopilotConfig)),
-);
-export const autopilotSetConfiguration = requiring(
-  "operator:write",
-  unlimited(write("Operator.AutopilotSetConfiguration", operator.AutopilotSetConfigRequest, bool)),
-);
+export const coordinateNodes = read("Coordinate.ListNodes", {
+  request: DCSpecificRequest,
+  reply: operator.IndexedCoordinates,
+  access: { checks: nodeRead },
+  tenancy: "cluster",
+});
+export const coordinateNode = read("Coordinate.Node", {
+  request: NodeSpecificRequest,
+  reply: operator.IndexedCoordinates,
+  access: { requires: "node:read", on: "Node", checks: nodeRead },
+  tenancy: "cluster",
+});
+export const statusLeader = local("Status.Leader", {
+  request: DCSpecificRequest,
+  reply: str,
+  access: { open: "It is public in Consul." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const statusPeers = local("Status.Peers", {
+  request: DCSpecificRequest,
+  reply: list(str),
+  access: { open: "It is public in Consul." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const raftConfiguration = read("Operator.RaftGetConfiguration", {
+  request: DCSpecificRequest,
+  reply: operator.RaftConfigurationResponse,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const raftRemovePeerByAddress = write("Operator.RaftRemovePeerByAddress", {
+  request: operator.RaftRemovePeerRequest,
+  reply: Empty,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const raftRemovePeerById = write("Operator.RaftRemovePeerByID", {
+  request: operator.RaftRemovePeerRequest,
+  reply: Empty,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const autopilotGetConfiguration = read("Operator.AutopilotGetConfiguration", {
+  request: DCSpecificRequest,
+  reply: operator.AutopilotConfig,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const autopilotSetConfiguration = write("Operator.AutopilotSetConfiguration", {
+  request: operator.AutopilotSetConfigRequest,
+  reply: bool,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});

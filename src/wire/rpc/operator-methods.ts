@@ -18,72 +18,122 @@ import {
   Usage,
 } from "../structs/operator-state.ts";
 import { RollbackRequest, RollbackVerdict } from "../structs/quorum.ts";
-import { idempotent, local, read, requiring, unlimited, withRestrictions, write } from "./method.ts";
+import { local, read, write, leaderRead } from "./method.ts";
+import { nodeWrite, qualifiedServiceRead } from "../acl/row-checks.ts";
 
 const Empty = struct("Empty", {});
 
-export const catalogGatewayServices = requiring(
-  "service:read",
-  withRestrictions(read("Catalog.GatewayServices", ServiceSpecificRequest, IndexedGatewayServices)),
-  "ServiceName",
-);
-export const coordinateUpdate = write("Coordinate.Update", CoordinateUpdateRequest, Empty);
-export const coordinateDatacenters = local("Coordinate.ListDatacenters", Empty, list(DatacenterMap));
+export const catalogGatewayServices = read("Catalog.GatewayServices", {
+  request: ServiceSpecificRequest,
+  reply: IndexedGatewayServices,
+  access: { requires: "service:read", on: "ServiceName", checks: qualifiedServiceRead },
+  tenancy: "namespace",
+  carriesRestrictions: true,
+});
+export const coordinateUpdate = write("Coordinate.Update", {
+  request: CoordinateUpdateRequest,
+  reply: Empty,
+  access: { checks: nodeWrite },
+  tenancy: "cluster",
+});
+export const coordinateDatacenters = local("Coordinate.ListDatacenters", {
+  request: Empty,
+  reply: list(DatacenterMap),
+  access: { open: "It is public in Consul." },
+  tenancy: "cluster",
+});
 /** Only the leader has this data, so stale reads are not allowed. */
-export const operatorServerHealth = requiring(
-  "operator:read",
-  unlimited(idempotent(write("Operator.ServerHealth", DCSpecificRequest, OperatorHealthReply))),
-);
-export const operatorAutopilotState = requiring(
-  "operator:read",
-  unlimited(idempotent(write("Operator.AutopilotState", DCSpecificRequest, AutopilotStateReply))),
-);
-export const operatorUsage = requiring(
-  "operator:read",
-  unlimited(read("Operator.Usage", OperatorUsageRequest, Usage)),
-);
-export const operatorTransferLeader = {
-  ...requiring(
-    "operator:write",
-    unlimited(write("Operator.TransferLeader", TransferLeaderRequest, TransferLeaderResponse)),
-  ),
+export const operatorServerHealth = leaderRead("Operator.ServerHealth", {
+  request: DCSpecificRequest,
+  reply: OperatorHealthReply,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorAutopilotState = leaderRead("Operator.AutopilotState", {
+  request: DCSpecificRequest,
+  reply: AutopilotStateReply,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorUsage = read("Operator.Usage", {
+  request: OperatorUsageRequest,
+  reply: Usage,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorTransferLeader = write("Operator.TransferLeader", {
+  request: TransferLeaderRequest,
+  reply: TransferLeaderResponse,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
   grpc: "/hashicorp.consul.internal.operator.OperatorService/TransferLeader",
-} as const;
+});
 
 /** Identifies the cluster to its secondary datacenters. Only Proconsul servers have this and the next two. */
-export const operatorHistoryOrigin = unlimited(read("Operator.HistoryOrigin", DCSpecificRequest, str));
+export const operatorHistoryOrigin = read("Operator.HistoryOrigin", {
+  request: DCSpecificRequest,
+  reply: str,
+  access: { open: "Agents ask each other without a token." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
 /** Only the leader has this data. It names objects of every namespace, so it needs the permission of a snapshot. */
-export const operatorReplicationPause = requiring(
-  "acl:write",
-  unlimited(write("Operator.ReplicationPause", DCSpecificRequest, ReplicationPause)),
-);
-export const operatorResumeReplication = requiring(
-  "acl:write",
-  unlimited(write("Operator.ResumeReplication", ResumeReplicationRequest, bool)),
-);
+export const operatorReplicationPause = leaderRead("Operator.ReplicationPause", {
+  request: DCSpecificRequest,
+  reply: ReplicationPause,
+  access: { requires: "acl:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorResumeReplication = write("Operator.ResumeReplication", {
+  request: ResumeReplicationRequest,
+  reply: bool,
+  access: { requires: "acl:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
 
 /** Only Proconsul servers have this. It needs the permission that a snapshot needs. */
-export const operatorReadBackup = requiring(
-  "operator:read",
-  unlimited(read("Operator.ReadBackup", DCSpecificRequest, IndexedBackupStatus)),
-);
-export const operatorReportBackup = requiring(
-  "acl:write",
-  unlimited(write("Operator.ReportBackup", BackupReportRequest, bool)),
-);
+export const operatorReadBackup = read("Operator.ReadBackup", {
+  request: DCSpecificRequest,
+  reply: IndexedBackupStatus,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorReportBackup = write("Operator.ReportBackup", {
+  request: BackupReportRequest,
+  reply: bool,
+  access: { requires: "acl:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
 
 /** Only a Proconsul leader answers this. The reply names objects of any kind, so it needs a snapshot's permission. */
-export const operatorCheckRollback = requiring(
-  "acl:write",
-  idempotent(write("Operator.CheckRollback", RollbackRequest, RollbackVerdict)),
-);
+export const operatorCheckRollback = leaderRead("Operator.CheckRollback", {
+  request: RollbackRequest,
+  reply: RollbackVerdict,
+  access: { requires: "acl:write" },
+  tenancy: "cluster",
+  rateClass: "write",
+});
 
 /** Only Proconsul servers have these two. The names differ from Consul's, whose messages are not public. */
-export const operatorFeatureGates = requiring(
-  "operator:read",
-  unlimited(read("Operator.ReadGates", DCSpecificRequest, IndexedFeatureGates)),
-);
-export const operatorSetFeatureGate = requiring(
-  "operator:write",
-  unlimited(write("Operator.WriteGate", FeatureGateWrite, FeatureGateSetResponse)),
-);
+export const operatorFeatureGates = read("Operator.ReadGates", {
+  request: DCSpecificRequest,
+  reply: IndexedFeatureGates,
+  access: { requires: "operator:read" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const operatorSetFeatureGate = write("Operator.WriteGate", {
+  request: FeatureGateWrite,
+  reply: FeatureGateSetResponse,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});

@@ -2,6 +2,8 @@
 import * as requests from "../peering/requests.ts";
 import { exchangeSecretPath } from "../peering/stream.ts";
 import { read, write, type RpcMethod } from "./method.ts";
+import { peerWrite } from "../acl/row-checks.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 
 const service = "/hashicorp.consul.internal.peering.PeeringService";
 
@@ -10,28 +12,74 @@ function overGrpc<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
 }
 
 export const peeringGenerateToken = overGrpc(
-  write("Peering.GenerateToken", requests.GenerateTokenRequest, requests.GenerateTokenResponse),
+  write("Peering.GenerateToken", {
+    request: requests.GenerateTokenRequest,
+    reply: requests.GenerateTokenResponse,
+    access: { requires: "peering:write" },
+    tenancy: "cluster",
+  }),
 );
 export const peeringEstablish = overGrpc(
-  write("Peering.Establish", requests.EstablishRequest, requests.PeeringDone),
+  write("Peering.Establish", {
+    request: requests.EstablishRequest,
+    reply: requests.PeeringDone,
+    access: { checks: peerWrite },
+    tenancy: "cluster",
+  }),
 );
 export const peeringRead = overGrpc(
-  read("Peering.PeeringRead", requests.PeeringReadRequest, requests.PeeringReadResponse),
+  read("Peering.PeeringRead", {
+    request: requests.PeeringReadRequest,
+    reply: requests.PeeringReadResponse,
+    access: { requires: "peering:read" },
+    tenancy: "cluster",
+  }),
 );
 export const peeringList = overGrpc(
-  read("Peering.PeeringList", requests.PeeringListRequest, requests.PeeringListResponse),
+  read("Peering.PeeringList", {
+    request: requests.PeeringListRequest,
+    reply: requests.PeeringListResponse,
+    access: { requires: "peering:read" },
+    tenancy: "cluster",
+  }),
 );
 export const peeringDelete = overGrpc(
-  write("Peering.PeeringDelete", requests.PeeringDeleteRequest, requests.PeeringDone),
+  write("Peering.PeeringDelete", {
+    request: requests.PeeringDeleteRequest,
+    reply: requests.PeeringDone,
+    access: { requires: "peering:write" },
+    tenancy: "cluster",
+  }),
 );
 export const trustBundleRead = overGrpc(
-  read("Peering.TrustBundleRead", requests.PeeringReadRequest, requests.TrustBundleReadResponse),
+  read("Peering.TrustBundleRead", {
+    request: requests.PeeringReadRequest,
+    reply: requests.TrustBundleReadResponse,
+    access: { requires: [{ permission: "service:write", extent: "anywhere" }] },
+    tenancy: "cluster",
+  }),
 );
 export const trustBundleListByService = overGrpc(
-  read("Peering.TrustBundleListByService", requests.TrustBundleListRequest, requests.TrustBundleListResponse),
+  read("Peering.TrustBundleListByService", {
+    request: requests.TrustBundleListRequest,
+    reply: requests.TrustBundleListResponse,
+    access: {
+      requires: [
+        {
+          permission: "service:write",
+          extent: "qualified",
+          on: ({ Namespace, ServiceName }) => qualify(Namespace, ServiceName),
+        },
+      ],
+    },
+    tenancy: "cluster",
+  }),
 );
 /** Called by the dialing cluster, which authenticates with the token's secret. */
-export const peeringExchangeSecret = {
-  ...write("Peering.ExchangeSecret", requests.ExchangeSecretRequest, requests.ExchangeSecretResponse),
+export const peeringExchangeSecret = write("Peering.ExchangeSecret", {
+  request: requests.ExchangeSecretRequest,
+  reply: requests.ExchangeSecretResponse,
+  access: { open: "The peering token's secret authenticates the caller." },
+  tenancy: "cluster",
   grpc: exchangeSecretPath,
-};
+});

@@ -3,30 +3,45 @@ import { str } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import * as query from "../structs/prepared-query.ts";
 import { read, write } from "./method.ts";
+import { queryRead, queryWrite, instanceRead } from "../acl/row-checks.ts";
 
 /** Returns the query's ID. */
-export const preparedQueryApply = write("PreparedQuery.Apply", query.PreparedQueryRequest, str);
-export const preparedQueryGet = read(
-  "PreparedQuery.Get",
-  query.PreparedQuerySpecificRequest,
-  query.IndexedPreparedQueries,
-);
-export const preparedQueryList = read("PreparedQuery.List", DCSpecificRequest, query.IndexedPreparedQueries);
-export const preparedQueryExecute = read(
-  "PreparedQuery.Execute",
-  query.PreparedQueryExecuteRequest,
-  query.PreparedQueryExecuteResponse,
-);
-export const preparedQueryExecuteRemote = read(
-  "PreparedQuery.ExecuteRemote",
-  query.PreparedQueryExecuteRemoteRequest,
-  query.PreparedQueryExecuteResponse,
-);
-export const preparedQueryExplain = read(
-  "PreparedQuery.Explain",
-  query.PreparedQueryExecuteRequest,
-  query.PreparedQueryExplainResponse,
-);
+export const preparedQueryApply = write("PreparedQuery.Apply", {
+  request: query.PreparedQueryRequest,
+  reply: str,
+  access: { checks: queryWrite },
+  tenancy: "cluster",
+});
+export const preparedQueryGet = read("PreparedQuery.Get", {
+  request: query.PreparedQuerySpecificRequest,
+  reply: query.IndexedPreparedQueries,
+  access: { checks: queryRead },
+  tenancy: "cluster",
+});
+export const preparedQueryList = read("PreparedQuery.List", {
+  request: DCSpecificRequest,
+  reply: query.IndexedPreparedQueries,
+  access: { checks: queryRead },
+  tenancy: "cluster",
+});
+export const preparedQueryExecute = read("PreparedQuery.Execute", {
+  request: query.PreparedQueryExecuteRequest,
+  reply: query.PreparedQueryExecuteResponse,
+  access: { checks: instanceRead },
+  tenancy: "cluster",
+});
+export const preparedQueryExecuteRemote = read("PreparedQuery.ExecuteRemote", {
+  request: query.PreparedQueryExecuteRemoteRequest,
+  reply: query.PreparedQueryExecuteResponse,
+  access: { checks: instanceRead },
+  tenancy: "cluster",
+});
+export const preparedQueryExplain = read("PreparedQuery.Explain", {
+  request: query.PreparedQueryExecuteRequest,
+  reply: query.PreparedQueryExplainResponse,
+  access: { checks: queryRead },
+  tenancy: "cluster",
+});
 
 /** Error for an unknown query ID or name. Clients match on it. */
 export const queryNotFoundText = "Query not found";

@@ -2,8 +2,20 @@
 import { KeyRangePage, KeyRangeRequest } from "../structs/kv.ts";
 import { olderServerText } from "./error-text.ts";
 import { read } from "./method.ts";
+import { keyRead } from "../acl/row-checks.ts";
 
-export const kvsRange = read("KVS.Range", KeyRangeRequest, KeyRangePage);
+export const kvsRange = read("KVS.Range", {
+  request: KeyRangeRequest,
+  reply: KeyRangePage,
+  access: {
+    requires: [
+      { permission: "key:read", on: ({ Key }) => Key, when: ({ Rows }) => Rows === "key" },
+      { permission: "key:list", on: ({ Key }) => Key, when: ({ Rows }) => Rows !== "key" },
+    ],
+    checks: keyRead,
+  },
+  tenancy: "namespace",
+});
 
 export const outOfReachText = "Index is out of reach";
 export const notReachedText = "Index is not reached yet";

@@ -3,7 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
-import { local, unlimited } from "./method.ts";
+import { local } from "./method.ts";
 
 const Empty = struct("Empty", {});
 
@@ -11,7 +11,25 @@ const Empty = struct("Empty", {});
 export const RaftStats = struct("RaftStats", { LastContact: str, LastTerm: uint, LastIndex: uint });
 export type RaftStats = Infer<typeof RaftStats>;
 
-export const statusPing = unlimited(local("Status.Ping", Empty, Empty));
-export const statusRaftStats = unlimited(local("Status.RaftStats", Empty, RaftStats));
+export const statusPing = local("Status.Ping", {
+  request: Empty,
+  reply: Empty,
+  access: { open: "Agents ask each other without a token." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+export const statusRaftStats = local("Status.RaftStats", {
+  request: Empty,
+  reply: RaftStats,
+  access: { open: "Agents ask each other without a token." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
 /** A Proconsul extension. */
-export const statusReport = unlimited(local("Status.Report", ServerReportRequest, ServerReport));
+export const statusReport = local("Status.Report", {
+  request: ServerReportRequest,
+  reply: ServerReport,
+  access: { open: "Agents ask each other without a token." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});

@@ -1,11 +1,11 @@
 /** RPC for assigning virtual IPs manually. Source: Consul's internal_endpoint.go. */
 import { ManualVirtualIpsRequest, ManualVirtualIpsResponse } from "../structs/virtual-ip.ts";
-import { limitedAs, requiring, write } from "./method.ts";
+import { write } from "./method.ts";
 
-export const internalManualVirtualIps = requiring(
-  "mesh:write",
-  limitedAs(
-    "read",
-    write("Internal.AssignManualServiceVIPs", ManualVirtualIpsRequest, ManualVirtualIpsResponse),
-  ),
-);
+export const internalManualVirtualIps = write("Internal.AssignManualServiceVIPs", {
+  request: ManualVirtualIpsRequest,
+  reply: ManualVirtualIpsResponse,
+  access: { requires: "mesh:write" },
+  tenancy: "namespace",
+  rateClass: "read",
+});

@@ -127,3 +127,7 @@ function kindOfJson(value: JsonValue): string {
   if (typeof value === "bigint") return "number";
   return typeof value;
 }
+
+/** Names of the fields of `T` that hold a `Value`. */
+export type FieldOf<T, Value> = { [Name in keyof T & string]: T[Name] extends Value ? Name : never }[keyof T &
+  string];

@@ -20,12 +20,7 @@ import {
   type UnionContent,
 } from "../../../src/wire/api/operation.ts";
 import * as sharedParameters from "../../../src/wire/api/parameters.ts";
-import {
-  optionalBodies,
-  requiredEntryFields,
-  requiredFields,
-  requiredParameters,
-} from "./required-inputs.ts";
+import { optionalBodies, requiredEntryFields, requiredFields } from "./required-inputs.ts";
 import { formOf, type StructForm } from "../../../src/wire/api/schema-registry.ts";
 import { areas, entriesOf, type Entry } from "../../../src/wire/api/table.ts";
 
@@ -47,6 +42,7 @@ const parameterTypes: Readonly<Record<Parameter["kind"], string>> = {
   text: "string",
   integer: "number | string",
   duration: "string",
+  time: "string",
 };
 
 const columnsMax = 110;
@@ -125,7 +121,7 @@ function routeOf({ path, method, operation }: Entry, structs: Structs): readonly
   return [
     ...comment(summary, "    "),
     `    ${method}: {`,
-    ...paramsLines(named, query, requiredParameters[route] ?? []),
+    ...paramsLines(named, query),
     ...(body === undefined ? [] : [`      body: ${bodyType(body, structs)};`]),
     ...(body === undefined || optionalBodies.has(route) ? [] : requiredLines(route, body, structs)),
     `      answer: ${answerType(response, structs)};`,
@@ -148,11 +144,8 @@ function requiredLines(route: string, body: Content, structs: Structs): readonly
   return ["      required:", `${picks.join("\n")};`];
 }
 
-function paramsLines(
-  inPath: readonly string[],
-  query: Parameters,
-  inQuery: readonly string[],
-): readonly string[] {
+function paramsLines(inPath: readonly string[], query: Parameters): readonly string[] {
+  const inQuery = Object.keys(query).filter((name) => query[name]?.isRequired === true);
   const { names, rest } = factor(query, groups);
   const required = inPath.map((name) => `${name}: string`);
   if (rest.length === 0) {

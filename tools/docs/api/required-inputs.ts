@@ -1,4 +1,4 @@
-/** Inputs without which a route fails. The client's types require them. */
+/** Bodies and fields without which a route fails. The client's types require them. */
 
 /** Routes whose body may be omitted. Every other body is required. */
 export const optionalBodies: ReadonlySet<string> = new Set([
@@ -10,19 +10,6 @@ export const optionalBodies: ReadonlySet<string> = new Set([
   "PUT /v1/acl/token/{accessor}/clone",
   "POST /v1/acl/templated-policy/preview/{name}",
 ]);
-
-const pair = ["source", "destination"];
-
-/** Required query parameters by route. */
-export const requiredParameters: Readonly<Record<string, readonly string[]>> = {
-  "PUT /v1/kv-history/revert": ["key", "version"],
-  "GET /v1/health/timelines": ["until"],
-  "GET /v1/connect/intentions/exact": pair,
-  "PUT /v1/connect/intentions/exact": pair,
-  "DELETE /v1/connect/intentions/exact": pair,
-  "GET /v1/connect/intentions/check": pair,
-  "GET /v1/connect/intentions/match": ["by", "name"],
-};
 
 /** Required fields of the body by route. Config entries are covered by `requiredEntryFields`. */
 export const requiredFields: Readonly<Record<string, readonly string[]>> = {

@@ -5,6 +5,8 @@ import { afterPrefix } from "../../../lib/collections/ordered-map.ts";
 import { folderState, keyState, lockedKeys, scanKeys } from "../../../state/kv/find.ts";
 import type { KeyState, DirEntry, FoundKeys, KeyFindRequest } from "../../../wire/structs/kv.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { permits } from "../../../acl/declared-checks.ts";
+import { keyRead } from "../../../wire/acl/row-checks.ts";
 
 /** Limits on the keys and bytes that one search scans. */
 export interface SearchLimits {
@@ -110,7 +112,7 @@ export class KeySearch {
   #examine(entry: DirEntry): Stop | undefined {
     this.#work += 1;
     // Hidden keys count towards no limit: the cutoff position would reveal their names and values.
-    if (!this.#authorizer.may("key:read", entry.Key)) return this.#pauseBehind(entry);
+    if (!permits(this.#authorizer, keyRead, entry.Key)) return this.#pauseBehind(entry);
     if (this.#isAtLimit()) {
       this.#isCutOff = true;
       // A page that filled up earlier keeps its own cursor.

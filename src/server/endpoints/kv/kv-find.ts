@@ -4,7 +4,6 @@
  * No index applies, so keys are scanned in short steps that yield to other requests. The scan is bounded; clients
  * continue from the returned cursor.
  */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { TimeSlicer } from "../../../lib/async/time-slicer.ts";
 import { kvMaxIndex } from "../../../state/kv/kv.ts";
 import { kvsFind } from "../../../wire/rpc/find-methods.ts";
@@ -18,7 +17,6 @@ export function kvFindEndpoints(): readonly AnyEndpoint[] {
   let turns: TimeSlicer | undefined;
   async function find(server: ServerContext, request: KeyFindRequest, caller: Caller): Promise<FoundKeys> {
     const { clock, consensus } = server;
-    requirePermission(caller.authorizer, "key:list", request.Prefix);
     if (request.RequireConsistent) await consensus.verifyLeader();
     // Take the index first, so that a watcher sees changes made during the scan.
     const meta = readMeta(server, request, Math.max(1, kvMaxIndex(caller.scope)));

@@ -1,5 +1,4 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { kvsCommand } from "../../../fsm/kv-commands.ts";
 import { kvHistoryCommand } from "../../../fsm/kv-history-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
@@ -42,6 +41,8 @@ import { unlessRefused } from "../../refused.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { permits } from "../../../acl/declared-checks.ts";
+import { keyRead } from "../../../wire/acl/row-checks.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
@@ -59,7 +60,6 @@ async function versions(
 ): Promise<KeyVersions> {
   const { Key, Version, WithValues } = request;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-    requirePermission(caller.authorizer, "key:read", Key);
     return kvVersions(scope, Key);
   });
   const Versions = value
@@ -77,13 +77,12 @@ async function deleted(
   let aclFilter = new AclFilter(caller);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     const { authorizer } = caller;
-    requirePermission(authorizer, "key:list", prefix);
     aclFilter = new AclFilter(caller);
     const mayReadAll = authorizer.isUnlimited;
     const mayReadSome = authorizer.maySome("key:read");
     let isFiltered = false;
     const isVisible = (key: string): boolean => {
-      if (mayReadAll || (mayReadSome && authorizer.may("key:read", key))) return true;
+      if (mayReadAll || (mayReadSome && permits(authorizer, keyRead, key))) return true;
       // Reports the first deleted key that is hidden, and looks up no others.
       isFiltered ||= !kvs.has(scope.coveredBy(), key) && aclFilter.row(key, () => false) === undefined;
       return false;
@@ -129,12 +128,7 @@ async function purge(
   return true;
 }
 
-async function setLimits(
-  server: ServerContext,
-  { Limits }: KeyHistoryLimitsRequest,
-  caller: Caller,
-): Promise<boolean> {
-  requirePermission(caller.authorizer, "operator:write");
+async function setLimits(server: ServerContext, { Limits }: KeyHistoryLimitsRequest): Promise<boolean> {
   const problem = historyLimitsProblem(Limits);
   if (problem !== undefined) throw new RpcError(`${methods.invalidLimitsText}: ${problem}`);
   const Entry = SystemMetadataEntry.make({ Key: historyLimitsKey, Value: KeyHistoryLimits.json(Limits) });
@@ -144,10 +138,8 @@ async function setLimits(
 
 const readLimits = endpoint({
   method: methods.kvsHistoryLimits,
-  tenancy: "cluster",
   handle: async (server, request, caller) => {
     const { value: Limits, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      requirePermission(caller.authorizer, "operator:read");
       return { index: scope.maxIndex(kvHistoryTable), value: readKeyHistory(scope).limits.toStruct() };
     });
     return { Limits, ...meta };
@@ -159,6 +151,6 @@ export const kvHistoryEndpoints: readonly AnyEndpoint[] = [
   endpoint({ method: methods.kvsDeleted, handle: deleted }),
   endpoint({ method: methods.kvsRevert, handle: revert }),
   endpoint({ method: methods.kvsPurge, handle: purge }),
-  endpoint({ method: methods.kvsSetHistoryLimits, tenancy: "cluster", handle: setLimits }),
+  endpoint({ method: methods.kvsSetHistoryLimits, handle: setLimits }),
   readLimits,
 ];

@@ -4,11 +4,13 @@
  * Lock delays are enforced here, never in the FSM: they depend on the leader's clock, so servers would diverge. Source:
  * Consul's kvsPreApply.
  */
-import { requirePermission, permissionDenied } from "../../../acl/authorizer.ts";
+import { requirePermission } from "../../../acl/authorizer.ts";
 import { displayText } from "../../../lib/bytes/byte-string.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { DirEntry } from "../../../wire/structs/kv.ts";
 import type { Caller, ServerContext } from "../../context.ts";
+import { enforce } from "../../../acl/declared-checks.ts";
+import { keyRead, keyWrite, treeWrite } from "../../../wire/acl/row-checks.ts";
 
 /** A KV operation from KVS.Apply or a transaction. */
 export interface KvOperation {
@@ -35,8 +37,7 @@ function authorize({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation
   switch (verb) {
     case "delete-tree":
     case "sequence":
-      if (!authorizer.mayAll("key:write", Key)) throw permissionDenied(authorizer, "key:write", Key);
-      return;
+      return enforce(authorizer, treeWrite, Key);
     case "get-tree":
       return requirePermission(authorizer, "key:list", Key);
     case "get":
@@ -46,8 +47,8 @@ function authorize({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation
     case "check-index":
     case "check-value":
     case "check-exists":
-      return requirePermission(authorizer, "key:read", Key);
+      return enforce(authorizer, keyRead, Key);
     default:
-      requirePermission(authorizer, "key:write", Key);
+      enforce(authorizer, keyWrite, Key);
   }
 }

@@ -1,5 +1,5 @@
 /** `KVS.Range`: one page of a range of keys, in either order, at the latest or an earlier index. It never blocks. */
-import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
+import type { Authorizer } from "../../../acl/authorizer.ts";
 import { rangeBytesMax, rangeRowsMax } from "../../../domain/kv-limits.ts";
 import { SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../../lib/bytes/byte-string.ts";
@@ -20,6 +20,8 @@ import { AclFilter } from "../../acl-filter.ts";
 import { readMeta } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { requireProconsulServers } from "../../mixed-cluster.ts";
+import { permits } from "../../../acl/declared-checks.ts";
+import { keyRead } from "../../../wire/acl/row-checks.ts";
 
 /** Greater than every byte string. */
 const afterAllKeys = "\u0100";
@@ -33,8 +35,7 @@ async function readRange(
   request: KeyRangeRequest,
   caller: Caller,
 ): Promise<KeyRangePage> {
-  const { scope, authorizer } = caller;
-  requirePermission(authorizer, request.Rows === "key" ? "key:read" : "key:list", request.Key);
+  const { scope } = caller;
   requireProconsulServers(server, rangeSubject, featureLevels.ranges);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const index = request.At === 0 ? latestRevision(scope) : request.At;
@@ -72,7 +73,7 @@ function rowExtent(
 }
 
 function mayRead(authorizer: Authorizer, key: string): boolean {
-  return authorizer.may("key:read", key);
+  return permits(authorizer, keyRead, key);
 }
 
 interface Walk {

@@ -1,5 +1,5 @@
 /** The `KVS.*` endpoints. Source: Consul's kvs_endpoint.go. */
-import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
+import type { Authorizer } from "../../../acl/authorizer.ts";
 import type { ByteString } from "../../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../../lib/collections/ordered-map.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
@@ -24,6 +24,8 @@ import { AclFilter } from "../../acl-filter.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { isHeldWithDelay } from "./held-locks.ts";
 import { shrinkTree } from "../../namespaces/tree-deletion.ts";
+import { permits } from "../../../acl/declared-checks.ts";
+import { keyRead } from "../../../wire/acl/row-checks.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
@@ -134,7 +136,6 @@ const getKey = endpoint({
   method: kvsGet,
   handle: async (server, request, caller) => {
     const { Key } = request;
-    requirePermission(caller.authorizer, "key:read", Key);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { index, entry } = kvGet(scope, Key);
       return { index, value: entry === undefined ? null : [entry] };
@@ -148,7 +149,6 @@ const listEntries = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     const { Key } = request;
-    requirePermission(caller.authorizer, "key:list", Key);
     const read = belowRead(Key, (scope) =>
       scope.cached(`KVS.List\0${Key}`, (scope) => {
         scope.dependOnPrefix(Key);
@@ -163,7 +163,7 @@ const listEntries = endpoint({
 });
 
 function mayReadEntry(authorizer: Authorizer, { Key }: DirEntry): boolean {
-  return authorizer.may("key:read", Key);
+  return permits(authorizer, keyRead, Key);
 }
 
 /** Lists key names. Unlimited callers share one list. */
@@ -173,7 +173,6 @@ const listKeys = endpoint({
   handle: async (server, request, caller) => {
     const { clock } = server;
     const { Prefix: prefix, Seperator: separator } = request;
-    requirePermission(caller.authorizer, "key:list", prefix);
     // Each run has its own filter, so that a blocking query uses the current permissions.
     let aclFilter = new AclFilter(caller);
     const read = belowRead(prefix, (scope) =>

@@ -1,5 +1,4 @@
 /** The `Session.*` endpoints. Source: Consul's session_endpoint.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { foldNamespace, invalidNamespaceText, quotaExceededText } from "../../../domain/namespaces.ts";
 import { sessionCommand } from "../../../fsm/session-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
@@ -43,6 +42,8 @@ import { concatLists } from "../../namespaces/wildcard.ts";
 import { unlessRefused } from "../../refused.ts";
 import { deletedNamesBytesMax } from "../../../state/namespaces/table.ts";
 import { checkRowSize } from "../../namespaces/row-limits.ts";
+import { enforce, permits } from "../../../acl/declared-checks.ts";
+import { sessionRead, sessionWrite } from "../../../wire/acl/row-checks.ts";
 
 const ttlMsMax = 24 * 3600e3;
 
@@ -88,13 +89,13 @@ function checkedOperation(
     case "destroy": {
       if (Session.ID === "") throw new RpcError("Must provide ID");
       const existing = sessionGet(scope, Session.ID);
-      if (existing !== undefined) requirePermission(authorizer, "session:write", existing.Node);
+      if (existing !== undefined) enforce(authorizer, sessionWrite, existing.Node);
       return existing !== undefined;
     }
     case "create":
       if (Session.Node === "") throw new RpcError("Must provide Node");
-      requirePermission(authorizer, "session:write", Session.Node);
-      requirePermission(authorizer, "session:write", storedNodeName(scope, Session.Node));
+      enforce(authorizer, sessionWrite, Session.Node);
+      enforce(authorizer, sessionWrite, storedNodeName(scope, Session.Node));
       if (
         Session.ServiceChecks?.some(
           ({ Namespace }) => Namespace !== "" && foldNamespace(Namespace) !== scope.namespace,
@@ -190,7 +191,7 @@ async function renew(
   const startMs = server.clock.monotonicMs();
   const session = sessionGet(caller.scope, idOf(request));
   if (session !== undefined) {
-    requirePermission(caller.authorizer, "session:write", session.Node);
+    enforce(caller.authorizer, sessionWrite, session.Node);
     const ttlMs = session.TTL === "" ? 0 : Number(ttlNs(session.TTL)) / 1e6;
     if (ttlMs > 0) server.sessionTimers.renew(session.ID, ttlMs);
   }
@@ -219,7 +220,7 @@ function readable(
   { value, meta }: { readonly value: readonly Session[]; readonly meta: ReadMeta },
 ): IndexedSessions {
   const aclFilter = new AclFilter(caller);
-  const seen = aclFilter.rows(value, (authorizer, session) => authorizer.may("session:read", session.Node));
+  const seen = aclFilter.rows(value, (authorizer, session) => permits(authorizer, sessionRead, session.Node));
   return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
 }
 

@@ -1,5 +1,4 @@
 /** The `ConnectCA.*` endpoints. Source: Consul's ConnectCA service. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import * as methods from "../../../wire/rpc/connect-ca-methods.ts";
@@ -8,13 +7,7 @@ import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CaRoot } from "../../../wire/structs/connect-ca.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
 import { requireNamespacedMesh } from "../../config/mixed-cluster.ts";
-import {
-  endpoint,
-  type AnyEndpoint,
-  type CaService,
-  type Caller,
-  type ServerContext,
-} from "../../context.ts";
+import { endpoint, type AnyEndpoint, type CaService, type ServerContext } from "../../context.ts";
 import { readCaConfig, readCaRoots } from "../../../state/mesh/ca.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { awaitCa } from "../../authority/await-ca.ts";
@@ -22,11 +15,6 @@ import { awaitCa } from "../../authority/await-ca.ts";
 function authorityOf({ authority }: ServerContext): CaService {
   if (authority === undefined) throw new RpcError(connectOffText);
   return authority;
-}
-
-function requireOperator({ authorizer }: Caller): void {
-  // Reads also require write, because the configuration may contain keys.
-  requirePermission(authorizer, "operator:write");
 }
 
 interface TrustedRoots {
@@ -63,9 +51,8 @@ const roots = endpoint({
 
 const configurationGet = endpoint({
   method: methods.connectCaConfigurationGet,
+  validate: authorityOf,
   handle: async (server, _request, caller) => {
-    authorityOf(server);
-    requireOperator(caller);
     if (readCaConfig(caller.scope) === undefined) await awaitCa(server, caller);
     const config = readCaConfig(caller.scope);
     if (config === undefined) throw new RpcError("CA has not finished initializing");
@@ -75,11 +62,10 @@ const configurationGet = endpoint({
 
 const configurationSet = endpoint({
   method: methods.connectCaConfigurationSet,
-  handle: async (server, { Config }, caller) => {
-    const authority = authorityOf(server);
-    requireOperator(caller);
+  validate: authorityOf,
+  handle: async (server, { Config }) => {
     if (Config === null) throw new RpcError("the configuration of the CA is missing");
-    await authority.configure(Config);
+    await authorityOf(server).configure(Config);
     return null;
   },
 });
@@ -98,7 +84,8 @@ const sign = endpoint({
 
 const signIntermediate = endpoint({
   method: methods.connectCaSignIntermediate,
-  handle: async (server, { CSR }, { authorizer }) => authorityOf(server).signIntermediate(CSR, authorizer),
+  validate: authorityOf,
+  handle: (server, { CSR }) => authorityOf(server).signIntermediate(CSR),
 });
 
 export const connectCaEndpoints: readonly AnyEndpoint[] = [

@@ -1,5 +1,4 @@
 /** `DiscoveryChain.Get`. Source: Consul's discovery_chain_endpoint.go. */
-import { requireOn } from "../../../acl/qualified-permissions.ts";
 import { qualify } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, entriesOf } from "../../../state/mesh/config-entries.ts";
 import { virtualIpsIndex } from "../../../state/mesh/virtual-ips.ts";
@@ -14,6 +13,8 @@ import { discoveryChain } from "../../mesh/discovery-chains.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { checkRowSize } from "../../namespaces/row-limits.ts";
+import { enforce } from "../../../acl/declared-checks.ts";
+import { qualifiedServiceRead } from "../../../wire/acl/row-checks.ts";
 
 /** The kinds of a service's own entries that its chain shows. */
 const kinds = ["service-defaults", "service-router", "service-splitter", "service-resolver"] as const;
@@ -24,7 +25,7 @@ const get = endpoint({
     const { EvaluateInDatacenter } = request;
     const service = qualify(caller.scope.namespace, request.Name);
     if (server.authority === undefined) throw new RpcError(connectOffText);
-    requireOn(caller.authorizer, "service:read", service);
+    enforce(caller.authorizer, qualifiedServiceRead, service);
     if (service === "") throw new RpcError("Must provide service name");
     const wanted = {
       service,

@@ -1,5 +1,4 @@
 /** The `FederationState.*` endpoints: the mesh gateways of each datacenter. Source: Consul's endpoint. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { readFederationStates } from "../../../state/mesh/federation-states.ts";
 import * as methods from "../../../wire/rpc/federation-state-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -12,12 +11,13 @@ import { proposeFederationState } from "../../../fsm/federation-commands.ts";
 /** Each datacenter's leader writes its own state, which is forwarded to the primary. */
 const apply = endpoint({
   method: methods.federationStateApply,
-  handle: async ({ consensus, clock, primary, settings }, request, { authorizer, signal }) => {
-    if (primary !== undefined) {
-      const there = { ...request, Datacenter: settings.primaryDatacenter };
-      return primary.call(methods.federationStateApply, there, signal);
-    }
-    requirePermission(authorizer, "operator:write");
+  forward: ({ primary, settings }, request, { signal }) =>
+    primary?.call(
+      methods.federationStateApply,
+      { ...request, Datacenter: settings.primaryDatacenter },
+      signal,
+    ),
+  handle: async ({ consensus, clock }, request) => {
     const { Op, State } = request;
     if (State === null || State.Datacenter === "")
       throw new RpcError("invalid request: missing federation state datacenter");

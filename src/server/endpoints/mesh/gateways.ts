@@ -1,6 +1,4 @@
 /** Endpoints that map gateways to services and back. Source: Consul's internal_endpoint.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
-import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
 import { joinName, qualify } from "../../../domain/qualified-name.ts";
 import { indexOfNames } from "../../../state/mesh/qualified-reads.ts";
 import { internalGatewayServiceDump, internalServiceGateways } from "../../../wire/rpc/mesh-methods.ts";
@@ -13,13 +11,16 @@ import { AclFilter } from "../../acl-filter.ts";
 import { instancesNamed, mayReadAnyInstance } from "../../mesh/instances.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { mayReadNamed, permits } from "../../../acl/declared-checks.ts";
+import { nodeRead } from "../../../wire/acl/row-checks.ts";
 
 const serviceGateways = endpoint({
   method: internalServiceGateways,
+  validate: (_server, { ServiceName }) => {
+    if (ServiceName === "") throw new RpcError("Must provide gateway name");
+  },
   handle: async (server, request, caller) => {
     const { ServiceName: service, ServiceKind: kind } = request;
-    if (service === "") throw new RpcError("Must provide gateway name");
-    requirePermission(caller.authorizer, "service:read", service);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       gatewaysOfService(scope, { service: qualify(scope.namespace, service), kind }),
     );
@@ -34,10 +35,11 @@ const serviceGateways = endpoint({
 
 const gatewayServiceDump = endpoint({
   method: internalGatewayServiceDump,
+  validate: (_server, { ServiceName }) => {
+    if (ServiceName === "") throw new RpcError("Must provide gateway name");
+  },
   handle: async (server, request, caller) => {
     const { ServiceName: gateway } = request;
-    if (gateway === "") throw new RpcError("Must provide gateway name");
-    requirePermission(caller.authorizer, "service:read", gateway);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       instancesBehind(scope, qualify(scope.namespace, gateway)),
     );
@@ -47,7 +49,7 @@ const gatewayServiceDump = endpoint({
       (authorizer, { GatewayService, Node }) =>
         GatewayService !== null &&
         mayReadNamed(authorizer, joinName(GatewayService.Service)) &&
-        (Node === null || authorizer.may("node:read", Node.Node)),
+        (Node === null || permits(authorizer, nodeRead, Node.Node)),
     );
     return { Dump: visible, ...aclFilter.markFiltered(meta) };
   },

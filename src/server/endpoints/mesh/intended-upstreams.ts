@@ -1,6 +1,5 @@
 /** `Internal.IntentionUpstreams*`: the upstreams that intentions allow. Source: Consul's internal_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
-import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
 import { qualify, splitQualified } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../../state/mesh/config-entries.ts";
 import { servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
@@ -19,6 +18,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { AclFilter } from "../../acl-filter.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { mayReadNamed } from "../../../acl/declared-checks.ts";
 
 interface UpstreamQuery {
   readonly server: ServerContext;

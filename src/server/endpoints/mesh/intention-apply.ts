@@ -1,6 +1,5 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
 import type { Authorizer } from "../../../acl/authorizer.ts";
-import { mayOn } from "../../../acl/qualified-permissions.ts";
 import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
 import { readConfigEntry, readWrittenEntry } from "../../../state/mesh/config-entries.ts";
 import { destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
@@ -22,6 +21,8 @@ import { stampOf } from "../../change-stamp.ts";
 import { namespaceOf, quotaExceededText } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
+import { permits } from "../../../acl/declared-checks.ts";
+import { intentionWrite } from "../../../wire/acl/row-checks.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -37,7 +38,7 @@ interface Change {
 /** Requires intention write on the destination, not the source. */
 function demandWrite(authorizer: Authorizer, intention: Intention): void {
   const name = destinationOf(intention);
-  if (name === "" || !mayOn(authorizer, "intention:write", name)) throw new PermissionDeniedError();
+  if (name === "" || !permits(authorizer, intentionWrite, name)) throw new PermissionDeniedError();
 }
 
 export const intentionApply = endpoint({

@@ -1,7 +1,6 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
-import { requirePermission, type Authorizer, isStranger } from "../../../acl/authorizer.ts";
-import { mayOn, requireOn } from "../../../acl/qualified-permissions.ts";
+import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { foldNamespace, quotaExceededText } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, ownEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
@@ -33,6 +32,9 @@ import { withStableIndex, stableAcrossNamespaces } from "../../steady-read.ts";
 import { rowFilter } from "../filter.ts";
 import { intentionApply } from "./intention-apply.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { must } from "../../../lib/assert.ts";
+import { enforce, permits } from "../../../acl/declared-checks.ts";
+import { intentionRead, qualifiedServiceRead } from "../../../wire/acl/row-checks.ts";
 
 function requireMesh({ authority }: ServerContext): void {
   if (authority === undefined) throw new RpcError(connectOffText);
@@ -42,8 +44,8 @@ function requireMesh({ authority }: ServerContext): void {
 function mayRead(authorizer: Authorizer, intention: Intention): boolean {
   const isLocal = intention.SourcePeer === "" && intention.SourceNS === intention.DestinationNS;
   return (
-    (isLocal && mayOn(authorizer, "intention:read", sourceName(intention))) ||
-    mayOn(authorizer, "intention:read", destinationOf(intention))
+    (isLocal && permits(authorizer, intentionRead, sourceName(intention))) ||
+    permits(authorizer, intentionRead, destinationOf(intention))
   );
 }
 
@@ -145,7 +147,7 @@ const match = endpoint({
       throw new RpcError(
         `${quotaExceededText}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
       );
-    for (const name of names) if (name !== "") requireOn(caller.authorizer, "intention:read", name);
+    for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
     const read = withStableIndex(
       (scope) => ({
         index: matchIndex(scope.coveredBy(), side),
@@ -163,8 +165,7 @@ const match = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Destinations are found in any letter case.
     for (const one of side === "destination" ? value.flat() : [])
-      if (one.DestinationName !== anyService)
-        requireOn(caller.authorizer, "intention:read", destinationOf(one));
+      if (one.DestinationName !== anyService) enforce(caller.authorizer, intentionRead, destinationOf(one));
     // Clients expect nil for no matches.
     return { Matches: value.map((found) => (found.length === 0 ? null : found)), ...meta };
   },
@@ -172,11 +173,12 @@ const match = endpoint({
 
 const aboutGateway = endpoint({
   method: methods.internalGatewayIntentions,
+  validate: (_server, { Match }) => {
+    const count = Match?.Entries?.length ?? 0;
+    if (count !== 1) throw new RpcError(`Expected 1 gateway name, got ${count}`);
+  },
   handle: async (server, request, caller) => {
-    const [gateway, ...more] = request.Match?.Entries ?? [];
-    if (gateway === undefined || more.length > 0)
-      throw new RpcError(`Expected 1 gateway name, got ${gateway === undefined ? 0 : more.length + 1}`);
-    requirePermission(caller.authorizer, "service:read", gateway.Name);
+    const gateway = must(request.Match?.Entries?.[0], "the request names one gateway");
     const read = (scope: Scope): ReadResult<readonly Intention[]> => {
       const { value: services, index } = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
       const names = new Set(services.map(({ Service }) => joinName(Service)));
@@ -212,7 +214,7 @@ const check = endpoint({
     const named = withNamespaces(Check, caller.scope);
     const destination = destinationOf(named);
     if (SourceType !== "consul") throw new RpcError(`unsupported SourceType: ${quoteGo(SourceType)}`);
-    if (destination !== "") requireOn(caller.authorizer, "service:read", destination);
+    if (destination !== "") enforce(caller.authorizer, qualifiedServiceRead, destination);
     const about = matchIntentions(caller.scope, { side: "source", name: sourceName(named) });
     const to = { side: "destination", party: { name: destination } } as const;
     const isAllowedByDefault = allowsUnmatched(server.settings, server.access);

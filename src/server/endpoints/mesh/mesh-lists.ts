@@ -1,6 +1,4 @@
 /** Service name lists for gateways, proxies and the web UI. Source: Consul's internal_endpoint.go. */
-import { permissionDenied } from "../../../acl/authorizer.ts";
-import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
 import { splitQualified } from "../../../domain/qualified-name.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering, listPeerings } from "../../../state/mesh/peerings.ts";
@@ -20,6 +18,7 @@ import { exportedServices } from "../../peering/exports/exported-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { withStableIndex } from "../../steady-read.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { mayReadNamed } from "../../../acl/declared-checks.ts";
 
 /** Lists the services of all namespaces, for mesh gateways. */
 const allServices = endpoint({
@@ -103,9 +102,6 @@ const named = (names: readonly string[]): readonly ReturnType<typeof splitQualif
 const peeredUpstreams = endpoint({
   method: internalPeeredUpstreams,
   handle: async (server, request, caller) => {
-    const { authorizer } = caller;
-    if (!authorizer.mayAnywhere("service:write"))
-      throw permissionDenied(authorizer, "service:write", "any service");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { index, services } = importedWithVirtualIp(scope);
       return { index, value: services };

@@ -1,7 +1,5 @@
 /** `Internal.ServiceTopology`. Source: Consul's internal_endpoint.go. */
 import { allowsUnmatched } from "../../../acl/access.ts";
-import { requirePermission } from "../../../acl/authorizer.ts";
-import { mayReadNamed } from "../../../acl/qualified-permissions.ts";
 import { qualify } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../../state/mesh/config-entries.ts";
 import { indexOfNames } from "../../../state/mesh/qualified-reads.ts";
@@ -14,16 +12,18 @@ import { mayReadAnyInstance } from "../../mesh/instances.ts";
 import { serviceTopology } from "../../mesh/service-topology.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { stableAcrossNamespaces } from "../../steady-read.ts";
+import { mayReadNamed } from "../../../acl/declared-checks.ts";
 
 const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
 
 const topology = endpoint({
   method: internalServiceTopology,
+  validate: (_server, { ServiceName }) => {
+    if (ServiceName === "") throw new RpcError("Must provide a service name");
+  },
   handle: async (server, request, caller) => {
     const { ServiceName: service, ServiceKind: kind } = request;
     const { access, settings } = server;
-    if (service === "") throw new RpcError("Must provide a service name");
-    requirePermission(caller.authorizer, "service:read", service);
     if (!kinds.includes(kind)) throw new RpcError(`unsupported kind "${kind}"`);
     const isAllowedByDefault = allowsUnmatched(settings, access);
     const query = {

@@ -14,6 +14,7 @@ export interface PeeringCall {
 interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method"> {
   /** The request duration is recorded as `peering.NAME`. */
   readonly timer: string;
+  readonly validate?: (request: NoInfer<Q>) => void;
   handle(call: PeeringCall, request: Q): Promise<R>;
 }
 
@@ -21,13 +22,18 @@ interface PeeringEndpoint<Q, R> extends Pick<Endpoint<Q, R>, "method"> {
 export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
   method,
   timer,
+  validate,
   handle: response,
 }: PeeringEndpoint<Q, R>): AnyEndpoint {
   return endpoint({
     method,
+    validate: (server, request) => {
+      depsOf(server);
+      checkPartition(request);
+      validate?.(request);
+    },
     handle: async (server, request, caller) => {
       const deps = depsOf(server);
-      checkPartition(request);
       const startMs = server.clock.monotonicMs();
       const reply = await response({ server, caller, deps }, request);
       server.metrics.timer(`peering.${timer}`, server.clock.monotonicMs() - startMs);

@@ -1,6 +1,4 @@
 /** Read endpoints for peerings and trust bundles. Source: Consul's agent/rpc/peering/service.go. */
-import { requirePermission, permissionDenied } from "../../../acl/authorizer.ts";
-import { requireOn } from "../../../acl/qualified-permissions.ts";
 import { isPeeringLive, peeringState } from "../../../domain/peering-state.ts";
 import { qualify } from "../../../domain/qualified-name.ts";
 import {
@@ -25,7 +23,6 @@ const read = peeringEndpoint({
   method: methods.peeringRead,
   timer: "read",
   handle: async ({ server, caller, deps }, request) => {
-    requirePermission(caller.authorizer, "peering:read");
     const find = steady((scope) => getPeering(scope, request.Name));
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return {
@@ -39,7 +36,6 @@ const list = peeringEndpoint({
   method: methods.peeringList,
   timer: "list",
   handle: async ({ server, caller, deps }, request) => {
-    requirePermission(caller.authorizer, "peering:read");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => listPeerings(scope));
     const Peerings = value.map((peering) => withStream(peering, deps.streams.stateOf(peering.ID)));
     return { Peerings, OBSOLETE_Index: meta.Index, ...meta };
@@ -82,9 +78,6 @@ const trustBundleRead = peeringEndpoint({
   method: methods.trustBundleRead,
   timer: "trust_bundle_read",
   handle: async ({ server, caller }, request) => {
-    const { authorizer } = caller;
-    if (!authorizer.mayAnywhere("service:write"))
-      throw permissionDenied(authorizer, "service:write", "any service");
     const find = steady((scope) => getTrustBundle(scope, request.Name));
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return { Bundle: value ?? null, OBSOLETE_Index: value === undefined ? 0 : meta.Index, ...meta };
@@ -94,11 +87,12 @@ const trustBundleRead = peeringEndpoint({
 const trustBundleListByService = peeringEndpoint({
   method: methods.trustBundleListByService,
   timer: "trust_bundle_list_by_service",
+  validate: ({ Namespace, ServiceName }) => {
+    if (qualify(Namespace, ServiceName) === "") throw new RpcError("missing service name");
+  },
   handle: async ({ server, caller }, request) => {
     const { Kind } = request;
     const service = qualify(request.Namespace, request.ServiceName);
-    if (service === "") throw new RpcError("missing service name");
-    requireOn(caller.authorizer, "service:write", service);
     const { settings } = server;
     const chainRequest = { service, datacenter: settings.datacenter };
     const find = withStableIndex<readonly PeeringTrustBundle[]>(

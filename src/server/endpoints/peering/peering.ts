@@ -1,5 +1,4 @@
 /** Endpoints that create and delete peerings. Source: Consul's agent/rpc/peering/service.go. */
-import { requirePermission } from "../../../acl/authorizer.ts";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
@@ -15,6 +14,8 @@ import { ownTrust } from "../../peering/own-trust.ts";
 import { peeringEndpoint, type PeeringCall } from "./peering-endpoint.ts";
 import { checkDirection, checkNewPeer, readToken } from "./peering-rules.ts";
 import { awaitCa } from "../../authority/await-ca.ts";
+import { enforce } from "../../../acl/declared-checks.ts";
+import { peerWrite } from "../../../wire/acl/row-checks.ts";
 
 /** The error when another server created the same peering concurrently. */
 const takenNameText = "A peering already exists with the name";
@@ -22,9 +23,8 @@ const takenNameText = "A peering already exists with the name";
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
   timer: "generate_token",
+  validate: checkNewPeer,
   handle: async ({ server, caller, deps }, request) => {
-    checkNewPeer(request);
-    requirePermission(caller.authorizer, "peering:write");
     if (deps.grpcTlsPort <= 0)
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
     const { settings } = server;
@@ -84,7 +84,7 @@ const establish = peeringEndpoint({
     const { server, caller, deps } = call;
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
-    requirePermission(caller.authorizer, "peering:write");
+    enforce(caller.authorizer, peerWrite, "");
     await awaitCa(server, caller);
     const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {
@@ -134,7 +134,6 @@ const remove = peeringEndpoint({
   method: methods.peeringDelete,
   timer: "delete",
   handle: async ({ server, caller }, request) => {
-    requirePermission(caller.authorizer, "peering:write");
     const existing = getPeering(caller.scope, request.Name).value;
     if (existing === undefined || existing.State === peeringState.deleting) return {};
     const { ID, Name, ManualServerAddresses, PeerServerAddresses } = existing;

@@ -13,8 +13,3 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 * Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
 * \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;
-
-export const timelineDetails = `* \`Statuses\` has 30 letters, one for the worst status in each two minutes, oldest first: \`p\`assing, \`w\`arning,
-  \`c\`ritical, or \`u\`nknown where the history of a check no longer reaches.
-* \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes.
-* A service includes the checks of the nodes that it runs on now. Names without a failure are left out.`;

@@ -67,25 +67,3 @@ export type ActivityCount = Infer<typeof ActivityCount>;
 
 export const ActivityCounts = struct("ActivityCounts", { Counts: list(ActivityCount), ...queryMeta });
 export type ActivityCounts = Infer<typeof ActivityCounts>;
-
-/** Argument of Health.Timelines. */
-export const HealthTimelinesRequest = struct("HealthTimelinesRequest", {
-  Datacenter: str,
-  Until: instantMs,
-  ByNode: bool,
-  /** Also lists new names, with `-` for the intervals before their registration. */
-  MarksNew: bool,
-  ...queryOptions,
-});
-export type HealthTimelinesRequest = Infer<typeof HealthTimelinesRequest>;
-
-/** An hour of a service or a node. `Statuses` has the first letter of each interval's worst status, oldest first. */
-export const HealthTimeline = struct("HealthTimeline", { Name: str, Statuses: str, RecentChanges: uint });
-export type HealthTimeline = Infer<typeof HealthTimeline>;
-
-export const HealthTimelines = struct("HealthTimelines", {
-  Timelines: list(HealthTimeline),
-  IsRecording: bool,
-  ...queryMeta,
-});
-export type HealthTimelines = Infer<typeof HealthTimelines>;

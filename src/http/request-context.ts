@@ -1,0 +1,113 @@
+/**
+ * Builds the context of a request, once, before its route runs.
+ *
+ * An RPC or a cached read of the handler is first addressed to the request's namespace, and then recorded.
+ */
+import { foldNamespace } from "../domain/namespaces.ts";
+import type { RpcMethod } from "../wire/rpc/method.ts";
+import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespaces.ts";
+import { DefaultNamer } from "../wire/schema/namespaced.ts";
+import { tokenOf } from "./read-params.ts";
+import type { Route, RoutedRequest, HttpContext, HttpCache } from "./types.ts";
+import { admitTenancy, namesDefault } from "./namespaces/tenancy.ts";
+import type { RecordedReads } from "../wire/rpc/retained.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
+import type { Metrics } from "../lib/metrics.ts";
+
+/** Collects what a response depends on. The client's address is not recorded, so no reply may depend on it. */
+export interface Recording {
+  readonly reads: RecordedReads;
+  /** The request headers that the handler has read. */
+  readonly vary: Map<string, string | undefined>;
+  /** Replay the handler's metrics. A use runs no handler, so timers record 0. */
+  readonly measurements: (() => void)[];
+}
+
+type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
+
+export class RequestContexts {
+  readonly #shared: HttpContext;
+  readonly #namer = new DefaultNamer();
+
+  constructor(shared: HttpContext) {
+    this.#shared = shared;
+  }
+
+  /** Throws `HttpError` 400 if the route refuses the request's namespace or partition. */
+  build(request: RoutedRequest, route: Route, recording: Recording | undefined): HttpContext {
+    const shared = this.#shared;
+    const recorded = recording === undefined ? shared : recordingSources(shared, recording);
+    const sources = admitTenancy(request, route)
+      ? addressedSources(recorded, request, this.#namer)
+      : recorded;
+    return sources === shared ? shared : { ...shared, ...sources };
+  }
+}
+
+/** Reads the request's namespace at each call, because its body is not yet parsed. */
+function addressedSources(
+  { rpc, cache, metrics }: Sources,
+  request: RoutedRequest,
+  namer: DefaultNamer,
+): Sources {
+  const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
+    namespace ??
+    (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));
+  const calls = new RequestCalls();
+  return {
+    metrics,
+    rpc: {
+      call: (method, args, signal) => {
+        const calling = rpc.call(calls.address(method, namespaceOf(method)), args, signal);
+        return namesDefault(request) ? calling.then((reply) => namer.name(method.reply, reply)) : calling;
+      },
+    },
+    cache: cache && {
+      get: async (type, args, signal) => {
+        const found = await cache.get(cacheTypeIn(type, namespaceOf(type.method)), args, signal);
+        return namesDefault(request)
+          ? { ...found, reply: namer.name(type.method.reply, found.reply) }
+          : found;
+      },
+    },
+  };
+}
+
+function recordingSources({ cache, metrics }: Sources, { reads, measurements }: Recording): Sources {
+  return {
+    rpc: reads,
+    cache: cache && recordingCache(cache, reads),
+    metrics: recordingMetrics(metrics, measurements),
+  };
+}
+
+/** Retains only a hit without age, so that `X-Cache` and `Age` hold for each use. */
+function recordingCache(cache: HttpCache, reads: RecordedReads): HttpCache {
+  return {
+    get: async (type, args, signal) => {
+      let dependency: Dependency | undefined;
+      try {
+        const found = await cache.get(type, args, signal);
+        if (found.isHit && found.ageMs === 0)
+          dependency = cache.dependencyOf?.(type, args, { reply: found.reply, ageMsMax: 0 });
+        return found;
+      } finally {
+        reads.add(dependency);
+      }
+    },
+  };
+}
+
+function recordingMetrics(metrics: Metrics, measurements: (() => void)[]): Metrics {
+  return {
+    count: (name, by, labels) => {
+      metrics.count(name, by, labels);
+      measurements.push(() => metrics.count(name, by, labels));
+    },
+    gauge: (name, value, labels) => metrics.gauge(name, value, labels),
+    timer: (name, ms, labels) => {
+      metrics.timer(name, ms, labels);
+      measurements.push(() => metrics.timer(name, 0, labels));
+    },
+  };
+}
