@@ -13,9 +13,9 @@ import { text } from "node:stream/consumers";
 import { freePortRun } from "../tools/free-ports.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { program } from "./support/program.ts";
+import { eventually } from "./support/programs.ts";
 
 const slowMs = 180_000;
-const pollMs = 50;
 
 const folder = mkdtempSync(join(tmpdir(), "reload-"));
 const file = join(folder, "agent.json");
@@ -71,15 +71,6 @@ function makeCertificates(name: string): string {
   execFileSync(program, ["tls", "ca", "create"], { cwd });
   execFileSync(program, ["tls", "cert", "create", "-server"], { cwd });
   return readFileSync(join(cwd, "consul-agent-ca.pem"), "utf8");
-}
-
-/** Polls until the result matches. Relies on the test's timeout. */
-async function eventually<T>(send: () => Promise<T>, wanted: (reply: T) => boolean): Promise<T> {
-  for (;;) {
-    const reply = await send();
-    if (wanted(reply)) return reply;
-    await new Promise((tick) => setTimeout(tick, pollMs));
-  }
 }
 
 async function json(agent: AgentProcess, path: string): Promise<unknown> {

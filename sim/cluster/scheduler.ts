@@ -5,6 +5,7 @@
  * after each event, so the same seed always gives the same run.
  */
 import { drainMicrotasks } from "bun:jsc";
+import { withSlicer } from "../../src/lib/async/time-slicer.ts";
 import { monotonicMs, wallMs, type Clock } from "../../src/lib/clock.ts";
 import { Violation } from "../raft/checkers.ts";
 import { EventQueue } from "../event-queue.ts";
@@ -67,7 +68,7 @@ export class Scheduler {
   /** Returns a skewed clock that runs at `rate` / 1,000 times simulated time and starts at `offsetMs`. */
   clockOf(life: ProcessLifetime, o: { readonly rate: number; readonly offsetMs: number }): Clock {
     const now = (): number => o.offsetMs + (this.#nowMs * o.rate) / 1_000;
-    return {
+    return withSlicer({
       monotonicMs: () => monotonicMs(now()),
       wallMs: () => wallMs(Math.floor(epochMs + now())),
       after: (delayMs, fn) => {
@@ -77,6 +78,6 @@ export class Scheduler {
         });
         return { [Symbol.dispose]: () => void (isCancelled = true) };
       },
-    };
+    });
   }
 }

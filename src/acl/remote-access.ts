@@ -9,12 +9,14 @@ import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import type { Log } from "../lib/log.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import { aclTokenRead } from "../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { AclTokenGetRequest, type AclTokenResponse } from "../wire/structs/acl-requests.ts";
 import { normalizeSecret, unknownToken, type Access, type AccessSettings } from "./access.ts";
 import { allowAll, type Authorizer } from "./authorizer.ts";
 import { ruleAuthorizer } from "./rules/authorizer.ts";
+import { TokenCache } from "./token-cache.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
 import { rulesLimitText, hasLongRules } from "./rules-limit.ts";
@@ -26,10 +28,10 @@ export interface RemoteAccessDeps {
   readonly log: Log;
   readonly settings: AccessSettings;
   readonly role: "client" | "server";
+  /** The agent's budget. Defaults to a separate one. */
+  readonly retention?: Retention | undefined;
 }
 
-/** Cache size; the token that was resolved longest ago is evicted first. */
-const tokensMax = 10_000;
 /** Interval at which a client asks again after its servers said that ACLs are disabled. */
 const disabledMs = 30_000;
 const disabledText = "ACL support disabled";
@@ -51,13 +53,14 @@ interface CacheEntry {
 export class RemoteAccess implements Access {
   readonly settings: AccessSettings;
   readonly #deps: RemoteAccessDeps;
-  readonly #cache = new Map<string, CacheEntry>();
+  readonly #cache: TokenCache<CacheEntry>;
   #lookups = new Map<string, Promise<Authorizer>>();
   #generation = 0;
   #disabledUntilMs = 0;
 
   constructor(deps: RemoteAccessDeps) {
     this.#deps = deps;
+    this.#cache = new TokenCache(deps.retention ?? new Retention());
     this.settings = deps.settings;
   }
 
@@ -187,10 +190,7 @@ export class RemoteAccess implements Access {
     const { token, policy, role } = this.settings.ttlMs;
     const validUntilMs =
       this.#deps.clock.monotonicMs() + Math.min(token, policy, found.hasRoles ? role : Infinity);
-    this.#cache.delete(secret);
     this.#cache.set(secret, { ...found, validUntilMs });
-    const [oldest] = this.#cache.keys();
-    if (this.#cache.size > tokensMax && oldest !== undefined) this.#cache.delete(oldest);
   }
 }
 

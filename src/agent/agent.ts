@@ -4,6 +4,7 @@ import { withPlainIds } from "../domain/local-ids.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { SoloEventPool, type UserEventPool } from "../ports/user-events.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { AgentTokens } from "./access/tokens.ts";
@@ -59,6 +60,8 @@ export interface AgentDeps {
   readonly userEvents?: UserEventPool;
   /** Called after each full sync that reached the servers. */
   readonly onFullSync?: () => void;
+  /** The agent's budget. Defaults to a separate one. */
+  readonly retention?: Retention | undefined;
   /** Runs remote exec jobs. Absent if remote exec is disabled. */
   readonly runProgram?: RunProgram;
   /** Loaded on the first leaf certificate request. */
@@ -89,7 +92,7 @@ export class Agent {
   #nodeMeta: Readonly<Record<string, string>>;
 
   constructor(deps: AgentDeps) {
-    const { settings, clock, random, rpc, io } = deps;
+    const { settings, clock, random, rpc, io, metrics, retention, access } = deps;
     this.settings = settings;
     this.host = deps.host;
     this.clock = clock;
@@ -98,15 +101,8 @@ export class Agent {
     this.tokens = deps.tokens ?? new AgentTokens({});
     this.access = deps.access;
     this.#log = deps.log;
-    this.cache = new AgentCache({
-      rpc,
-      clock,
-      random,
-      metrics: deps.metrics,
-      rate: settings.cacheRate,
-      queryTimes: settings.queryTimes,
-      access: deps.access,
-    });
+    const { cacheRate: rate, queryTimes } = settings;
+    this.cache = new AgentCache({ rpc, clock, random, metrics, rate, queryTimes, retention, access });
     this.leaves = new LeafCertificates({
       rpc,
       clock,

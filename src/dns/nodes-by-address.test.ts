@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import { Retention } from "../lib/retention/retention.ts";
 import { Node } from "../wire/structs/catalog.ts";
-import { NodesByAddress } from "./nodes-by-address.ts";
+import { findNodeByAddress } from "./nodes-by-address.ts";
 
 const nodes = [
   ["a", "10.0.0.1"],
@@ -16,7 +17,7 @@ test.each([
   { address: "10.0.0.2", name: "e" },
   { address: "10.0.0.3", name: undefined },
 ])("$address belongs to $name", ({ address, name }) => {
-  const byAddress = new NodesByAddress();
+  const retention = new Retention();
   for (let round = 0; round < 2; round += 1)
-    expect(byAddress.find(nodes, address)?.Node).toBe(name as string);
+    expect(findNodeByAddress(retention, nodes, address)?.Node).toBe(name as string);
 });

@@ -1,18 +1,13 @@
 /** Finds the node that has an address. An unchanged list of nodes is the same object, so each is indexed once. */
 import { parseIp, renderIp } from "../lib/ip.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import type { Node } from "../wire/structs/catalog.ts";
 
 type Nodes = readonly Node[];
 
-export class NodesByAddress {
-  readonly #indexes = new WeakMap<Nodes, ReadonlyMap<string, Node>>();
-
-  /** Returns the first node with this address. `address` must be canonical; node addresses need not be. */
-  find(nodes: Nodes, address: string): Node | undefined {
-    let index = this.#indexes.get(nodes);
-    if (index === undefined) this.#indexes.set(nodes, (index = indexOf(nodes)));
-    return index.get(address);
-  }
+/** Returns the first node with this address. `address` must be canonical; node addresses need not be. */
+export function findNodeByAddress(retention: Retention, nodes: Nodes, address: string): Node | undefined {
+  return retention.derive(nodes, indexOf, () => indexOf(nodes)).get(address);
 }
 
 function indexOf(nodes: Nodes): ReadonlyMap<string, Node> {

@@ -1,4 +1,5 @@
 /** Forwards queries outside the Consul domain to recursors. Source: RFC 1035 section 7, Consul's `recursors`. */
+import { shuffled } from "../lib/collections/shuffled.ts";
 import { DecodeError, ProconsulError } from "../lib/errors.ts";
 import { failover } from "../lib/async/failover.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -114,13 +115,7 @@ export class Recursors {
   }
 
   #order({ recursors, recursorStrategy: strategy }: DnsSettings): readonly string[] {
-    if (strategy === "sequential") return recursors;
-    const order = [...recursors];
-    for (let index = order.length - 1; index > 0; index -= 1) {
-      const other = this.#deps.random(index + 1);
-      [order[index], order[other]] = [order[other] ?? "", order[index] ?? ""];
-    }
-    return order;
+    return strategy === "sequential" ? recursors : [...shuffled(recursors, this.#deps.random)];
   }
 
   #loadOf(key: string): RecursorLoad {

@@ -5,7 +5,9 @@
  * Everything else is forwarded to the recursors or refused. Source: Consul's DNS documentation and server.
  */
 import { unreachable } from "../lib/assert.ts";
+import { shuffled } from "../lib/collections/shuffled.ts";
 import { ProconsulError } from "../lib/errors.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import { noPathToDatacenter } from "../wire/rpc/error-text.ts";
 import { queryNotFoundText } from "../wire/rpc/prepared-query-methods.ts";
 import type { CheckServiceNode, Node } from "../wire/structs/catalog.ts";
@@ -27,7 +29,6 @@ import { found, noData, noSuchName, reply, subnetAddress, type LookupResult } fr
 import { CatalogReader } from "./catalog-reader.ts";
 import { buildInstanceAnswer } from "./answers/instance-answers.ts";
 import { NonTerminals } from "./answers/non-terminals.ts";
-import { NodesByAddress } from "./nodes-by-address.ts";
 import { NxdomainFastPath } from "./plans/nxdomain-fast-path.ts";
 import { answerReverse } from "./reverse.ts";
 import { executeQuery, queryTtl } from "./query.ts";
@@ -36,7 +37,6 @@ import { addressRecord, metaRecords, nodeAddress, type RecordContext } from "./a
 import type { DnsClient, DnsReply, ResolverDeps } from "./resolver-deps.ts";
 import { domainOf, isInDomain, normalizeName, seconds, serviceTtl, type DnsSettings } from "./settings.ts";
 import { soaRecord, zoneOf } from "./answers/soa.ts";
-import { shuffled } from "./answers/shuffled.ts";
 import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 import { maxAnswers, trim, type DnsNetwork } from "./answers/trim.ts";
 import { withKeptAsPassing } from "../wire/summaries/healthy.ts";
@@ -69,13 +69,14 @@ export class DnsResolver {
   readonly #catalog: CatalogReader;
   readonly #nonTerminals: NonTerminals;
   readonly #roles: AiRoles;
-  readonly #nodesByAddress = new NodesByAddress();
+  readonly #retention: Retention;
   readonly #plans: AnswerPlans;
   readonly #missing: NxdomainFastPath;
   readonly #random = (limit: number): number => this.#deps.random(limit);
 
   constructor(deps: ResolverDeps) {
     this.#deps = deps;
+    this.#retention = deps.retention ?? new Retention();
     this.#plans = new AnswerPlans(deps);
     this.#catalog = new CatalogReader(deps);
     this.#nonTerminals = new NonTerminals(deps, this.#catalog);
@@ -117,11 +118,7 @@ export class DnsResolver {
       return message(answer);
     }
     if (name === "arpa." || name.endsWith(".arpa.")) {
-      const answer = await answerReverse(
-        { ...this.#deps, nodesByAddress: this.#nodesByAddress },
-        settings,
-        request,
-      );
+      const answer = await answerReverse({ ...this.#deps, retention: this.#retention }, settings, request);
       this.#deps.metrics.timer(
         "dns.ptr_query",
         this.#deps.clock.monotonicMs() - startMs,

@@ -3,6 +3,7 @@ import { ProconsulError } from "../lib/errors.ts";
 import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Log } from "../lib/log.ts";
 import type { Clock } from "../lib/clock.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { dnsType, rcode, type DnsMessage } from "../wire/dns/message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogNodes, catalogServiceNodes } from "../wire/rpc/methods.ts";
@@ -11,7 +12,7 @@ import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { reply } from "./answers/answers.ts";
 import { reverseAddress } from "./lookup.ts";
 import type { DnsSettings } from "./settings.ts";
-import type { NodesByAddress } from "./nodes-by-address.ts";
+import { findNodeByAddress } from "./nodes-by-address.ts";
 import { soaRecord } from "./answers/soa.ts";
 
 export interface ReverseDeps {
@@ -20,7 +21,7 @@ export interface ReverseDeps {
   readonly log: Log;
   /** ACL token for catalog reads. */
   readonly token: () => string;
-  readonly nodesByAddress: NodesByAddress;
+  readonly retention: Retention;
 }
 
 /** Answers a query below `arpa.`; returns `undefined` if the address is not in the catalog. */
@@ -50,7 +51,7 @@ export async function answerReverse(
  * RPC fails.
  */
 async function nameOfAddress(
-  { rpc, log, token, nodesByAddress }: ReverseDeps,
+  { rpc, log, token, retention }: ReverseDeps,
   settings: DnsSettings,
   address: string,
 ): Promise<string | undefined> {
@@ -62,7 +63,7 @@ async function nameOfAddress(
   const isIt = (other: string): boolean => other === address || sameAddress(other, address);
   try {
     const { Nodes: nodes } = await rpc.call(catalogNodes, DCSpecificRequest.make(common));
-    const node = nodesByAddress.find(nodes ?? [], address);
+    const node = findNodeByAddress(retention, nodes ?? [], address);
     if (node !== undefined) return `${node.Node}.node.${node.Datacenter}.${settings.domain}`;
     const request = ServiceSpecificRequest.make({ ...common, ServiceAddress: address });
     const { ServiceNodes: services } = await rpc.call(catalogServiceNodes, request);

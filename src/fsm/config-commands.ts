@@ -1,7 +1,7 @@
 /** Log commands of config entries and intentions. Source: protocol reference, FSM sections 1 and 2. */
 import { anyNamespace, foldNamespace } from "../domain/namespaces.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { sameValue } from "../state/catalog/same-rows.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { configEntries, configLinkOf, legacyIntentions } from "../state/mesh/config-entries.ts";
@@ -144,7 +144,7 @@ function replacedGateway(
   { qualified: after }: StoredConfigEntry,
 ): WrittenLink["replaced"] {
   if (before?.Kind !== "terminating-gateway" || after?.Kind !== "terminating-gateway") return undefined;
-  return { name: before.Name, hasSameServices: sameValue(before.Services, after.Services) };
+  return { name: before.Name, hasSameServices: isSameValue(before.Services, after.Services) };
 }
 
 /** Reads `protocol` from the settings of `proxy-defaults` as leniently as Consul; `undefined` for a list or map. */

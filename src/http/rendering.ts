@@ -1,13 +1,11 @@
 /** Renders each shared result once, under the agent's retention budget. */
 import { SlicedResult, type SlicedWork, completeWork } from "../lib/async/sliced-work.ts";
-import { TimeSlicer } from "../lib/async/time-slicer.ts";
+import { slicerOf } from "../lib/async/time-slicer.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
 
 const utf8 = new TextEncoder();
-/** All long lists together hold the event loop for about this long. */
-const roundMs = 5;
 
 /** Content encoding. */
 export interface Compressor {
@@ -36,7 +34,7 @@ export class Renderings {
   readonly #memos: RetainedMap<string, WeakMap<object, unknown>>;
 
   constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
-    const slicer = clock && new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs });
+    const slicer = clock && slicerOf(clock);
     this.retention = retention;
     this.pieces = new ListPieces(retention, () => slicer?.next());
     this.gzip = gzip;

@@ -3,6 +3,7 @@ import { must } from "../lib/assert.ts";
 import { displayText } from "../lib/bytes/byte-string.ts";
 import { parseDuration } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
+import { parseGoBool } from "../lib/go/bool.ts";
 import type { Parameter } from "../wire/api/operation.ts";
 import type { Fields, PathVariables, RpcBinding } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
@@ -62,7 +63,7 @@ function parameterValue(
   const text = query.get(name);
   if (kind === "text") return text;
   if (text === "") return kind === "choice" ? false : 0;
-  const value = { choice: parseBool, integer: parseCount, duration: parseDuration }[kind](text);
+  const value = { choice: parseGoBool, integer: parseCount, duration: parseDuration }[kind](text);
   if (value === undefined) throw new HttpError(400, `Invalid ${name} ${JSON.stringify(text)}`);
   return value;
 }
@@ -80,12 +81,6 @@ export function parseTime(query: QueryParams, name: string): number {
 
 function parseCount(text: string): number | undefined {
   return /^\d{1,15}$/u.test(text) ? Number(text) : undefined;
-}
-
-/** Parses a boolean like Go's `strconv.ParseBool`; `undefined` if invalid. */
-export function parseBool(text: string): boolean | undefined {
-  if (/^(?:1|t|T|true|TRUE|True)$/u.test(text)) return true;
-  return /^(?:0|f|F|false|FALSE|False)$/u.test(text) ? false : undefined;
 }
 
 /** Returns the decoded path after the route's pattern. */

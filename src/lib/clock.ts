@@ -15,6 +15,12 @@ export function wallMs(value: number): WallMs {
   return value as WallMs;
 }
 
+/** Schedules the steps of long work. See `async/time-slicer.ts`. */
+export interface Slicer {
+  /** Resolves when the next step may run. Steps run in order. */
+  next(): Promise<void>;
+}
+
 /** The only source of time below the composition root. */
 export interface Clock {
   /** Monotonic time with an arbitrary origin. Use it for all intervals and deadlines. */
@@ -25,6 +31,8 @@ export interface Clock {
   cpuMs?(): number;
   /** Minutes that local time is east of UTC at that time. A clock without it is in UTC. */
   utcOffsetMinutes?(wallMs: number): number;
+  /** Shared by all long work on this event loop. Without it, each task has time slices of its own. */
+  readonly slicer?: Slicer;
   /** Runs `fn` once, at the earliest `delayMs` from now. Disposing cancels. */
   after(delayMs: number, fn: () => void): Disposable;
 }

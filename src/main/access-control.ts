@@ -7,6 +7,7 @@ import { RemoteAccess } from "../acl/remote-access.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { openTokenFile } from "../runtime/data/token-file.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 
@@ -53,6 +54,7 @@ export interface AccessDeps {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
+  readonly retention?: Retention | undefined;
 }
 
 /** `access` is absent if ACLs are disabled. */
@@ -61,10 +63,12 @@ export interface Accessible {
 }
 
 /** Creates a client agent's token resolver, which queries the servers. */
-export function clientAccess({ config, clock, log }: AccessDeps, rpc: Rpc): Accessible {
+export function clientAccess({ config, clock, log, retention }: AccessDeps, rpc: Rpc): Accessible {
   const settings = accessSettings(config);
   if (settings === undefined) return {};
-  return { access: new RemoteAccess({ rpc, clock, log: log.named("acl"), settings, role: "client" }) };
+  return {
+    access: new RemoteAccess({ rpc, clock, log: log.named("acl"), settings, role: "client", retention }),
+  };
 }
 
 /** Wraps `access` with an ACL recorder. */

@@ -137,6 +137,7 @@ async function startCore(
       log,
       metrics: registry,
       registry,
+      retention,
       userEvents: core.pools.lan,
       onFullSync: () => announceSynced(core.pools.lan, log),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,

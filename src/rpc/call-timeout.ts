@@ -1,3 +1,4 @@
+import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { millisecondNs } from "../lib/duration.ts";
 /** Computes RPC timeouts. Source: Consul 1.16's RPC pool. */
 
@@ -10,9 +11,6 @@ export interface CallTimeouts {
   readonly maxQueryTimeMs: number;
 }
 
-/** Servers add up to 1/16 of the wait time as jitter. */
-const jitterFraction = 16;
-
 interface BlockingRequest {
   readonly MinQueryIndex?: number;
   readonly MaxQueryTime?: number;
@@ -24,5 +22,5 @@ export function callTimeoutMs(request: unknown, timeouts: CallTimeouts): number 
   if (MinQueryIndex <= 0) return timeouts.rpcClientTimeoutMs;
   const requestedMs = MaxQueryTime <= 0 ? timeouts.defaultQueryTimeMs : MaxQueryTime / millisecondNs;
   const waitMs = Math.min(requestedMs, timeouts.maxQueryTimeMs);
-  return waitMs + waitMs / jitterFraction + timeouts.rpcHoldTimeoutMs;
+  return waitMs + waitMs * waitJitterShare + timeouts.rpcHoldTimeoutMs;
 }

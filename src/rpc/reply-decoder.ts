@@ -4,6 +4,7 @@
  */
 import { sameBytes } from "../lib/bytes/same-bytes.ts";
 import type { Clock } from "../lib/clock.ts";
+import { Retention, type RetainedMap } from "../lib/retention/retention.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 
@@ -14,20 +15,25 @@ const heldMs = 1_000;
 
 export class ReplyDecoder {
   readonly #clock: Clock;
-  #last: { readonly codec: unknown; readonly bytes: Uint8Array; readonly reply: unknown } | undefined;
+  /** Holds one entry. */
+  readonly #held: RetainedMap<
+    "last",
+    { readonly codec: unknown; readonly bytes: Uint8Array; readonly reply: unknown }
+  >;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, retention = new Retention()) {
+    this.#held = retention.map();
     this.#clock = clock;
   }
 
   /** `bytes` must not change afterwards. */
   decode<R>(codec: Pick<Codec<R>, "decode">, bytes: Uint8Array): R {
-    const last = this.#last;
+    const last = this.#held.get("last");
     if (last?.codec === codec && sameBytes(last.bytes, bytes)) return last.reply as R;
     const reply = codec.decode(new MsgpackReader(bytes));
     if (bytes.length < sharedBytesMin) return reply;
-    if (last === undefined) this.#clock.after(heldMs, () => (this.#last = undefined));
-    this.#last = { codec, bytes, reply };
+    if (last === undefined) this.#clock.after(heldMs, () => this.#held.clear());
+    this.#held.set("last", { codec, bytes, reply }, 2 * bytes.length);
     return reply;
   }
 }

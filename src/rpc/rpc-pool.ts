@@ -6,6 +6,7 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import {
   dialError,
@@ -68,6 +69,8 @@ export interface RpcPoolDeps {
    */
   readonly byName?: DialByName | undefined;
   readonly clock: Clock;
+  /** The agent's budget. Defaults to a separate one. */
+  readonly retention?: Retention | undefined;
   /** Defers a flush until pending I/O is handled, to batch writes: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
 }
@@ -113,7 +116,7 @@ export class RpcPool {
   constructor(deps: RpcPoolDeps, options: RpcPoolOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#replies = new ReplyDecoder(deps.clock);
+    this.#replies = new ReplyDecoder(deps.clock, deps.retention);
   }
 
   get connectionCount(): number {

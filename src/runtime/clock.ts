@@ -1,9 +1,10 @@
+import { withSlicer } from "../lib/async/time-slicer.ts";
 import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
 
 const timers = { pending: 0 };
 
-export const systemClock: Clock = {
+export const systemClock: Clock = withSlicer({
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   cpuMs: () => {
@@ -37,7 +38,7 @@ export const systemClock: Clock = {
       },
     };
   },
-};
+});
 
 const longestTimerMs = 2 ** 31 - 1;
 

@@ -6,6 +6,7 @@ import { isTransient, problemOf } from "../client/http/problem.ts";
 import { Retry, type RetryPolicy } from "../client/http/retry.ts";
 import type { HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
+import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { backoffMs } from "../lib/async/backoff.ts";
 import { toBase64 } from "../lib/bytes/base64.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
@@ -48,8 +49,7 @@ interface Plan {
 const callMs = 30_000;
 const retryCount = 3;
 const backoff = { firstMs: 100, maxMs: 1_500 };
-/** Agents add up to 1/16 of jitter to the wait time. */
-const waitSpread = 17 / 16;
+const waitSpread = 1 + waitJitterShare;
 const decoder = new TextDecoder();
 
 export class Exchange {

@@ -1,8 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
 import { allowAll } from "../acl/authorizer.ts";
+import { chunkRows } from "../lib/async/time-slicer.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { AclFilter } from "./acl-filter.ts";
-import { sliceRows, WakeGate } from "./wake-gate.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { internalNodeDump, internalServiceDump } from "../wire/rpc/dump-methods.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
@@ -92,26 +92,25 @@ test("the service list can be filtered by tag without node permissions", async (
 
 test.each([
   { hidden: -1, isFiltered: false },
-  { hidden: 2 * sliceRows, isFiltered: true },
+  { hidden: 2 * chunkRows, isFiltered: true },
   // Only the list without selectors has this row.
-  { hidden: 3 * sliceRows, isFiltered: true },
+  { hidden: 3 * chunkRows, isFiltered: true },
 ])("a long list is checked in slices; hidden row: $hidden", async ({ hidden, isFiltered }) => {
-  const clock = new ManualClock();
-  const wakeGate = new WakeGate();
-  const enter = spyOn(wakeGate, "enter");
-  const wider = Array.from({ length: 3 * sliceRows + 1 }, (_, at) => at);
-  const all = wider.slice(0, 2 * sliceRows + 1);
+  const clock = Object.assign(new ManualClock(), { slicer: { next: () => Promise.resolve() } });
+  const enter = spyOn(clock.slicer, "next");
+  const wider = Array.from({ length: 3 * chunkRows + 1 }, (_, at) => at);
+  const all = wider.slice(0, 2 * chunkRows + 1);
   const aclFilter = new AclFilter({ authorizer: { ...allowAll, isUnlimited: false }, secret: "s" });
   const may = (_: unknown, row: number): boolean => row !== hidden;
   const filtered: number[] = [];
   const filter = (row: number): boolean => filtered.push(row) > 0 && row % 2 === 0;
-  const rows = await aclFilter.slicedRows({ clock, wakeGate }, all, { may, filter, unselected: () => wider });
+  const rows = await aclFilter.slicedRows({ clock }, all, { may, filter, unselected: () => wider });
   expect(filtered).toEqual(all.filter((row) => row !== hidden));
   expect(rows).toEqual(filtered.filter((row) => row % 2 === 0));
   expect(enter.mock.calls.length).toBeGreaterThanOrEqual(3);
   expect(aclFilter.markFiltered(methods.kvsGet.reply.zero).ResultsFilteredByACLs).toBe(isFiltered);
   // Readers of the same list share its rendering.
-  expect((await aclFilter.slicedRows({ clock, wakeGate }, all, { may })) === all).toBe(!all.includes(hidden));
+  expect((await aclFilter.slicedRows({ clock }, all, { may })) === all).toBe(!all.includes(hidden));
 });
 
 test("pinned permissions outlast a change of the caller's", () => {

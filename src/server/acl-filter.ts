@@ -1,9 +1,10 @@
 /** Removes the rows that a caller may not read from a reply, and tracks `ResultsFilteredByACLs` for it. */
 import { peerAuthorizer, type Authorizer } from "../acl/authorizer.ts";
 import { visibleRows, type MayRead, type RowFilter } from "../acl/visible.ts";
+import { mapChunks } from "../lib/async/time-slicer.ts";
+import type { Clock } from "../lib/clock.ts";
 import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
-import { mapSlices, type Pacing } from "./wake-gate.ts";
 
 /** The ways in which a request narrows a list. None of them may affect `ResultsFilteredByACLs`. */
 export interface Narrowing<T> {
@@ -40,7 +41,7 @@ export class AclFilter {
 
   /** Like `rows`, and lets other requests run while it checks a long list. The permissions are those at its start. */
   async slicedRows<T>(
-    server: Pacing,
+    server: { readonly clock: Clock },
     all: readonly T[],
     { may, filter, unselected }: Narrowing<T> & { readonly may: MayRead<T> },
   ): Promise<readonly T[]> {
@@ -48,12 +49,14 @@ export class AclFilter {
     if (authorizer.isUnlimited && filter === undefined) return all;
     // Read before the first pause, so that both lists are of one state.
     const others = !authorizer.isUnlimited && this.#reportsFiltering ? unselected?.() : undefined;
-    const parts = await mapSlices(server, all, (slice) => visibleRows(authorizer, slice, { may, filter }));
+    const parts = await mapChunks(server.clock, all, (slice) =>
+      visibleRows(authorizer, slice, { may, filter }),
+    );
     const hides = parts.some((part) => part.hides);
     this.#hides ||= hides;
     if (others !== undefined)
       this.#hides ||= (
-        await mapSlices(server, others, (slice) => slice.every((row) => may(authorizer, row)))
+        await mapChunks(server.clock, others, (slice) => slice.every((row) => may(authorizer, row)))
       ).includes(false);
     return hides || filter !== undefined
       ? ([] as readonly T[]).concat(...parts.map(({ rows }) => rows))

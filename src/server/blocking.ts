@@ -5,14 +5,14 @@
  * index is never 0. A snapshot restore ends the wait regardless of indexes. An index beyond the leader's log, as from
  * before a rebuild, waits for the next change.
  */
+import { waitJitterShare } from "../domain/wait-jitter.ts";
+import { slicerOf } from "../lib/async/time-slicer.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 
-/** Jitter is at most the wait divided by this. */
-const jitterFraction = 16;
 const afterRestoreMs = 2000;
 /** Wait for an index that a restore has discarded. Not 0, since a client that never lowers its index would spin. */
 const undoneWaitMs = 100;
@@ -129,7 +129,7 @@ export async function waitForChange(
   watch: WatchSet,
   { leftMs, interrupt }: Wait,
 ): Promise<Woken> {
-  const { clock, wakeGate: gate } = server;
+  const { clock, waitingQueries } = server;
   const { scope } = caller;
   const woken = { isReleased: false, unchangedThrough: 0 };
   caller.watchToken?.(scope.cluster.recording(watch));
@@ -143,7 +143,7 @@ export async function waitForChange(
       hasFired = true;
       wake();
     });
-    const releasing = gate.onRelease(release);
+    const releasing = waitingQueries.onRelease(release);
     const interrupting = interrupt?.(release);
     return {
       [Symbol.dispose]: () => {
@@ -155,7 +155,7 @@ export async function waitForChange(
     };
   };
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  await gate.enter(clock);
+  await slicerOf(clock).next();
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;
@@ -176,7 +176,7 @@ function waitMs(server: ServerContext, options: ReadOptions): number {
   const { defaultQueryTimeMs, maxQueryTimeMs } = server.settings;
   const requestedMs = options.MaxQueryTime <= 0 ? defaultQueryTimeMs : options.MaxQueryTime / millisecondNs;
   const wait = Math.min(requestedMs, maxQueryTimeMs);
-  return wait + server.random(Math.max(1, Math.floor(wait / jitterFraction)));
+  return wait + server.random(Math.max(1, Math.floor(wait * waitJitterShare)));
 }
 
 /** Returns the server's contact with the leader. */

@@ -7,12 +7,12 @@
 import { requirePermission, permissionDenied, type Authorizer } from "../acl/authorizer.ts";
 import { reserversOf } from "../acl/reserved-checks.ts";
 import { requireServiceWrite } from "../acl/service-permissions.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getNode, getNodeById, getService } from "../state/catalog/tables.ts";
 import { foldName, isSameName } from "../state/store/fold-name.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../wire/structs/catalog.ts";
-import { sameValue } from "../state/catalog/same-rows.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 /** The node or service whose write permission governs a row. */
@@ -140,8 +140,8 @@ function changesNode(known: Node | undefined, request: RegisterRequest): boolean
     known.ID !== ID ||
     known.Address !== Address ||
     known.Datacenter !== Datacenter ||
-    !sameValue(known.TaggedAddresses, TaggedAddresses) ||
-    !sameValue(known.Meta, NodeMeta)
+    !isSameValue(known.TaggedAddresses, TaggedAddresses) ||
+    !isSameValue(known.Meta, NodeMeta)
   );
 }
 

@@ -9,9 +9,10 @@
 import { deregisterCommand } from "../fsm/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
 import { extendedTxnCommand, txnCommand } from "../fsm/txn-commands.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
-import { sameValue, uncompared } from "../state/catalog/same-rows.ts";
+import { uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
 import {
   isExtendedTxn,
@@ -108,7 +109,7 @@ export async function storeUncompared(leader: Leader, request: RegisterRequest):
 /** Returns the stored row with the listed fields copied from `given`; `undefined` if that changes nothing. */
 function amended<T extends object>(stored: T | undefined, given: T, members: Partial<T>): T | undefined {
   const names = Object.keys(members) as (keyof T)[];
-  if (stored === undefined || names.every((name) => sameValue(stored[name], given[name]))) return undefined;
+  if (stored === undefined || names.every((name) => isSameValue(stored[name], given[name]))) return undefined;
   return { ...stored, ...Object.fromEntries(names.map((name) => [name, given[name]])) };
 }
 

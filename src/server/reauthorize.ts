@@ -4,10 +4,10 @@
  * The whole endpoint runs again, so each of its permission checks applies, wherever the endpoint makes it.
  */
 import type { Authorizer } from "../acl/authorizer.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { ReadOptions } from "./blocking.ts";
-import { stateFingerprint } from "./mesh/central-config.ts";
 import type { Caller, Endpoint, ServerContext } from "./context.ts";
 
 /** Interrupts a waiting read. It never leaves `handleAuthorized`. */
@@ -55,7 +55,7 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
       };
       const before = await endpoint.handle(server, immediate, former).catch(ignoreRefusal);
       const now = await endpoint.handle(server, immediate, caller);
-      if (contentOf(now) !== contentOf(before)) return now;
+      if (!isSameValue(contentOf(now), contentOf(before))) return now;
     }
     const leftMs = Math.max(1, Math.floor(deadlineMs - clock.monotonicMs()));
     request = { ...request, MaxQueryTime: leftMs * millisecondNs };
@@ -66,6 +66,6 @@ function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof ProconsulError)) throw error;
 }
 
-function contentOf(reply: unknown): string {
-  return stateFingerprint({ ...(reply as object), LastContact: 0 });
+function contentOf(reply: unknown): object {
+  return { ...(reply as object), LastContact: 0 };
 }

@@ -5,10 +5,10 @@ import { AcquisitionGate } from "./coordination/acquisition-gate.ts";
 import { ClaimGate } from "./coordination/claim-gate.ts";
 import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
-import { WakeGate } from "./wake-gate.ts";
+import { WaitingQueries } from "./waiting-queries.ts";
 
 export interface RequestState {
-  readonly wakeGate: WakeGate;
+  readonly waitingQueries: WaitingQueries;
   readonly acquisitionGate: AcquisitionGate;
   readonly claimGate: ClaimGate;
   readonly idempotencyGate: IdempotencyGate;
@@ -20,7 +20,7 @@ export interface RequestState {
 
 export function newRequestState(): RequestState {
   return {
-    wakeGate: new WakeGate(),
+    waitingQueries: new WaitingQueries(),
     acquisitionGate: new AcquisitionGate(),
     claimGate: new ClaimGate(),
     idempotencyGate: new IdempotencyGate(),

@@ -296,7 +296,7 @@ export class Server implements RpcService {
 
   /** Ends the waiting blocking queries with their current results. Returns their number. */
   releaseQueries(): number {
-    return this.#context.wakeGate.releaseAll();
+    return this.#context.waitingQueries.releaseAll();
   }
 
   close(): void {

@@ -4,11 +4,11 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
 import { program } from "../support/program.ts";
 
 const slowMs = 180_000;
-const pollMs = 50;
 const portNames = ["http", "dns", "server", "serf-lan", "serf-wan"];
 
 interface Running extends AsyncDisposable {
@@ -38,16 +38,8 @@ function start(name: string, first: number, flags: readonly string[]): Running {
   };
 }
 
-/** Polls until the response matches. Relies on the test's timeout. */
-async function until(url: string, wanted: (text: string) => boolean): Promise<void> {
-  for (;;) {
-    const text = await fetch(url).then(
-      (response) => response.text(),
-      () => "",
-    );
-    if (wanted(text)) return;
-    await new Promise((tick) => setTimeout(tick, pollMs));
-  }
+async function awaitResponse(url: string, wanted: (text: string) => boolean): Promise<void> {
+  await until(url, async () => wanted(await (await fetch(url)).text()));
 }
 
 test(
@@ -66,16 +58,16 @@ test(
       "-retry-interval=1s",
       ...[1, 2].map((at) => `-retry-join=127.0.0.1:${gossipPort(at)}`),
     ]);
-    await until(`${client.httpUrl}/v1/agent/self`, (text) => text.includes('"client"'));
+    await awaitResponse(`${client.httpUrl}/v1/agent/self`, (text) => text.includes('"client"'));
 
     await using old = start("old", first + count, serverFlags);
     const leaderUrl = `${client.httpUrl}/v1/status/leader`;
-    await until(leaderUrl, (text) => text.includes(`:${first + count + 2}`));
+    await awaitResponse(leaderUrl, (text) => text.includes(`:${first + count + 2}`));
 
     await old.leave();
     await using next = start("next", first + 2 * count, serverFlags);
-    await until(leaderUrl, (text) => text.includes(`:${first + 2 * count + 2}`));
-    await until(`${next.httpUrl}/v1/catalog/nodes`, (text) => text.includes('"client"'));
+    await awaitResponse(leaderUrl, (text) => text.includes(`:${first + 2 * count + 2}`));
+    await awaitResponse(`${next.httpUrl}/v1/catalog/nodes`, (text) => text.includes('"client"'));
     const members = await (await fetch(`${next.httpUrl}/v1/agent/members`)).json();
     expect(members).toContainEqual(expect.objectContaining({ Name: "client", Status: 1 }));
   },

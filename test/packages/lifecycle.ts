@@ -19,6 +19,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
 import { commitTimeS } from "../../tools/packages/content.ts";
 import { findNfpm, makePackage, type Packager } from "../../tools/packages/nfpm.ts";
@@ -131,18 +132,12 @@ async function useFreePorts(system: SystemRoot): Promise<string> {
 }
 
 /** Retries until the request succeeds: a new server has no leader yet. */
-async function eventually(url: string, init?: RequestInit): Promise<string> {
-  for (;;) {
-    try {
-      const response = await fetch(url, init);
-      const text = await response.text();
-      if (response.ok) return text;
-    } catch (error) {
-      // Not listening yet.
-      if (!(error instanceof Error)) throw error;
-    }
-    await Bun.sleep(100);
-  }
+function fetchOnceReady(url: string, init?: RequestInit): Promise<string> {
+  return until(url, async () => {
+    const response = await fetch(url, init);
+    const text = await response.text();
+    return response.ok && text;
+  });
 }
 
 describe.each([...managers])("$name", (manager) => {
@@ -167,23 +162,27 @@ describe.each([...managers])("$name", (manager) => {
       const url = await useFreePorts(system);
       await serve(system, async () => {
         const headers = { "X-Consul-Token": system.read("/etc/proconsul.d/recovery.token").trim() };
-        const findings = JSON.parse(await eventually(`${url}/v1/agent/security`, { headers })) as readonly {
+        const findings = JSON.parse(
+          await fetchOnceReady(`${url}/v1/agent/security`, { headers }),
+        ) as readonly {
           readonly Open: boolean;
         }[];
         expect(findings.length).toBeGreaterThan(10);
         expect(findings.filter(({ Open }) => Open)).toEqual([]);
-        expect(await eventually(`${url}/v1/status/peers?stale`)).toMatch(/^\[\]/u);
+        expect(await fetchOnceReady(`${url}/v1/status/peers?stale`)).toMatch(/^\[\]/u);
       });
 
       const configuration = "/etc/proconsul.d/agent.hcl";
       appendFileSync(system.path(configuration), "bootstrap_expect = 1\n");
       const headers = { "X-Consul-Token": "" };
       await serve(system, async () => {
-        const token = JSON.parse(await eventually(`${url}/v1/acl/bootstrap`, { method: "PUT" })) as {
+        const token = JSON.parse(await fetchOnceReady(`${url}/v1/acl/bootstrap`, { method: "PUT" })) as {
           readonly SecretID: string;
         };
         headers["X-Consul-Token"] = token.SecretID;
-        expect(await eventually(`${url}/v1/kv/kept`, { method: "PUT", body: "yes", headers })).toBe("true");
+        expect(await fetchOnceReady(`${url}/v1/kv/kept`, { method: "PUT", body: "yes", headers })).toBe(
+          "true",
+        );
       });
 
       const secrets = system.read("/etc/proconsul.d/00-hardening.hcl");
@@ -191,7 +190,7 @@ describe.each([...managers])("$name", (manager) => {
       expect(system.read(configuration)).toContain("\nbootstrap_expect = 1\n");
       expect(system.read("/etc/proconsul.d/00-hardening.hcl")).toBe(secrets);
       await serve(system, async () => {
-        expect(await eventually(`${url}/v1/kv/kept?raw`, { headers })).toBe("yes");
+        expect(await fetchOnceReady(`${url}/v1/kv/kept?raw`, { headers })).toBe("yes");
       });
 
       manager.remove(system);
@@ -222,14 +221,14 @@ describe.each([...managers])("$name", (manager) => {
       const shipped = readFileSync(configuration);
       appendFileSync(configuration, "bootstrap_expect = 1\n");
       await serve(system, async () => {
-        expect(await eventually(`${url}/v1/kv/kept`, { method: "PUT", body: "yes" })).toBe("true");
+        expect(await fetchOnceReady(`${url}/v1/kv/kept`, { method: "PUT", body: "yes" })).toBe("true");
       });
 
       writeFileSync(configuration, shipped);
       manager.install(system, versions[1]);
       expect(existsSync(system.path("/etc/proconsul.d/00-hardening.hcl"))).toBe(false);
       await serve(system, async () => {
-        expect(await eventually(`${url}/v1/kv/kept?raw`)).toBe("yes");
+        expect(await fetchOnceReady(`${url}/v1/kv/kept?raw`)).toBe("yes");
       });
     },
     slowMs,

@@ -186,7 +186,7 @@ describe("a background-refreshed entry", () => {
 
   test("is evicted in LRU order beyond the byte limit, unless it is watched or awaited", async () => {
     const world = new World();
-    const large = { ...nodes(7), Nodes: Array.from({ length: 30 }).fill({ Notes: "x".repeat(1024 * 1024) }) };
+    const large = { ...nodes(7), Nodes: Array.from({ length: 30 }).fill({ Notes: "x".repeat(768 * 1024) }) };
     const request = ServiceSpecificRequest.make({ ServiceName: "watched", Datacenter: "dc1" });
     using watched = world.cache.follow(healthServicesCache, request, () => undefined);
     await world.answer(large);

@@ -10,6 +10,7 @@ import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { QueryTimesConfig } from "../../config/config.ts";
 import { millisecondNs } from "../../lib/duration.ts";
+import { Retention, type Reservation } from "../../lib/retention/retention.ts";
 import { CacheEntry, type EntryDeps } from "./entry.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
 import type { Confirmation, Dependency } from "../../wire/rpc/dependency.ts";
@@ -27,8 +28,8 @@ const recentMs = 1_000;
 /** Time that `getRecent` waits for that fetch. A DNS client retries after about a second. */
 const revalidateMaxMs = 500;
 const entriesMax = 10_000;
-/** Limit of the entries that are not watched. They outlive the idle time of `Retention`, so it does not count them. */
-const bytesMax = 128 * 1024 * 1024;
+/** Share of the budget for the entries that are not watched. */
+const budgetShare = 3 / 4;
 
 /** As in Consul: a burst of two and no rate limit. */
 export const defaultCacheRate: BucketOptions = { burst: 2, rate: undefined };
@@ -41,6 +42,8 @@ export interface CacheDeps extends Omit<EntryDeps, "rate" | "resized"> {
   readonly queryTimes?: QueryTimes;
   /** Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
+  /** The agent's budget. Defaults to a separate one. */
+  readonly retention?: Retention | undefined;
 }
 
 /** A response with its cache metadata. */
@@ -67,6 +70,8 @@ interface CacheSlot {
 }
 
 export class AgentCache {
+  readonly retention: Retention;
+  readonly #reservation: Reservation;
   readonly #deps: EntryDeps;
   readonly #revisions: TokenRevisions | undefined;
   readonly #queryTimes: QueryTimes;
@@ -79,7 +84,9 @@ export class AgentCache {
   #bytesBound = 0;
   #isClosed = false;
 
-  constructor({ rate, access, queryTimes, ...deps }: CacheDeps) {
+  constructor({ rate, access, queryTimes, retention = new Retention(), ...deps }: CacheDeps) {
+    this.retention = retention;
+    this.#reservation = retention.reserve(budgetShare);
     this.#queryTimes = queryTimes ?? { defaultMs: Infinity, maxMs: Infinity };
     this.#revisions = access && new TokenRevisions(access, deps.clock);
     this.#rate = rate;
@@ -225,6 +232,7 @@ export class AgentCache {
     for (const { entry } of [...this.#entries.values(), ...this.#followed.values()]) entry.end();
     this.#entries.clear();
     this.#followed.clear();
+    this.#reservation.resize(0);
   }
 
   /** Only a blocking query ends with the response that it found. Any other request waits for its fetch. */
@@ -301,16 +309,25 @@ export class AgentCache {
    */
   #resized(deltaBytes: number): void {
     this.#bytesBound += Math.max(0, deltaBytes);
-    if (this.#bytesBound <= bytesMax) return;
-    this.#bytesBound = 0;
-    for (const { entry } of this.#entries.values()) this.#bytesBound += entry.bytes;
+    // The sweep corrects the bound, which includes the growth of watched entries.
+    this.#sweepLater();
+    const { bytesMax } = this.#reservation;
+    if (this.#bytesBound <= bytesMax) return this.#reservation.resize(this.#bytesBound);
+    this.#bytesBound = this.#sumBytes();
     for (const [key, { entry }] of this.#entries) {
       if (this.#bytesBound <= (bytesMax / 8) * 7) break;
       if (entry.isAwaited) continue;
       this.#bytesBound -= entry.bytes;
       this.#remove(key, entry);
     }
+    this.#reservation.resize(this.#bytesBound);
     this.#deps.metrics.gauge("cache.entries_count", this.size);
+  }
+
+  #sumBytes(): number {
+    let bytes = 0;
+    for (const { entry } of this.#entries.values()) bytes += entry.bytes;
+    return bytes;
   }
 
   #remove(key: string, entry: AnyEntry): void {
@@ -324,6 +341,7 @@ export class AgentCache {
     this.#sweeping ??= this.#deps.clock.after(sweepMs, () => {
       this.#sweeping = undefined;
       this.#evict();
+      this.#reservation.resize((this.#bytesBound = this.#sumBytes()));
       if (this.#entries.size > 0) this.#sweepLater();
     });
   }

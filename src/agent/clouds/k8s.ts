@@ -3,6 +3,7 @@
  *
  * Sources: the Kubernetes API reference (list pods); Consul's cloud auto-join documentation.
  */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { renderHostPort } from "../../lib/ip.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
@@ -35,8 +36,8 @@ export const discoverK8s: Discover = async (setting, host) => {
 };
 
 function booleanOf(text: string): boolean {
-  if (text === "" || /^(?:0|f|F|false|False|FALSE)$/u.test(text)) return false;
-  if (/^(?:1|t|T|true|True|TRUE)$/u.test(text)) return true;
+  const value = text === "" ? false : parseGoBool(text);
+  if (value !== undefined) return value;
   throw new DiscoveryError(
     `host_network must be boolean value: strconv.ParseBool: parsing ${quoteGo(text)}: invalid syntax`,
   );

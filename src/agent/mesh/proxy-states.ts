@@ -8,10 +8,9 @@ import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceOf, qualifiedId } from "../../domain/namespaces.ts";
 import { qualify } from "../../domain/qualified-name.ts";
-import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Log } from "../../lib/log.ts";
+import type { RetainedMap } from "../../lib/retention/retention.ts";
 import type { ProxyQuery, ProxyState, ProxyStates } from "../../mesh/proxy-state.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
 import { UnknownProxyError } from "../../mesh/unknown-proxy.ts";
@@ -44,8 +43,6 @@ export interface ProxyStatesDeps extends IntentionSettings {
   readonly leaves: Pick<LeafCertificates, "get">;
   readonly state: LocalState;
   readonly advertiseAddress: string;
-  /** Calls `run` after pending I/O has been handled. */
-  defer(run: () => void): void;
   exposedChecks(serviceId: string): readonly CheckType[];
   /** Resolves tokens. Absent if ACLs are disabled. */
   readonly access: Access | undefined;
@@ -54,9 +51,6 @@ export interface ProxyStatesDeps extends IntentionSettings {
   /** Limits the streams of proxies that are not registered locally. Default: no limit. */
   readonly streamLimiter?: XdsStreamLimiter | undefined;
 }
-
-/** Time slice for rebuilding states, so that a change affecting all proxies does not starve other requests. */
-const roundMs = 2;
 
 /** Interval for re-authorizing an idle stream. Source: the default of Consul's xDS server. */
 const reauthorizeMs = 300_000;
@@ -69,20 +63,16 @@ function withDefaults(read: ReadSource, sources: Sources, service: NodeService):
 
 const localKey = ({ id, namespace = "" }: ProxyQuery): string => qualifiedId(namespace, id);
 
-/** Evicted sources are simply recreated. */
-const tokensMax = 1_000;
-
 export class AgentProxyStates implements ProxyStates {
   readonly #deps: ProxyStatesDeps;
   /** By token. Proxies with the same token share their sources. */
-  readonly #sources = new Map<string, Sources>();
+  readonly #sources: RetainedMap<string, Sources>;
   readonly #derived = new DerivedUpstreams();
-  readonly #turns: TimeSlicer;
   readonly #proxies = new Map<string, { readonly proxy: WatchedProxy; readers: number }>();
 
   constructor(deps: ProxyStatesDeps) {
     this.#deps = deps;
-    this.#turns = new TimeSlicer({ ...deps, roundMs });
+    this.#sources = deps.cache.retention.map();
   }
 
   /** Number of proxies with a stream. */
@@ -168,7 +158,7 @@ export class AgentProxyStates implements ProxyStates {
     // The rest of the proxy works, so this log line is the only trace of the missing part.
     const lacks = (reason: string): void =>
       log.warn("failed to fetch part of a proxy's configuration", { proxy: query.id, reason });
-    return new WatchedProxy({ clock, turns: this.#turns, lacks }, (read) => this.#make(read, query));
+    return new WatchedProxy({ clock, lacks }, (read) => this.#make(read, query));
   }
 
   /** A server also serves agentless proxies, some of which claim the server's own node. */
@@ -188,8 +178,8 @@ export class AgentProxyStates implements ProxyStates {
     if (namespaceOf(registration.service) !== (query.namespace ?? ""))
       throw new UnknownProxyError(`no proxy with the id ${JSON.stringify(query.id)} is registered`);
     const { token } = registration;
-    if (!this.#sources.has(token) && this.#sources.size >= tokensMax) this.#sources.clear();
-    const sources = getOrCreate(this.#sources, token, () => new Sources(this.#deps, token));
+    let sources = this.#sources.get(token);
+    if (sources === undefined) this.#sources.set(token, (sources = new Sources(this.#deps, token)));
     const service = isLocal ? registration.service : withDefaults(read, sources, registration.service);
     if (service === undefined) return undefined;
     return stateOf({

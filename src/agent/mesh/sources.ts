@@ -3,6 +3,7 @@ import { joinName, localName, namespacePart, spelledNamespace } from "../../doma
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pause } from "../../lib/async/pause.ts";
+import type { RetainedMap } from "../../lib/retention/retention.ts";
 import type { ServiceConfigQuery } from "../../mesh/service-config/resolve.ts";
 import {
   type CacheableRequest,
@@ -41,7 +42,6 @@ import { keyOf, type AgentCache } from "../cache/cache.ts";
 import type { LeafCertificates, LeafSubject } from "../leaf-certificates/leaf-certificates.ts";
 import { cachedSource } from "./cached-source.ts";
 import type { Source } from "./dependencies.ts";
-import { SourceCache } from "./source-cache.ts";
 import { mapped } from "./mapped.ts";
 import { PeerSources } from "./peer-sources.ts";
 import { polled } from "./polled.ts";
@@ -59,7 +59,7 @@ export interface InstancesQuery {
 }
 
 export interface SourceDeps {
-  readonly cache: Pick<AgentCache, "follow" | "get">;
+  readonly cache: Pick<AgentCache, "follow" | "get" | "retention">;
   readonly leaves: Pick<LeafCertificates, "get">;
   readonly clock: Clock;
   readonly nodeName: string;
@@ -78,12 +78,14 @@ const pollNs = pollMs * millisecondNs;
 export class Sources {
   readonly #deps: SourceDeps;
   readonly #token: string;
-  readonly #known = new SourceCache();
+  /** A proxy rereads all its sources on each change, and many proxies share them. */
+  readonly #known: RetainedMap<string, Source<unknown>>;
   readonly peers: PeerSources;
 
   constructor(deps: SourceDeps, token: string) {
     this.#deps = deps;
     this.#token = token;
+    this.#known = deps.cache.retention.map();
     this.peers = new PeerSources(deps.cache, this.#common());
   }
 
@@ -156,7 +158,7 @@ export class Sources {
   }
 
   chain(service: string, options: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
-    return this.#known.get(JSON.stringify([service, options]), () => {
+    return this.#shared(JSON.stringify([service, options]), () => {
       const request = DiscoveryChainRequest.make({ ...this.#common(), ...options, Name: localName(service) });
       return mapped(
         this.#cachedSource(discoveryChainCache, request, service),
@@ -167,7 +169,7 @@ export class Sources {
 
   instances(query: InstancesQuery): Source<readonly CheckServiceNode[]> {
     const { service, datacenter, filter, isConnect = true, peer = "" } = query;
-    return this.#known.get(JSON.stringify([service, datacenter, filter, isConnect, peer]), () => {
+    return this.#shared(JSON.stringify([service, datacenter, filter, isConnect, peer]), () => {
       const request = ServiceSpecificRequest.make({
         ...this.#common(),
         Datacenter: datacenter,
@@ -256,6 +258,12 @@ export class Sources {
       return last?.join() === found.join() ? last : found;
     };
     return { key: "datacenters", hold: (changed) => polled(clock, next, changed) };
+  }
+
+  #shared<R>(name: string, make: () => Source<R>): Source<R> {
+    let source = this.#known.get(name) as Source<R> | undefined;
+    if (source === undefined) this.#known.set(name, (source = make()), name.length);
+    return source;
   }
 
   #common(): { readonly Datacenter: string; readonly Token: string } {

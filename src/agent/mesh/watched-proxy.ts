@@ -1,7 +1,7 @@
 /** Maintains the state of one proxy with active streams, and notifies its readers. */
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { TimeSlicer } from "../../lib/async/time-slicer.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { Dependencies, type ReadSource, type Outcome } from "./dependencies.ts";
 
@@ -15,15 +15,12 @@ const pendingTimeoutMs = 10_000;
 
 export interface WatchedProxyDeps {
   readonly clock: Clock;
-  /** Scheduler shared by all proxies. */
-  readonly turns: TimeSlicer;
   /** Called when a state is published without a part that was denied. */
   lacks(reason: string): void;
 }
 
 export class WatchedProxy implements Disposable {
   readonly #clock: Clock;
-  readonly #turns: TimeSlicer;
   readonly #make: (read: ReadSource) => ProxyState | undefined;
   readonly #dependencies = new Dependencies(() => this.#changed());
   readonly #readers = new Set<() => void>();
@@ -39,9 +36,8 @@ export class WatchedProxy implements Disposable {
   /** Last reported reason for an incomplete state. */
   #gap: string | undefined;
 
-  constructor({ clock, turns, lacks }: WatchedProxyDeps, make: (read: ReadSource) => ProxyState | undefined) {
+  constructor({ clock, lacks }: WatchedProxyDeps, make: (read: ReadSource) => ProxyState | undefined) {
     this.#clock = clock;
-    this.#turns = turns;
     this.#lacks = lacks;
     this.#make = make;
     this.#evaluate();
@@ -73,10 +69,12 @@ export class WatchedProxy implements Disposable {
     // No delay for the first state: each step reveals more sources to fetch.
     const delayMs = this.#state === undefined ? 0 : coalesceMs;
     this.#coalesceTimer ??= this.#clock.after(delayMs, () => {
-      void this.#turns.next().then(() => {
-        this.#coalesceTimer = undefined;
-        if (!this.#isOver) this.#evaluate();
-      });
+      void slicerOf(this.#clock)
+        .next()
+        .then(() => {
+          this.#coalesceTimer = undefined;
+          if (!this.#isOver) this.#evaluate();
+        });
     });
   }
 

@@ -55,7 +55,7 @@ function routerOf(
       requests.push(server.name);
       return Promise.resolve(!deaf.includes(server.name));
     },
-    // Appends new servers and makes shuffling a no-op.
+    // Appends new servers and makes a shuffle move the last one to the front.
     random: (limit) => limit - 1,
     clock,
     log: silentLog,
@@ -105,14 +105,14 @@ describe("the server list", () => {
 
 describe("rebalancing", () => {
   test("runs every two to three minutes and puts a healthy server first", async () => {
-    const { router, clock, requests } = routerOf(["s1", "s2", "s3"], ["s1"]);
+    const { router, clock, requests } = routerOf(["s1", "s2", "s3"], ["s3"]);
     await clock.pass(179_000);
     expect(requests).toEqual([]);
     await clock.pass(1_000);
-    expect(requests).toEqual(["s1", "s2"]);
-    expect(names(router)).toEqual(["s2", "s1", "s3"]);
+    expect(requests).toEqual(["s3", "s1"]);
+    expect(names(router)).toEqual(["s1", "s3", "s2"]);
     await clock.pass(180_000);
-    expect(requests).toEqual(["s1", "s2", "s2"]);
+    expect(requests).toEqual(["s3", "s1", "s2"]);
     router[Symbol.dispose]();
     expect(clock.timerCount).toBe(0);
   });

@@ -6,6 +6,7 @@
  * manager.
  */
 import type { Clock } from "../../lib/clock.ts";
+import { shuffled } from "../../lib/collections/shuffled.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
@@ -141,12 +142,7 @@ export class Router implements Disposable {
   }
 
   #shuffled(): ServerInfo[] {
-    const order = [...this.#servers];
-    for (let i = order.length - 1; i > 0; i -= 1) {
-      const j = this.#deps.random(i + 1);
-      [order[i], order[j]] = [order[j] as ServerInfo, order[i] as ServerInfo];
-    }
-    return order;
+    return [...shuffled(this.#servers, this.#deps.random)];
   }
 
   #arm(): Disposable {

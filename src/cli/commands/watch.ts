@@ -3,7 +3,7 @@ import type { HttpClient } from "../../client/http/http-client.ts";
 import { statusLeader } from "../../client/operator/status.ts";
 import { watchSource } from "../../client/watch/watch-source.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { parseGoBool } from "../../lib/go/flags.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { logTimeNow, textLogTime } from "../../lib/log-time.ts";
 import { runWatch, type WatchView } from "../../domain/watches/watch-plan.ts";

@@ -7,7 +7,7 @@
 import type { Environment } from "../../lib/environment.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
-import { parseGoBool } from "../../lib/go/flags.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { isLeftoverFile } from "../../lib/leftover-file.ts";
 import { parseCertificateFile, parseKeyFile } from "../../lib/tls/pem-file.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";

@@ -6,6 +6,7 @@
  */
 import { lacksUnit, missingUnitText } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { parseGoDurationMs, renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import type { KeyKind } from "../../wire/x509/keys.ts";
@@ -113,7 +114,7 @@ export class CaSettingsReader {
 
   flag(name: CaSetting): boolean {
     const value = this.#values[name] ?? false;
-    if (typeof value === "string") return ["1", "t", "T", "true", "TRUE", "True"].includes(value);
+    if (typeof value === "string") return parseGoBool(value) ?? false;
     if (typeof value === "object") throw wrong(name, "true or false");
     return Boolean(value);
   }

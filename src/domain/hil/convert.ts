@@ -3,6 +3,7 @@
  *
  * Source: HIL's built-in functions, whose names appear in its error messages, and Go's strconv.
  */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { HilError, type HilValue } from "./parse.ts";
@@ -83,8 +84,8 @@ function parseFloat64(text: string): number {
 }
 
 function parseBool(text: string): boolean {
-  if (["1", "t", "T", "TRUE", "true", "True"].includes(text)) return true;
-  if (["0", "f", "F", "FALSE", "false", "False"].includes(text)) return false;
+  const value = parseGoBool(text);
+  if (value !== undefined) return value;
   throw failed("StringToBool/ParseBool", text, "invalid syntax");
 }
 

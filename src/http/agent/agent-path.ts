@@ -1,6 +1,6 @@
 /** Helpers shared by the agent routes. */
 import { ProconsulError } from "../../lib/errors.ts";
-import { parseBool } from "../request-fields.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { plainResponse } from "../respond.ts";
 import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 
@@ -13,7 +13,7 @@ export function done(): HttpResponse {
 export function enableParam(request: RoutedRequest): boolean {
   if (!request.query.has("enable")) throw new HttpError(400, "Missing value for enable");
   const text = request.query.get("enable");
-  const isEnabled = parseBool(text);
+  const isEnabled = parseGoBool(text);
   if (isEnabled !== undefined) return isEnabled;
   throw new HttpError(400, `Invalid value for enable: ${JSON.stringify(text)}`);
 }

@@ -1,4 +1,5 @@
 /** `/v1/health/…`. Source: Consul's HTTP API. */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { healthApi } from "../../wire/api/catalog.ts";
 import { healthServicesCache } from "../../wire/rpc/cache-types.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -12,9 +13,6 @@ import { listResponse } from "../list-response.ts";
 import { metaHeaders } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-
-const trueTexts = ["", "1", "t", "T", "true", "TRUE", "True"];
-const falseTexts = ["0", "f", "F", "false", "FALSE", "False"];
 
 type InstanceKind = "service" | "connect" | "ingress";
 
@@ -64,8 +62,8 @@ function withoutHeaders(error: unknown): never {
 function passingOnly({ query }: RoutedRequest, meta: Parameters<typeof metaHeaders>[0]): boolean {
   if (!query.has("passing")) return false;
   const text = query.get("passing");
-  if (trueTexts.includes(text)) return true;
-  if (falseTexts.includes(text)) return false;
+  const value = text === "" || parseGoBool(text);
+  if (value !== undefined) return value;
   throw new HttpError(400, "Invalid value for ?passing", metaHeaders(meta));
 }
 

@@ -1,4 +1,5 @@
 /** `/v1/query`: prepared queries. Messages, statuses and headers match Consul. */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { parseIp, renderIp } from "../../lib/ip.ts";
 import { preparedQueryCache } from "../../wire/rpc/cache-types.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -12,7 +13,7 @@ import {
   PreparedQueryExecuteResponse,
   type PreparedQueryRequest,
 } from "../../wire/structs/prepared-query.ts";
-import { decodeStrictly, parseBool, pathSuffix } from "../request-fields.ts";
+import { decodeStrictly, pathSuffix } from "../request-fields.ts";
 import { callCached, callServer, sourceOf } from "./discovery.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
@@ -76,7 +77,7 @@ function limitOf({ query }: RoutedRequest): number {
 
 function connectOf({ query }: RoutedRequest): boolean {
   const text = query.get("connect");
-  const isConnect = text === "" ? false : parseBool(text);
+  const isConnect = text === "" ? false : parseGoBool(text);
   if (isConnect !== undefined) return isConnect;
   const parsing = `strconv.ParseBool: parsing ${quoteGo(text)}: invalid syntax`;
   throw new HttpError(500, `Error parsing 'connect' value: ${parsing}`);

@@ -4,6 +4,7 @@
  * One write joins the queue, and blocking queries follow it. They are retried during a change of leader. A last
  * write pauses the waiter, so the log decides between the grant and the timeout.
  */
+import { waitJitterShare } from "../../domain/wait-jitter.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -20,8 +21,7 @@ import { isNamespaceGone } from "../../domain/namespaces.ts";
 /** Bounds the time that a query stays at a server that was cut off from the others. */
 const queryMsMax = 5000;
 const retryMs = 250;
-/** Servers add up to 1/16 to a query's wait. */
-const withoutJitter = 16 / 17;
+const withoutJitter = 1 / (1 + waitJitterShare);
 
 export interface WaitDeps {
   readonly rpc: Rpc;

@@ -2,6 +2,7 @@
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { qualify } from "../../domain/qualified-name.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -28,7 +29,7 @@ import { callServer } from "../catalog/discovery.ts";
 import { agentNamespace } from "../namespaces/agent-namespace.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf, waitParams } from "../read-params.ts";
-import { parseBool, pathSuffix } from "../request-fields.ts";
+import { pathSuffix } from "../request-fields.ts";
 import { jsonResponse, parseJson, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -56,7 +57,7 @@ async function roots(agent: Agent, request: RoutedRequest, context: HttpContext)
 
 function pemWanted({ query }: RoutedRequest): boolean {
   const text = query.get("pem");
-  const isPem = text === "" ? false : parseBool(text);
+  const isPem = text === "" ? false : parseGoBool(text);
   if (isPem !== undefined) return isPem;
   throw new HttpError(400, "The 'pem' query parameter must be a boolean value");
 }

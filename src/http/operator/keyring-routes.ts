@@ -1,10 +1,11 @@
 /** `/v1/operator/keyring`: manages the gossip encryption keys of all pools. Source: Consul's HTTP API. */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { keyringApi } from "../../wire/api/cluster.ts";
 import { internalKeyringOperation } from "../../wire/rpc/gossip-methods.ts";
 import { list, ptr } from "../../wire/schema/collections.ts";
 import { KeyringBody, KeyringOperationRequest, KeyringResponse } from "../../wire/structs/gossip.ts";
 import { tokenOf } from "../read-params.ts";
-import { decodeStrictly, parseBool } from "../request-fields.ts";
+import { decodeStrictly } from "../request-fields.ts";
 import { jsonResponse, parseJson, plainResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -53,7 +54,7 @@ function relayFactorOf({ query }: RoutedRequest): number | undefined {
 function localOnlyOf({ query }: RoutedRequest, operation: KeyringOperation): boolean | undefined {
   const text = query.get("local-only");
   if (text === "") return undefined;
-  const isTrue = parseBool(text);
+  const isTrue = parseGoBool(text);
   if (isTrue === undefined) {
     const reason = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
     throw new HttpError(400, `Error parsing local-only: ${reason}`);

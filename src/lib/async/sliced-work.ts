@@ -4,8 +4,10 @@
  *     first slice (synchronous) ─▶ other events ─▶ next slice ─▶ … ─▶ result
  */
 import type { Clock } from "../clock.ts";
+import { slicerOf } from "./time-slicer.ts";
 
-const sliceMs = 2;
+/** Length of one turn of a computation, which is one step of the slicer. */
+const turnMs = 2;
 
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */
 export type SlicedWork<T> = Generator<undefined, T, undefined>;
@@ -52,8 +54,9 @@ export class SlicedResult<T> {
   }
 
   async #finish(): Promise<T> {
+    const slicer = slicerOf(this.#clock);
     while (this.now === undefined) {
-      await new Promise<void>((resolve) => void this.#clock.after(0, resolve));
+      await slicer.next();
       this.now = turn(this.#clock, this.#work);
     }
     for (const use of this.#listeners.splice(0)) use(this.now.value);
@@ -62,7 +65,7 @@ export class SlicedResult<T> {
 }
 
 function turn<T>(clock: Clock, work: SlicedWork<T>): { readonly value: T } | undefined {
-  const endMs = clock.monotonicMs() + sliceMs;
+  const endMs = clock.monotonicMs() + turnMs;
   do {
     const step = work.next();
     if (step.done === true) return { value: step.value };

@@ -1,33 +1,82 @@
-import type { Clock } from "../clock.ts";
+/**
+ * Runs the steps of all long work in slices, with I/O in between: woken queries, joins, renderings, searches, rule
+ * compilations and proxy updates. They share one slice, so together they hold the event loop no longer than one does.
+ *
+ * One change may wake twenty thousand queries. Running them together would cost the server its leadership.
+ */
+import type { Clock, Slicer } from "../clock.ts";
 
-export interface TimeSlicerOptions {
-  readonly clock: Clock;
-  /** Calls `run` in the next event loop iteration. */
-  defer(run: () => void): void;
-  /** Time slice after which the next step yields to the event loop. 0 yields before every step. */
-  readonly roundMs: number;
+/** One query of a large service takes as long as a thousand small ones, so a slice is limited in time. */
+const sliceMs = 4;
+/** Limits a slice whose steps await something before they spend their time. */
+const stepsMax = 256;
+/** Microtasks between two releases. A step that needs more is still charged, only to a later release. */
+const headStartCount = 4;
+
+export class TimeSlicer implements Slicer {
+  readonly #clock: Clock;
+  /** The steps released since the event loop last ran its timers. */
+  #slice: { readonly endMs: number; count: number } | undefined;
+  #isReleasing = false;
+  readonly #waiting = new Set<() => void>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  next(): Promise<void> {
+    const turn = new Promise<void>((resolve) => void this.#waiting.add(resolve));
+    if (!this.#isReleasing) void this.#release();
+    return turn;
+  }
+
+  async #release(): Promise<void> {
+    const clock = this.#clock;
+    this.#isReleasing = true;
+    for (const proceed of this.#waiting) {
+      const slice = (this.#slice ??= { endMs: clock.monotonicMs() + sliceMs, count: 0 });
+      if (slice.count === 0) clock.after(0, () => this.#endSlice());
+      if (slice.count >= stepsMax || (slice.count > 0 && clock.monotonicMs() >= slice.endMs)) break;
+      slice.count += 1;
+      this.#waiting.delete(proceed);
+      proceed();
+      // Lets the step get ahead, so that the clock shows its cost before many more have started.
+      for (let count = 0; count < headStartCount; count += 1) await Promise.resolve();
+    }
+    this.#isReleasing = false;
+  }
+
+  #endSlice(): void {
+    this.#slice = undefined;
+    if (!this.#isReleasing) void this.#release();
+  }
 }
 
-/** Cooperative scheduler for long tasks. All tasks share one time slice, so requests are not starved. */
-export class TimeSlicer {
-  readonly #options: TimeSlicerOptions;
-  #last: Promise<void> = Promise.resolve();
-  #roundStartMs = Number.NEGATIVE_INFINITY;
+/** Returns the clock with the slicer of its event loop. */
+export function withSlicer(clock: Clock): Clock {
+  return { ...clock, slicer: new TimeSlicer(clock) };
+}
 
-  constructor(options: TimeSlicerOptions) {
-    this.#options = options;
-  }
+/** Returns the slicer of the clock's event loop, or a new one if the clock has none. */
+export function slicerOf(clock: Clock): Slicer {
+  return clock.slicer ?? new TimeSlicer(clock);
+}
 
-  /** Resolves when the next step may run. */
-  next(): Promise<void> {
-    this.#last = this.#last.then(() => this.#nextRound());
-    return this.#last;
-  }
+/** Rows that take about a millisecond to check or filter. */
+export const chunkRows = 512;
 
-  async #nextRound(): Promise<void> {
-    const { clock, defer, roundMs } = this.#options;
-    if (clock.monotonicMs() - this.#roundStartMs < roundMs) return;
-    await new Promise<void>((resolve) => defer(resolve));
-    this.#roundStartMs = clock.monotonicMs();
+/** Calls `map` for each chunk of a list. Those of a long list are steps of the slicer. */
+export async function mapChunks<T, U>(
+  clock: Clock,
+  rows: readonly T[],
+  map: (chunk: readonly T[]) => U,
+): Promise<U[]> {
+  if (rows.length <= chunkRows) return [map(rows)];
+  const slicer = slicerOf(clock);
+  const results: U[] = [];
+  for (let at = 0; at < rows.length; at += chunkRows) {
+    await slicer.next();
+    results.push(map(rows.slice(at, at + chunkRows)));
   }
+  return results;
 }

@@ -1,7 +1,7 @@
 /** Compares immutable data by content. Shared parts cost one comparison, so two joins of the same rows are cheap. */
 import { sameBytes } from "../bytes/same-bytes.ts";
 
-/** Compares primitives, byte arrays, arrays and plain objects. Members under symbols are ignored. */
+/** Compares primitives, byte arrays, arrays and plain objects. `null` differs from empty. Symbol keys are ignored. */
 export function isSameValue(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -15,7 +15,7 @@ export function isSameValue(a: unknown, b: unknown): boolean {
   const [left, right] = [a as Readonly<Record<string, unknown>>, b as Readonly<Record<string, unknown>>];
   let unmatchedCount = 0;
   for (const name in left) {
-    if (!(name in right) || !isSameValue(left[name], right[name])) return false;
+    if (!Object.hasOwn(right, name) || !isSameValue(left[name], right[name])) return false;
     unmatchedCount += 1;
   }
   for (const _ in right) unmatchedCount -= 1;

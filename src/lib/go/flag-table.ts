@@ -6,7 +6,8 @@
  */
 import { must } from "../assert.ts";
 import { ProconsulError } from "../errors.ts";
-import { badFlagValue, parseGoBool, readFlagWords } from "./flags.ts";
+import { parseGoBool } from "./bool.ts";
+import { badFlagValue, readFlagWords } from "./flags.ts";
 import { parseGoDuration, renderGoDuration } from "./duration.ts";
 import { uint64Max } from "./integers.ts";
 

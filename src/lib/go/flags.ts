@@ -9,6 +9,7 @@ import { escapeInline } from "../text/characters.ts";
 import { ProconsulError } from "../errors.ts";
 import { suggestWord } from "../text/near-word.ts";
 import { hidden, isSecret } from "../text/secret-text.ts";
+import { parseGoBool } from "./bool.ts";
 
 /** An invalid command line. The message matches Go's, without the usage text. */
 export class FlagError extends ProconsulError {
@@ -34,15 +35,6 @@ export class UnknownFlagError extends FlagError {
     this.meant = meant;
     this.flagName = name;
   }
-}
-
-const goTrue: ReadonlySet<string> = new Set(["1", "t", "T", "TRUE", "true", "True"]);
-const goFalse: ReadonlySet<string> = new Set(["0", "f", "F", "FALSE", "false", "False"]);
-
-/** Go's `strconv.ParseBool`; `undefined` for anything else. */
-export function parseGoBool(text: string): boolean | undefined {
-  if (goTrue.has(text)) return true;
-  return goFalse.has(text) ? false : undefined;
 }
 
 /** Splits `-name` or `-name=value`. */

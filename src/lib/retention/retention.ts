@@ -51,6 +51,13 @@ export interface RetainedMap<K, V> {
   clear(): void;
 }
 
+/** A part of the budget for a cache that evicts by its own rules, because it must outlast an outage of the servers. */
+export interface Reservation {
+  readonly bytesMax: number;
+  /** Reports the cache's size. The maps use whatever it leaves, so this may evict their entries. */
+  resize(bytes: number): void;
+}
+
 export class Retention {
   readonly #bytesMax: number;
   readonly #entries: Entry[] = [];
@@ -111,6 +118,19 @@ export class Retention {
       delete: remove,
       clear: () => {
         for (const key of entries.keys()) remove(key);
+      },
+    };
+  }
+
+  /** Lets a cache use up to `share` of the budget. An agent's shares add up to at most 1. */
+  reserve(share: number): Reservation {
+    let reserved = 0;
+    return {
+      bytesMax: this.#bytesMax * share,
+      resize: (bytes) => {
+        this.#bytes += bytes - reserved;
+        reserved = bytes;
+        this.#evict(undefined);
       },
     };
   }
@@ -178,13 +198,17 @@ export class Retention {
   #charge(entry: Entry, bytes: number): void {
     entry.bytes += bytes;
     this.#bytes += bytes;
+    this.#evict(entry);
+  }
+
+  #evict(spared: Entry | undefined): void {
     while (this.#bytes > this.#bytesMax && this.#entries.length > 1) {
       let oldest: Entry | undefined;
       for (let count = 0; count < evictionSampleCount; count += 1) {
         // Park and Miller's generator: eviction must repeat in the simulator.
         this.#seed = (this.#seed * 48_271) % 0x7fff_ffff;
         const other = this.#entries[this.#seed % this.#entries.length] as Entry;
-        if (other !== entry && other.usedAt < (oldest?.usedAt ?? Infinity)) oldest = other;
+        if (other !== spared && other.usedAt < (oldest?.usedAt ?? Infinity)) oldest = other;
       }
       oldest?.remove();
     }

@@ -5,6 +5,7 @@ import { Router } from "../../agent/servers/router.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Log } from "../../lib/log.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { ClientRpc } from "../../rpc/client-rpc.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { replicaTimeoutMs } from "../../rpc/replica-reads.ts";
@@ -32,6 +33,7 @@ import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
   readonly configured?: AutoConfigResponse;
+  readonly retention?: Retention;
 }
 
 /** Rejects when the gossip address cannot be bound. */
@@ -44,7 +46,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const lan = await openLanPool(deps);
   const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
-  const pool = new RpcPool({ net, clock, defer }, clientPoolOptions);
+  const pool = new RpcPool({ net, clock, defer, retention: deps.retention }, clientPoolOptions);
   const grpc = lazyGrpcCaller(net);
   const following = trackServerFailures({ pool, grpc }, lan);
   const router = new Router({
@@ -83,7 +85,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
       : undefined;
   return {
     rpc,
-    ...withRecorder(clientAccess({ config, clock, log }, rpc), clock),
+    ...withRecorder(clientAccess(deps, rpc), clock),
     snapshots: routedSnapshots(
       new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs }),
       (transfer) => ungated.transfer(transfer),

@@ -12,7 +12,7 @@ import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { ProxyStates } from "../../mesh/proxy-state.ts";
-import { afterIo, systemClock } from "../../runtime/clock.ts";
+import { systemClock } from "../../runtime/clock.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import type { AgentCore } from "../agent-core.ts";
@@ -133,7 +133,6 @@ function proxyStatesOf({ config: { dns }, core, agent, log }: ClientListenerDeps
     leaves,
     state,
     advertiseAddress,
-    defer: afterIo,
     exposedChecks: (serviceId) => agent.registrar.exposedChecks(serviceId),
     access,
     intentionPolicy: settings.intentionPolicy,

@@ -30,7 +30,14 @@ export function serverAccess(
   const remote =
     settings &&
     primary &&
-    new RemoteAccess({ rpc: primary, clock, log: log.named("acl"), settings, role: "server" });
+    new RemoteAccess({
+      rpc: primary,
+      clock,
+      log: log.named("acl"),
+      settings,
+      role: "server",
+      retention: store.retention,
+    });
   const writing = primary && new WriteThrough({ primary, clock, onAclWrite: () => remote?.invalidate() });
   const secondary = writing && {
     primary: writing,

@@ -111,7 +111,10 @@ async function assemble(
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
   const defer = deps.host?.defer ?? afterIo;
-  const pool = new RpcPool({ net, clock, defer, byName: federation?.byName }, serverPoolOptions);
+  const pool = new RpcPool(
+    { net, clock, defer, byName: federation?.byName, retention: deps.retention },
+    serverPoolOptions,
+  );
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
     pool.close();

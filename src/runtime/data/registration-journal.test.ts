@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";
+import { until } from "../testing/until.ts";
 import { openRegistrationJournal, type RegistrationJournal } from "./registration-journal.ts";
 import type { PendingWrites } from "./write-batcher.ts";
 
@@ -57,17 +58,16 @@ class Rig {
 
 const change = (name: string, text?: string): PendingWrites => new Map([[name, text]]);
 
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await settled();
-}
-
 test("writes the files soon, and then replays nothing over an operator's edit", async () => {
   const rig = new Rig();
   const journal = await rig.open();
   expect(readdirSync(rig.dataDir)).toEqual([]);
   await journal.append(change("web", "one"));
   rig.clock.advance(50);
-  await until(() => readFileSync(join(rig.dataDir, "registrations-a.journal"), "utf8").trim() === "");
+  await until(
+    "the file operations",
+    () => readFileSync(join(rig.dataDir, "registrations-a.journal"), "utf8").trim() === "",
+  );
   expect(rig.files.get("web")).toBe("one");
   rig.files.delete("web");
   expect(await rig.killed().restarted()).toEqual({});
@@ -84,11 +84,11 @@ test("changes during a checkpoint wait longer for the next one", async () => {
   rig.clock.advance(50);
   await journal.append(change("web", "two"));
   gate.resolve();
-  await until(() => rig.clock.timerCount > 0);
+  await until("the file operations", () => rig.clock.timerCount > 0);
   await rig.clock.pass(249);
   expect(rig.files.get("web")).toBe("one");
   rig.clock.advance(1);
-  await until(() => rig.files.get("web") === "two");
+  await until("the file operations", () => rig.files.get("web") === "two");
   await journal.close();
 });
 
@@ -147,7 +147,7 @@ test("a file that cannot be written is reported, delays no other, and stays in t
   rig.broken.add("web");
   await journal.append(change("web", "one"));
   rig.clock.advance(50);
-  await until(() => rig.errors.length > 0);
+  await until("the file operations", () => rig.errors.length > 0);
   expect(rig.errors).toEqual([{ files: 1, error: "EACCES: web" }]);
   await journal.append(change("db", "two"));
   await journal.close();
@@ -224,7 +224,7 @@ test("starts although the text of a stale record has a valid checksum at a page 
   const journal = await rig.open();
   const checkpoint = async (name: string): Promise<void> => {
     // The next checkpoint is scheduled only once the previous one has ended.
-    await until(() => {
+    await until("the file operations", () => {
       rig.clock.advance(250);
       return readFileSync(join(rig.dataDir, name), "utf8").startsWith(" ");
     });

@@ -1,6 +1,6 @@
 import { parseAddress } from "../../client/http/address.ts";
 import type { HttpEndpoint } from "../../client/http/transport.ts";
-import { parseGoBool } from "../../lib/go/flags.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 import type { ConsulOptions } from "../options.ts";
 import { variable } from "../runtime.ts";
 

@@ -14,6 +14,7 @@ import {
 import { allowAll, anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import type { RemoteAccess } from "../../acl/remote-access.ts";
 import type { RuleSet } from "../../acl/rules/rule-set.ts";
+import { TokenCache } from "../../acl/token-cache.ts";
 import { tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { tokenAuthorizer, pinnedLookup, type PolicyLookup } from "../../acl/token-authorizer.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
@@ -49,8 +50,6 @@ export function serverSecret(scope: Scope): string {
   return getSystemMetadata(scope, serverTokenKey) ?? "";
 }
 
-/** Size of the authorizer cache (FIFO eviction). */
-const tokensMax = 10_000;
 const notBootstrapped =
   "ACL system must be bootstrapped before making any requests that require authorization: ACL not found";
 
@@ -70,7 +69,7 @@ interface TokenSource {
 export class LocalAccess implements Access {
   readonly settings: AccessSettings;
   readonly #deps: LocalAccessDeps;
-  readonly #known = new Map<string, CacheEntry>();
+  readonly #known: TokenCache<CacheEntry>;
   /** Tokens with long rules that are being compiled. */
   readonly #compiling = new Map<string, Promise<void>>();
   #lastCompilation = Promise.resolve();
@@ -79,6 +78,7 @@ export class LocalAccess implements Access {
 
   constructor(deps: LocalAccessDeps) {
     this.#deps = deps;
+    this.#known = new TokenCache(deps.store.retention, (entry) => entry[Symbol.dispose]());
     this.settings = deps.settings;
     if (deps.primary !== undefined) this.#invalidateOnChange(deps.primary);
   }
@@ -147,7 +147,7 @@ export class LocalAccess implements Access {
       .then(async () => {
         await new Promise<void>((resolve) => void clock.after(0, resolve));
         const authorizer = await new SlicedResult(clock, work).done();
-        if (!isOutdated && !this.#known.has(secret)) this.#cache(source, authorizer);
+        if (!isOutdated && this.#known.get(secret) === undefined) this.#cache(source, authorizer);
       })
       .finally(() => {
         watching[Symbol.dispose]();
@@ -165,7 +165,6 @@ export class LocalAccess implements Access {
       [Symbol.dispose]: () => watching[Symbol.dispose](),
     };
     this.#known.set(secret, known);
-    this.#evictOldest();
     return known;
   }
 
@@ -194,14 +193,6 @@ export class LocalAccess implements Access {
     if (this.#deps.hasCaughtUp?.() === false) throw new NoLeaderError();
     const isBootstrapped = store.maxIndex("acl-token-bootstrap") > 0;
     throw isBootstrapped ? unknownToken() : PermissionDeniedError.relayed(notBootstrapped);
-  }
-
-  #evictOldest(): void {
-    if (this.#known.size <= tokensMax) return;
-    const [oldest] = this.#known;
-    if (oldest === undefined) return;
-    oldest[1][Symbol.dispose]();
-    this.#known.delete(oldest[0]);
   }
 }
 

@@ -1,12 +1,12 @@
 /** The leader's access to the replicated CA state. */
 import { proposeCa, proposeCaLeaf } from "../../fsm/ca-commands.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { normalized } from "../../wire/schema/free-form.ts";
 import type { CaConfiguration, CaProviderState, CaRequest, CaRoot } from "../../wire/structs/connect-ca.ts";
 import { readCaConfig, readCaProviderState, readCaRoots } from "../../state/mesh/ca.ts";
-import { sameValue } from "../../state/catalog/same-rows.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 
@@ -97,7 +97,7 @@ export class CaStore {
 
 /** Leaders write the stored settings back with their own additions. The limits on new values apply only to those. */
 function hasRefusedChange(stored: JsonObject, wanted: JsonObject): boolean {
-  const changed = Object.entries(wanted).filter(([name, value]) => !sameValue(stored[name], value));
+  const changed = Object.entries(wanted).filter(([name, value]) => !isSameValue(stored[name], value));
   try {
     normalized(Object.fromEntries(changed), "depth");
     return false;

@@ -1,5 +1,6 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
 import { joinName, qualify } from "../../domain/qualified-name.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
@@ -21,7 +22,6 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
-import { mapSlices } from "../wake-gate.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
@@ -89,7 +89,7 @@ const services = endpoint({
       const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
       const tags = new Map<string, Set<string>>();
       aclFilter.pinPermissions();
-      await mapSlices(server, value.rows, (slice) =>
+      await mapChunks(server.clock, value.rows, (slice) =>
         addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
       );
       return { Services: tagsByName(tags), ...aclFilter.markFiltered(meta) };

@@ -14,7 +14,7 @@ import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts"
 import { concatLists } from "../namespaces/wildcard.ts";
 import { stableAcrossNamespaces } from "../steady-read.ts";
 import { instanceQuery, metaKey, queryKey, withoutSelectors } from "./catalog.ts";
-import { withCentralConfig, stateFingerprint } from "../mesh/central-config.ts";
+import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "./filter.ts";
 import { gatewaysOfService } from "../mesh/gateway-services.ts";
@@ -139,7 +139,7 @@ function instancesRead(
   const isWanted = request.MergeCentralConfig;
   return withCentralConfig(
     isWanted,
-    request.Ingress ? stableAcrossNamespaces(read, stateFingerprint) : read,
+    request.Ingress ? stableAcrossNamespaces(read) : read,
     ({ nodes, rule }, merge) => ({
       nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
       rule,

@@ -1,5 +1,6 @@
 /** Runs a prepared query in this datacenter. Source: Consul's prepared_query_endpoint.go. */
 import { foldNamespace } from "../../domain/namespaces.ts";
+import { shuffled } from "../../lib/collections/shuffled.ts";
 import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { listNodes, metaMatcher } from "../../state/catalog/reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -9,7 +10,7 @@ import type {
   PreparedQueryExecuteResponse,
   ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
-import type { ServerContext, ScopedContext } from "../context.ts";
+import type { ScopedContext } from "../context.ts";
 import type { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
@@ -45,7 +46,10 @@ const searchDepth = 10;
 /** Returns the matching instances in random order. */
 export function runQuery(context: QueryContext, query: PreparedQuery, options: ExecuteOptions): QueryResult {
   const { Nodes, HealthFloor } = instances(context, query, options);
-  return resultOf(context, query, { Nodes: limited(shuffled(context.server, Nodes), options), HealthFloor });
+  return resultOf(context, query, {
+    Nodes: limited([...shuffled(Nodes, (limit) => context.server.random(limit))], options),
+    HealthFloor,
+  });
 }
 
 /** Returns the matching instances, nearest first if the query or caller asks for it, otherwise in random order. */
@@ -61,7 +65,7 @@ export function runNearest(
     Source: nearSource({ server, scope }, query, request),
   });
   const { Nodes, HealthFloor } = instances(context, query, request);
-  const random = shuffled(server, Nodes);
+  const random = [...shuffled(Nodes, server.random)];
   const sorted = sortByDistance(scope, random, { source, datacenter, nodeOf: nodeNameOf });
   const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
   return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
@@ -159,18 +163,6 @@ function ownFirst(nodes: readonly CheckServiceNode[], name: string): readonly Ch
   const [own, first] = [nodes[at], nodes[0]];
   if (at <= 0 || own === undefined || first === undefined) return nodes;
   return nodes.with(0, own).with(at, first);
-}
-
-/** Shuffles a copy, since the cached input is shared. */
-function shuffled<T>(server: ServerContext, items: readonly T[]): readonly T[] {
-  const order = items.slice();
-  for (let index = order.length - 1; index > 0; index -= 1) {
-    const other = server.random(index + 1);
-    const chosen = order[other] as T;
-    order[other] = order[index] as T;
-    order[index] = chosen;
-  }
-  return order;
 }
 
 function limited<T>(items: readonly T[], { Limit }: ExecuteOptions): readonly T[] {

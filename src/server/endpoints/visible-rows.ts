@@ -1,10 +1,11 @@
 /** ACL filtering of nested rows. Returns the original row or list if nothing is hidden. */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { RowFilter } from "../../acl/visible.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
+import type { Clock } from "../../lib/clock.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import { mapSlices, type Pacing } from "../wake-gate.ts";
 import type { AclFilter } from "../acl-filter.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead, instanceRead, checkRead } from "../../wire/acl/row-checks.ts";
@@ -49,11 +50,11 @@ export function visibleNode(aclFilter: AclFilter, node: NodeInfo): NodeInfo {
 
 /** Returns the readable nodes, each with its readable services and checks. The filter sees only those. */
 export async function visibleNodes(
-  server: Pacing,
+  server: { readonly clock: Clock },
   nodes: readonly NodeInfo[],
   { aclFilter, filter }: { readonly aclFilter: AclFilter; readonly filter?: RowFilter<NodeInfo> },
 ): Promise<readonly NodeInfo[]> {
-  const parts = await mapSlices(server, nodes, (slice) =>
+  const parts = await mapChunks(server.clock, nodes, (slice) =>
     aclFilter
       .rows(slice, (authorizer, { Node: node }) => permits(authorizer, nodeRead, node))
       .map((node) => visibleNode(aclFilter, node))

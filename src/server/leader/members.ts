@@ -4,13 +4,13 @@
  * These are pure functions; the reconciler executes the result. Source: Consul's leader.go; protocol reference,
  * gossip-serf section 9.
  */
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Member, MemberStatus } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import { parseServer, unsyncedTag, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest, type Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { sameValue } from "../../state/catalog/same-rows.ts";
 
 const gossipCheckName = "Serf Health Status";
 const aliveOutput = "Agent alive and reachable";
@@ -187,7 +187,7 @@ function isRegistered(
   if (node === undefined || node.Address !== member.address) return false;
   if (node.ID === "" && (member.tags["id"] ?? "") !== "") return false;
   if (isReplaced(member, node)) return false;
-  if (service !== undefined && (known?.Port !== service.Port || !sameValue(known.Meta, service.Meta))) {
+  if (service !== undefined && (known?.Port !== service.Port || !isSameValue(known.Meta, service.Meta))) {
     return false;
   }
   return gossipCheck?.Status === "passing";

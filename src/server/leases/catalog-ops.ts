@@ -3,6 +3,7 @@
  * inspected, so a concurrent write fails the transaction and is never overwritten.
  */
 import type { Authorizer } from "../../acl/authorizer.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
 import {
@@ -26,7 +27,6 @@ import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/structs/txn.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
 import type { LeaseRows } from "./definition.ts";
-import { sameValue } from "../../state/catalog/same-rows.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
@@ -118,7 +118,7 @@ function nodeOpsOf(scope: Scope, { node, service }: LeaseRows): readonly TxnOp[]
 function isOutdated(stored: Node, wanted: Node): boolean {
   return (
     hasMeta(stored, leasedNodeMeta) &&
-    (stored.Address !== wanted.Address || !sameValue(stored.Meta, wanted.Meta))
+    (stored.Address !== wanted.Address || !isSameValue(stored.Meta, wanted.Meta))
   );
 }
 
@@ -143,6 +143,6 @@ function findConflict(
 function replacing(check: HealthCheck, stored: HealthCheck | undefined): HealthCheck {
   if (stored === undefined) return check;
   const { Status, Output, ModifyIndex } = stored;
-  const keepsResult = check.Status === "" && sameValue(check.Definition, stored.Definition);
+  const keepsResult = check.Status === "" && isSameValue(check.Definition, stored.Definition);
   return { ...check, ModifyIndex, ...(keepsResult ? { Status, Output } : {}) };
 }

@@ -34,10 +34,5 @@ export function withCentralConfig<T>(
         : service;
     return { index: Math.max(index, configEntriesIndex(scope)), value: put(value, merge) };
   };
-  return withStableIndex(merged, stateFingerprint);
-}
-
-/** Serializes a value for comparison, with support for bigint. */
-export function stateFingerprint(value: unknown): string {
-  return JSON.stringify(value, (_key, one: unknown) => (typeof one === "bigint" ? String(one) : one));
+  return withStableIndex(merged);
 }

@@ -1,11 +1,11 @@
 /** Records changes in the activity log. Time and author come from the stamp of the command that makes them. */
 import { localName } from "../../domain/qualified-name.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ActivityEntry, type LeaderAnnouncement } from "../../wire/structs/activity/records.ts";
 import { isNamespacedKind } from "../../wire/structs/config/references.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
-import { sameValue } from "../catalog/same-rows.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
@@ -115,5 +115,7 @@ function fieldsOf(row: StoredConfigEntry): object {
 
 function changedFields<Row extends object>(before: Row, after: Row): string[] {
   const names = Object.keys(after) as (keyof Row & string)[];
-  return names.filter((name) => !unreportedFields.has(name) && !sameValue(before[name], after[name])).sort();
+  return names
+    .filter((name) => !unreportedFields.has(name) && !isSameValue(before[name], after[name]))
+    .sort();
 }

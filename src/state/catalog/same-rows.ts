@@ -2,6 +2,7 @@
  * Decides if a write changes a catalog row. Consul 1.16 compares only some fields and drops a write that differs only
  * in the others. Every FSM must drop the same writes; see `src/server/exact-writes.ts` for the workaround.
  */
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { isSameName } from "../store/fold-name.ts";
@@ -34,19 +35,5 @@ export function isSameCheck(scope: Scope, a: HealthCheck, b: HealthCheck): boole
 
 /** Compares rows, ignoring their indexes and the fields of `skipped`. */
 export function isEqualIgnoring<T extends object>(skipped: Partial<T>, a: T, b: T): boolean {
-  return sameValue({ ...a, ...skipped, ...indexes }, { ...b, ...skipped, ...indexes });
-}
-
-/** Deep equality of plain values. `null` differs from empty, as in Consul. */
-export function sameValue(a: unknown, b: unknown): boolean {
-  if (a === b) return true;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
-  if (Array.isArray(a) !== Array.isArray(b)) return false;
-  const keys = Object.keys(a);
-  if (keys.length !== Object.keys(b).length) return false;
-  return keys.every(
-    (key) =>
-      Object.hasOwn(b, key) &&
-      sameValue((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]),
-  );
+  return isSameValue({ ...a, ...skipped, ...indexes }, { ...b, ...skipped, ...indexes });
 }

@@ -2,6 +2,7 @@
  * Tracks the parts of config entries that virtual IPs depend on: their names, and the linked services of terminating
  * gateways. Source: Consul's insertConfigEntryWithTxn and deleteConfigEntryTxn.
  */
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { services as serviceTable, instancesOf, hasInstances, isInMesh } from "../catalog/tables.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 import { locate, scopeOfName } from "./qualified-reads.ts";
@@ -20,7 +21,6 @@ import {
   storeConfigLink,
   type ConfigLink,
 } from "./virtual-ips.ts";
-import { sameValue } from "../catalog/same-rows.ts";
 import type { Scope } from "../store/scope.ts";
 
 export interface WrittenLink extends ConfigLink {
@@ -57,7 +57,8 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
     );
     const TaggedAddresses = { ...Object.fromEntries(tagged), ...addresses };
     // Consul works on a copy, in which empty addresses are nil, and nil tags and metadata are empty.
-    if (Object.keys(TaggedAddresses).length > 0 && sameValue(TaggedAddresses, row.TaggedAddresses)) continue;
+    if (Object.keys(TaggedAddresses).length > 0 && isSameValue(TaggedAddresses, row.TaggedAddresses))
+      continue;
     const copy = { ...row, Tags: row.Tags ?? [], Meta: row.Meta ?? {} };
     serviceTable.put(scopeOfName(scope, name), index, {
       node,

@@ -16,6 +16,7 @@ import {
   wildcardOf,
 } from "../../domain/qualified-name.ts";
 import { consulService } from "../../domain/well-known-names.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { renderIp } from "../../lib/ip.ts";
 import { linkedVirtualIpTag, virtualIpTag } from "../../domain/virtual-ip-tag.ts";
@@ -28,7 +29,6 @@ import { foldName } from "../store/fold-name.ts";
 import { keySeparator, Table } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata } from "../cluster/system-metadata.ts";
-import { sameValue } from "../catalog/same-rows.ts";
 import { locate } from "./qualified-reads.ts";
 
 const firstAddress = 240 * 2 ** 24;
@@ -124,7 +124,7 @@ export const configLinks = new Table<ConfigLink>({
   hasOwners: true,
   hasNoLastIndex: true,
   onChange: (scope, { index, before, after }) => {
-    if (sameValue(before?.services ?? [], after?.services ?? [])) return;
+    if (isSameValue(before?.services ?? [], after?.services ?? [])) return;
     scope.raiseIndex(gatewayLinksIndex, index);
     scope.fire(gatewayLinksTopic);
   },

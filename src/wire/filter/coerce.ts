@@ -1,10 +1,9 @@
 /** Coerces filter literals to the compared field's type. Source: strconv's ParseInt (base 0), ParseBool, ParseFloat. */
+import { parseGoBool } from "../../lib/go/bool.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 
 export type Coerced = { readonly value: string | number | boolean } | { readonly problem: string };
 
-const trueTexts = ["1", "t", "T", "true", "TRUE", "True"];
-const falseTexts = ["0", "f", "F", "false", "FALSE", "False"];
 const integral =
   /^([+-]?)(0[xX](?:_?[0-9a-fA-F])+|0[bB](?:_?[01])+|0[oO](?:_?[0-7])+|0(?:_?[0-7])*|[1-9](?:_?[0-9])*)$/;
 const decimal = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/;
@@ -13,8 +12,8 @@ const decimal = /^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/;
 export function coerce(text: string, kind: "text" | "bool" | "int" | "uint" | "float"): Coerced {
   if (kind === "text") return { value: text };
   if (kind === "bool") {
-    if (trueTexts.includes(text)) return { value: true };
-    return falseTexts.includes(text) ? { value: false } : refused("ParseBool", text, "invalid syntax");
+    const value = parseGoBool(text);
+    return value !== undefined ? { value } : refused("ParseBool", text, "invalid syntax");
   }
   if (kind === "float") {
     return decimal.test(text) ? { value: Number(text) } : refused("ParseFloat", text, "invalid syntax");

@@ -96,7 +96,6 @@ export class MeshWorld {
       cache,
       state,
       advertiseAddress: "10.0.0.9",
-      defer: (run) => void clock.after(0, run),
       exposedChecks: () => this.checks,
       leaves: { get: (request, signal) => this.#leaf(request, signal) },
       access: isGuarded ? access : undefined,

@@ -4,7 +4,7 @@
  * Consul gives Vault's Go client its own address, token, timeout and retries, so their variables have no effect.
  * Source: github.com/hashicorp/vault/api 1.8.
  */
-import { parseGoBool } from "../../../lib/go/flags.ts";
+import { parseGoBool } from "../../../lib/go/bool.ts";
 import { CaError } from "../ca-store.ts";
 import type { ExternalHost } from "../external.ts";
 import type { VaultSettings } from "./settings.ts";

@@ -4,7 +4,7 @@
  * No index applies, so keys are scanned in short steps that yield to other requests. The scan is bounded; clients
  * continue from the returned cursor.
  */
-import { TimeSlicer } from "../../../lib/async/time-slicer.ts";
+import { slicerOf } from "../../../lib/async/time-slicer.ts";
 import { kvMaxIndex } from "../../../state/kv/kv.ts";
 import { kvsFind } from "../../../wire/rpc/find-methods.ts";
 import type { FoundKeys, KeyFindRequest } from "../../../wire/structs/kv.ts";
@@ -13,8 +13,6 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { defaultSearchLimits, KeySearch } from "./key-search.ts";
 
 export function kvFindEndpoints(): readonly AnyEndpoint[] {
-  // All searches take turns, so that together they block the event loop no longer than one does.
-  let turns: TimeSlicer | undefined;
   async function find(server: ServerContext, request: KeyFindRequest, caller: Caller): Promise<FoundKeys> {
     const { clock, consensus } = server;
     if (request.RequireConsistent) await consensus.verifyLeader();
@@ -22,8 +20,8 @@ export function kvFindEndpoints(): readonly AnyEndpoint[] {
     const meta = readMeta(server, request, Math.max(1, kvMaxIndex(caller.scope)));
     const { authorizer } = caller;
     const search = new KeySearch(caller.scope, request, { authorizer, limits: defaultSearchLimits });
-    turns ??= new TimeSlicer({ clock, defer: (run) => void clock.after(0, run), roundMs: 0 });
-    while (!search.step() && caller.signal?.aborted !== true) await turns.next();
+    const slicer = slicerOf(clock);
+    while (!search.step() && caller.signal?.aborted !== true) await slicer.next();
     return { ...search.found(), ...meta };
   }
 

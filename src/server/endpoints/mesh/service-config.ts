@@ -5,7 +5,6 @@ import { resolveServiceConfig } from "../../../mesh/service-config/resolve.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
 import type { ServiceConfigResponse } from "../../../wire/structs/service-config.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
-import { stateFingerprint } from "../../mesh/central-config.ts";
 import { requireStoredRead } from "../../config/entry-authorization.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { withStableIndex } from "../../steady-read.ts";
@@ -20,7 +19,7 @@ const resolve = endpoint({
       requireStoredRead(caller.authorizer, find, { service: joinName(query), kinds: ["service-defaults"] });
       return { value: resolveServiceConfig(find, query), index: configEntriesIndex(scope) };
     };
-    const steady = withStableIndex(read, stateFingerprint);
+    const steady = withStableIndex(read);
     const { value, meta } = await blockingRead({ server, caller }, request, steady);
     return { ...value, ...meta };
   },

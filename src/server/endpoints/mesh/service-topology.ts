@@ -7,7 +7,6 @@ import { internalServiceTopology } from "../../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { blockingRead } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
-import { stateFingerprint } from "../../mesh/central-config.ts";
 import { mayReadAnyInstance } from "../../mesh/instances.ts";
 import { serviceTopology } from "../../mesh/service-topology.ts";
 import { AclFilter } from "../../acl-filter.ts";
@@ -41,7 +40,7 @@ const topology = endpoint({
         value: found,
         index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [query.service, ...names])),
       };
-    }, stateFingerprint);
+    });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadAnyInstance);

@@ -7,8 +7,8 @@
 import type { Clock } from "../../../lib/clock.ts";
 import { pause, waitForWake } from "../../../lib/async/pause.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
+import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
-import { sameValue } from "../../../state/catalog/same-rows.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
 /** One resource. */
@@ -144,7 +144,7 @@ class ResourceWatcher implements Disposable {
     });
     for (const [id, { given }] of this.#sources) {
       const known = before.get(id);
-      if (known === undefined || !sameValue(known.given, given)) this.#due.add(id);
+      if (known === undefined || !isSameValue(known.given, given)) this.#due.add(id);
     }
     for (const id of before.keys()) if (!this.#sources.has(id)) this.#due.add(id);
   }

@@ -1,4 +1,5 @@
 /** Validates the server addresses received from a peer. */
+import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { parseHostPort } from "../../../lib/net.ts";
 import { isDialer } from "../../../domain/peering-state.ts";
@@ -6,7 +7,6 @@ import { ServerAddresses } from "../../../wire/peering/stream.ts";
 import type { Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import { sameValue } from "../../../state/catalog/same-rows.ts";
 
 const addressesMessage = structMessage(ServerAddresses);
 
@@ -18,6 +18,6 @@ export function readServerAddresses(peering: Peering, message: Uint8Array): Peer
   if (PeerServerAddresses.length === 0) throw new RpcError("the peer has no server addresses");
   const wrong = PeerServerAddresses.find((address) => parseHostPort(address) === undefined);
   if (wrong !== undefined) throw new RpcError(`${quoteGo(wrong)} is not a valid server address`);
-  const isKnown = sameValue(peering.PeerServerAddresses, PeerServerAddresses);
+  const isKnown = isSameValue(peering.PeerServerAddresses, PeerServerAddresses);
   return isKnown ? undefined : { ...peering, PeerServerAddresses };
 }

@@ -5,6 +5,7 @@
  */
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { isSameValue } from "../../../lib/collections/same-value.ts";
 import {
   checksOfService,
   getCheck,
@@ -21,7 +22,6 @@ import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
 import { TxnOp } from "../../../wire/structs/txn.ts";
 import type { ImportedInstance } from "./instances.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
-import { sameValue } from "../../../state/catalog/same-rows.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
 /** The desired instances by service; empty for one that is no longer exported. */
@@ -86,12 +86,12 @@ const volatileFields: ReadonlySet<string> = new Set(["CreateIndex", "ModifyIndex
 /** Compares a stored row with the desired one. This is a hot path, so it avoids copying rows. */
 function isSameRow<T extends object>(row: T, made: T): boolean {
   for (const key of Object.keys(made) as (keyof T & string)[]) {
-    if (volatileFields.has(key) || sameValue(row[key], made[key])) continue;
+    if (volatileFields.has(key) || isSameValue(row[key], made[key])) continue;
     if (key === "Node" && foldName(String(row[key])) === foldName(String(made[key]))) continue;
     const isTaggedAddresses = key === "TaggedAddresses";
     if (
       !isTaggedAddresses ||
-      !sameValue(withoutVirtualIps(taggedAddressesOf(row)), withoutVirtualIps(taggedAddressesOf(made)))
+      !isSameValue(withoutVirtualIps(taggedAddressesOf(row)), withoutVirtualIps(taggedAddressesOf(made)))
     )
       return false;
   }

@@ -1,4 +1,5 @@
 /** Validates the trust bundle received from a peer. */
+import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { getTrustBundle, listTrustBundles } from "../../../state/mesh/peerings.ts";
@@ -9,7 +10,6 @@ import { certificateBytes } from "../../../wire/x509/pem-certificate.ts";
 import { encodePem } from "../../../wire/x509/pem.ts";
 import { readIssuer } from "../../../wire/x509/read-certificate.ts";
 import { readCaConfig, readCaRoots } from "../../../state/mesh/ca.ts";
-import { sameValue } from "../../../state/catalog/same-rows.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
 const bundleMessage = structMessage(PeeringTrustBundle);
@@ -37,7 +37,7 @@ export function readTrustBundle(
   const PeerName = Name;
   const bundle = PeeringTrustBundle.make({ TrustDomain, PeerName, Partition, RootPEMs, ExportedPartition });
   const known = getTrustBundle(scope, Name).value;
-  const isKnown = known !== undefined && sameValue({ ...known, CreateIndex: 0, ModifyIndex: 0 }, bundle);
+  const isKnown = known !== undefined && isSameValue({ ...known, CreateIndex: 0, ModifyIndex: 0 }, bundle);
   return isKnown ? undefined : bundle;
 }
 

@@ -1,4 +1,4 @@
-/** Shuffles lazily, since callers usually need only the first few items. */
+/** Shuffles lazily, for callers that need only the first few items. */
 export function* shuffled<T>(items: readonly T[], random: (limit: number) => number): Generator<T> {
   const order = items.slice();
   for (let index = 0; index < order.length; index += 1) {
