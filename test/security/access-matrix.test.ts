@@ -208,7 +208,7 @@ test.each(["/v1/catalog/register", "/v1/coordinate/update"])(
   "100,000 nested brackets to %s give 400",
   async (path) => {
     const body = "[".repeat(100_000) + "]".repeat(100_000);
-    expect((await send({ method: "PUT", path, token: "", body })).status).toBe(400);
+    expect((await send({ method: "PUT", path, token: manager, body })).status).toBe(400);
   },
 );
 
