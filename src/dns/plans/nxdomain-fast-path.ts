@@ -4,6 +4,8 @@
  * A stream of distinct missing names never hits the cache (`answer-plans.ts`), so this path must be cheap. It reads the
  * name from the query bytes, looks it up, and fills the question and time into a pre-encoded
  * response. Anything unusual falls back to the resolver, which gives the same answer.
+ *
+ * Measured with dnsperf on two agents at once: the resolver needs 1.5 to 1.7 times the CPU time for such a query.
  */
 import { ProconsulError } from "../../lib/errors.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
