@@ -13,10 +13,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import * as codes from "../src/domain/errors/codes.ts";
 import { until } from "../src/runtime/testing/until.ts";
 import { startAgent } from "../test/support/agent-process.ts";
 import { program } from "../test/support/program.ts";
-import { connectOffText } from "../src/wire/rpc/error-text.ts";
 import { recordedScenarios, type AgentSetUp, type RecordedScenario } from "./conversations/groups.ts";
 import { playScenario, type Target } from "./conversations/play.ts";
 import { countSteps, type Expectation, type Scenario } from "./conversations/scenario.ts";
@@ -125,7 +125,7 @@ async function startFor(setUp: AgentSetUp): Promise<AsyncDisposable & { readonly
     const listed = await send("/v1/health/service/consul?passing");
     if (!listed.ok || ((await listed.json()) as readonly unknown[]).length === 0) return false;
     const roots = await send("/v1/connect/ca/roots");
-    if (!roots.ok) return (await roots.text()).includes(connectOffText);
+    if (!roots.ok) return (await roots.text()).includes(codes.connectOff.text);
     return ((await roots.json()) as { readonly ActiveRootID: string }).ActiveRootID !== "";
   };
   try {

@@ -71,7 +71,7 @@ const everything: Row = {
 /** For each area, the areas that it may import. */
 export const mayImport: Readonly<Record<Area, Row>> = {
   lib: {},
-  ports: { lib: "value" },
+  ports: { lib: "value", domain: "value" },
   domain: { lib: "value" },
   aws: { lib: "value", ports: "value" },
   wire: { ...base },

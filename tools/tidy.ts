@@ -10,6 +10,7 @@ import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { parseSync, Visitor, type ParseResult } from "oxc-parser";
 import { commentStyleProblems } from "./comment-style.ts";
+import { errorMatchingProblems } from "./error-matching.ts";
 import { codeFolders, filesBelow, isTestFile, isTypeScript } from "./source-files.ts";
 
 /** Result of the check. Each problem is `path:line: message`. */
@@ -78,6 +79,7 @@ function checkCode(path: string, text: string): readonly string[] {
   if (problem !== undefined) throw new SyntaxError(`${path}: ${problem.message}`);
   if (isMisplacedHelper(path)) problems.push(`${path}:1: a test helper belongs in a testing/ folder`);
   problems.push(...moduleStateProblems(path, text), ...slotAccessProblems(path, text));
+  problems.push(...errorMatchingProblems(path, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.

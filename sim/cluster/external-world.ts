@@ -4,6 +4,8 @@
  * A lease that is renewed through every host must never turn critical, since any leader is one of those hosts. An
  * abandoned lease must go with its node. Each check must end up with exactly one monitor and a current result.
  */
+import * as codes from "../../src/domain/errors/codes.ts";
+import { hasCode } from "../../src/domain/errors/match.ts";
 import type { CheckIo } from "../../src/agent/checks/io.ts";
 import { runMonitor } from "../../src/agent/external/monitor.ts";
 import { millisecondNs } from "../../src/lib/duration.ts";
@@ -13,7 +15,7 @@ import { noMetrics } from "../../src/lib/metrics.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import { externalNodeMeta, leaseCheckId } from "../../src/wire/external/marks.ts";
-import { leaseRegister, leaseRenew, unknownLeaseText } from "../../src/wire/rpc/lease-methods.ts";
+import { leaseRegister, leaseRenew } from "../../src/wire/rpc/lease-methods.ts";
 import type { RpcMethod } from "../../src/wire/rpc/method.ts";
 import { catalogRegister } from "../../src/wire/rpc/methods.ts";
 import { fromJsonValue } from "../../src/wire/schema/struct.ts";
@@ -154,7 +156,7 @@ export class ExternalWorld {
     this.#deps.scheduler.after(0, life, () => {
       core.rpc.call(method, request).then(done, (error: unknown) => {
         const text = messageOf(error);
-        if (!(error instanceof ProconsulError) || text.includes(unknownLeaseText))
+        if (!(error instanceof ProconsulError) || hasCode(text, codes.unknownLease))
           this.#violation(`${method.name}: ${text}`);
       });
     });

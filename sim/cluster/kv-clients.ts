@@ -4,8 +4,8 @@
  * They call servers as the HTTP API does. Each value is written only once, so it identifies its write. Keys are retired
  * after some operations to keep each history short enough to check.
  */
+import * as codes from "../../src/domain/errors/codes.ts";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
-import { noLeaderText } from "../../src/ports/consensus.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { kvsApply, kvsGet } from "../../src/wire/rpc/methods.ts";
@@ -221,5 +221,5 @@ function toRead({ Entries }: IndexedDirEntries): Result {
 /** Only "no leader" guarantees that nothing was proposed. Any other error leaves the outcome unknown. */
 function toFailure(error: unknown): Result {
   const why = messageOf(error);
-  return { kind: why === noLeaderText ? "failed" : "unknown", why };
+  return { kind: why === codes.noLeader.text ? "failed" : "unknown", why };
 }

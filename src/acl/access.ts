@@ -1,4 +1,5 @@
 /** Token resolution: maps a secret to an authorizer. Every listener and server does this first. */
+import * as codes from "../domain/errors/codes.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Authorizer } from "./authorizer.ts";
 import type { AclRecorder } from "./recorder.ts";
@@ -58,5 +59,5 @@ export function normalizeSecret(given: string): string {
 }
 
 export function unknownToken(): PermissionDeniedError {
-  return PermissionDeniedError.relayed("ACL not found");
+  return PermissionDeniedError.relayed(codes.aclNotFound.text);
 }

@@ -5,6 +5,8 @@
  * One expanded `ACL.TokenRead` returns the token with its roles and policies. `ACL.PolicyResolve` would not do: Consul
  * omits the policies that are scoped to other datacenters than the responding one.
  */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import { quoteGo } from "../lib/go/quote.ts";
@@ -19,7 +21,7 @@ import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { TokenCache } from "./token-cache.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
-import { rulesLimitText, hasLongRules } from "./rules-limit.ts";
+import { hasLongRules } from "./rules-limit.ts";
 import { completeWork, SlicedResult, type SlicedWork } from "../lib/async/sliced-work.ts";
 
 export interface RemoteAccessDeps {
@@ -34,7 +36,6 @@ export interface RemoteAccessDeps {
 
 /** Interval at which a client asks again after its servers said that ACLs are disabled. */
 const disabledMs = 30_000;
-const disabledText = "ACL support disabled";
 /** In a secondary datacenter `down_policy` applies after this time without an answer; a late one is still cached. */
 const primaryTimeoutMs = 5000;
 
@@ -135,12 +136,10 @@ export class RemoteAccess implements Access {
       if (error instanceof PermissionDeniedError) {
         // Misses are not cached: the token may be created a moment later.
         this.#cache.delete(secret);
-        throw error instanceof ForeignTokenError || error.message.includes(rulesLimitText)
-          ? error
-          : unknownToken();
+        throw error instanceof ForeignTokenError || hasCode(error, codes.rulesLimit) ? error : unknownToken();
       }
       const text = messageOf(error);
-      if (role === "server" || !text.includes(disabledText)) return this.#fallback(secret, text);
+      if (role === "server" || !hasCode(error, codes.aclDisabled)) return this.#fallback(secret, text);
       log.debug("ACLs disabled on servers, will retry", { retry_interval: `${disabledMs / 1000}s` });
       this.#disabledUntilMs = clock.monotonicMs() + disabledMs;
       return allowAll;

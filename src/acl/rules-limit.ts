@@ -3,7 +3,9 @@
  *
  * A write is checked against the rows that it links to. These can grow later, so resolving a token checks again.
  */
-import { namespaceOf, quotaExceededText } from "../domain/namespaces.ts";
+import { errorText } from "../domain/errors/code.ts";
+import * as codes from "../domain/errors/codes.ts";
+import { namespaceOf } from "../domain/namespaces.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import type { GrantHolder } from "./synthetic-policies.ts";
@@ -14,7 +16,7 @@ export const unslicedBytesMax = 8 * 1024;
 /** Charged for each link, identity and templated policy. */
 const grantBytes = 256;
 
-export const rulesLimitText = `a token outside the default namespace may have ${rulesBytesMax} bytes of rules`;
+const rulesLimitText = errorText(codes.rulesLimit, rulesBytesMax);
 
 /** Looks up policies and roles by ID. Deleted ones grant nothing. */
 export interface LinkedRows {
@@ -45,7 +47,7 @@ export function hasLongRules(token: AclToken, rows: LinkedRows): boolean {
   return namespaceOf(token) !== "" && isOversized(token, rows, unslicedBytesMax);
 }
 
-const refusal = (): RpcError => new RpcError(`${quotaExceededText}: ${rulesLimitText}`);
+const refusal = (): RpcError => new RpcError(`${codes.quotaExceeded.text}: ${rulesLimitText}`);
 
 /** Reads no further row once the limit is exceeded. */
 function isOversized(holder: Holder, rows: LinkedRows, bytesMax = rulesBytesMax): boolean {

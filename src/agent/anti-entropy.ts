@@ -4,8 +4,10 @@
  * One pass runs at a time, and changes that arrive meanwhile trigger another. A failure brings the next full sync
  * forward to 15 s plus jitter, and never postpones it. Source: Consul's agent/ae and agent/local.
  */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode, isNamespaceFull } from "../domain/errors/match.ts";
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
-import { anyNamespace, isNamespaceFull } from "../domain/namespaces.ts";
+import { anyNamespace } from "../domain/namespaces.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { Access } from "../acl/access.ts";
 import type { AgentTokens } from "./access/tokens.ts";
@@ -38,8 +40,6 @@ import { deregisterRow } from "./deregister-row.ts";
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
-/** The servers' errors for a check whose service is not in the catalog. */
-const lostServicePattern = /Unknown service|Missing service registration/u;
 
 /** Node fields of a catalog registration. */
 export interface NodeFacts {
@@ -311,7 +311,7 @@ export class AntiEntropy {
       return denial;
     } catch (error) {
       if (!isTransient(error)) row.syncError = messageOf(error);
-      if (isNamespaceFull(messageOf(error))) this.#refused.add(row);
+      if (isNamespaceFull(error)) this.#refused.add(row);
       throw error;
     }
   }
@@ -423,7 +423,7 @@ export class AntiEntropy {
       if (!state.catalogOwnsTags(serviceId)) return sendWithService();
       // Sending the service would reset its overridden tags, so it is sent only if the catalog has lost it.
       return send(null).catch((error: unknown) => {
-        if (!lostServicePattern.test(messageOf(error))) throw error;
+        if (!hasCode(error, codes.unknownService, codes.missingService)) throw error;
         return sendWithService();
       });
     });

@@ -1,6 +1,7 @@
 /** Removes one of the agent's services or checks from the catalog. */
-import { isNamespaceGone, splitQualifiedId } from "../domain/namespaces.ts";
-import { messageOf } from "../lib/errors.ts";
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode, isNamespaceGone } from "../domain/errors/match.ts";
+import { splitQualifiedId } from "../domain/namespaces.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { catalogDeregister } from "../wire/rpc/methods.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
@@ -32,9 +33,9 @@ export async function deregisterRow(rpc: Rpc, removal: Removal): Promise<void> {
     await rpc.call(inNamespace(catalogDeregister, namespace), request);
   } catch (error) {
     // A registration in flight may still add an unknown row. The node's writer can log a removal that follows it.
-    const isUnknown = /Unknown (?:service|check)/u.test(messageOf(error));
+    const isUnknown = hasCode(error, codes.unknownService, codes.unknownCheck);
     if (Token !== agentToken && (isUnknown || error instanceof PermissionDeniedError))
       return deregisterRow(rpc, { ...removal, removalToken: undefined });
-    if (!isUnknown && !isNamespaceGone(messageOf(error))) throw error;
+    if (!isUnknown && !isNamespaceGone(error)) throw error;
   }
 }

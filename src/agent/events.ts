@@ -5,6 +5,7 @@
  *
  * Source: protocol reference, gossip-serf section 10; Consul's agent.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import { GoRegexp } from "../lib/go/regexp.ts";
@@ -17,7 +18,6 @@ import {
   userEventPrefix,
   type UserEventWire,
 } from "../wire/gossip/serf-user-events.ts";
-import { noPathToDatacenter } from "../wire/rpc/error-text.ts";
 import { internalEventFire } from "../wire/rpc/gossip-methods.ts";
 import { RpcError, type Rpc } from "../wire/rpc/method.ts";
 import { EventFireRequest } from "../wire/structs/gossip.ts";
@@ -63,7 +63,7 @@ export function broadcastLocally(
   ownDatacenter: string,
 ): BroadcastEvent {
   return async ({ name, payload }, { datacenter }) => {
-    if (datacenter !== ownDatacenter) throw new RpcError(noPathToDatacenter);
+    if (datacenter !== ownDatacenter) throw new RpcError(codes.noPathToDatacenter.text);
     pool.userEvent(`${userEventPrefix}${name}`, payload);
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import * as codes from "../domain/errors/codes.ts";
 import { silentLog, type Log } from "../lib/log.ts";
-import { olderServerText } from "../wire/rpc/error-text.ts";
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import type { RegisterRequest } from "../wire/structs/catalog.ts";
 import { addService, FakeCatalog, testAgent } from "./testing/kit.ts";
@@ -13,7 +13,7 @@ class MixedCatalog extends FakeCatalog {
     const { Service } = request as Partial<RegisterRequest>;
     if (!Service?.Ports || this.treatment === "keeps") return super.call(method, request);
     if (this.treatment === "refuses")
-      return Promise.reject(new RpcError(`The field Ports ${olderServerText}`));
+      return Promise.reject(new RpcError(`The field Ports ${codes.olderServer.text}`));
     return super.call(method, { ...request, Service: { ...Service, Ports: null } });
   }
 }

@@ -4,10 +4,11 @@
  * Such a service enters the catalog without these fields, so that it stays discoverable at its default port and its
  * checks keep syncing. Each full sync offers the whole service again, which completes it once that server is gone.
  */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
-import { olderServerText } from "../wire/rpc/error-text.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { catalogRegister } from "../wire/rpc/methods.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
@@ -30,7 +31,7 @@ export class OlderServerFallback {
     try {
       return await this.#rpc.call(method, request);
     } catch (error) {
-      if (request.Service === null || !messageOf(error).includes(olderServerText)) throw error;
+      if (request.Service === null || !hasCode(error, codes.olderServer)) throw error;
       this.#warn(request.Service, messageOf(error));
       return this.#rpc.call(method, { ...request, Service: withoutAddedFields(request.Service) });
     }

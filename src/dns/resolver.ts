@@ -4,12 +4,12 @@
  * Names below `domain` are answered authoritatively. `arpa.` names get a reverse lookup in the catalog first.
  * Everything else is forwarded to the recursors or refused. Source: Consul's DNS documentation and server.
  */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { unreachable } from "../lib/assert.ts";
 import { shuffled } from "../lib/collections/shuffled.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { Retention } from "../lib/retention/retention.ts";
-import { noPathToDatacenter } from "../wire/rpc/error-text.ts";
-import { queryNotFoundText } from "../wire/rpc/prepared-query-methods.ts";
 import type { CheckServiceNode, Node } from "../wire/structs/catalog.ts";
 import {
   classInternet,
@@ -57,8 +57,6 @@ interface QueryContext {
   readonly calls: RequestCalls;
 }
 
-/** Server errors that map to NXDOMAIN. */
-const missingTexts = [noPathToDatacenter, queryNotFoundText];
 const aliasDepthMax = 3;
 const nameserversMax = 3;
 /** Maximum number of resolved CNAME target records for a client without EDNS. */
@@ -223,7 +221,7 @@ export class DnsResolver {
     } catch (error) {
       queryContext.sources?.invalidate();
       if (!(error instanceof ProconsulError)) throw error;
-      if (missingTexts.some((text) => error.message.includes(text))) return noSuchName;
+      if (hasCode(error, codes.noPathToDatacenter, codes.queryNotFound)) return noSuchName;
       this.#deps.log.error("rpc error", { name: queryContext.question.name, error: error.message });
       return { ...noSuchName, code: rcode.serverFailure };
     }

@@ -1,5 +1,6 @@
 /** Interoperability with other resolvers: zones, empty non-terminals, CNAME targets and gateway ports. */
 import { expect, test } from "bun:test";
+import * as codes from "../domain/errors/codes.ts";
 import { silentLog } from "../lib/log.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
@@ -9,9 +10,7 @@ import { decodeMessage } from "../wire/dns/decode.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import { dnsType, rcode, type DnsMessage, type DnsRecord } from "../wire/dns/message.ts";
 import { compileFilter } from "../wire/filter/compile.ts";
-import { noPathToDatacenter } from "../wire/rpc/error-text.ts";
 import { RpcError, type Rpc } from "../wire/rpc/method.ts";
-import { queryNotFoundText } from "../wire/rpc/prepared-query-methods.ts";
 import { Node, type CheckServiceNode, type ServiceSpecificRequest } from "../wire/structs/catalog.ts";
 import { Recursors } from "./recursor.ts";
 import type { DnsSettings } from "./settings.ts";
@@ -39,7 +38,8 @@ const listeners = [
 ] as const;
 
 function replyTo(method: string, request: ServiceSpecificRequest & { Node: string; Name: string }): unknown {
-  if (!["", "dc1", "dc2", undefined].includes(request.Datacenter)) throw new RpcError(noPathToDatacenter);
+  if (!["", "dc1", "dc2", undefined].includes(request.Datacenter))
+    throw new RpcError(codes.noPathToDatacenter.text);
   const nodes = instances.flatMap((one) => one.Node ?? []);
   const tags = request.ServiceTags ?? [];
   if (method === "Catalog.ListDatacenters") return ["dc1", "dc2"];
@@ -49,7 +49,7 @@ function replyTo(method: string, request: ServiceSpecificRequest & { Node: strin
   if (method === "Catalog.GatewayServices")
     return { Services: listeners.map(([Name, Port]) => ({ Service: { Name }, Port })) };
   if (method.includes("PeeringRead")) return { Peering: request.Name === "east" ? {} : null };
-  if (method === "PreparedQuery.Execute") throw new RpcError(queryNotFoundText);
+  if (method === "PreparedQuery.Execute") throw new RpcError(codes.queryNotFound.text);
   const name = request.Ingress || method === "Internal.ServiceGateways" ? "edge" : request.ServiceName;
   return { Nodes: instances.filter(({ Service }) => Service?.Service === name && tags.length === 0) };
 }

@@ -1,4 +1,5 @@
 /** Names of namespaces. Inside the program the default namespace is "", and every other name is in lower case. */
+import * as codes from "./errors/codes.ts";
 
 export const defaultNamespace = "default";
 /** Selects all namespaces in a read. */
@@ -25,7 +26,7 @@ export function namespaceText(namespace: string | undefined): string {
 /** Requires a lower-case DNS label. */
 export function namespaceNameProblem(name: string): string | undefined {
   if (nameForm.test(name)) return undefined;
-  return `${invalidNamespaceText}: the name ${JSON.stringify(name.slice(0, 80))} must have 1 to 63 letters, digits and inner hyphens`;
+  return `${codes.invalidNamespace.text}: the name ${JSON.stringify(name.slice(0, 80))} must have 1 to 63 letters, digits and inner hyphens`;
 }
 
 /** Accepts only the default partition. */
@@ -54,27 +55,4 @@ export function splitQualifiedId(qualified: string): { readonly namespace: strin
   if (!qualified.startsWith(qualifier)) return { namespace: "", id: qualified };
   const end = qualified.indexOf(qualifier, 1);
   return { namespace: qualified.slice(1, end), id: qualified.slice(end + 1) };
-}
-
-export const invalidNamespaceText = "Invalid namespace";
-export const quotaExceededText = "Namespace quota exceeded";
-export const wildcardRefusedText = "Cannot use a wildcard namespace with this endpoint";
-export const namespaceRefusedText = 'Cannot use a namespace other than "default" with this endpoint';
-
-export function missingNamespaceText(name: string): string {
-  return `Namespace "${name}" does not exist`;
-}
-
-export function deletedNamespaceText(name: string): string {
-  return `Namespace "${name}" is being deleted`;
-}
-
-/** Matches the error of a write to a namespace that is missing or being deleted. */
-export function isNamespaceGone(message: string): boolean {
-  return /Namespace "[a-z0-9-]+" (?:does not exist|is being deleted)$/u.test(message);
-}
-
-/** Matches the error of a write that a namespace has no room for. An exceeded rate is another error. */
-export function isNamespaceFull(message: string): boolean {
-  return message.includes(quotaExceededText) && !message.endsWith("per second");
 }

@@ -1,5 +1,6 @@
 /** Tokens as files, flags and environment variables hold them. */
-import { describeCharacter, indexOfInvisible } from "../lib/text/characters.ts";
+import { describeCharacter } from "../lib/text/describe-character.ts";
+import { indexOfInvisible } from "../lib/text/characters.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { positionAt, renderPosition } from "../lib/text/text-position.ts";
 

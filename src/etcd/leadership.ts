@@ -2,13 +2,9 @@
  * One leadership. Safety rests on the comparisons in each transaction. The leader lease only decides when another
  * server may take over, and this one steps down before that.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { pause } from "../lib/async/pause.ts";
-import {
-  LeadershipLostError,
-  NotLeaderError,
-  transferInProgressText,
-  type ConsensusServer,
-} from "../ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError, type ConsensusServer } from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
 import { entryKind, leaderCodec, serversCodec, type Entry } from "../wire/etcd/layout.ts";
@@ -136,7 +132,7 @@ export class Leadership {
   offer(successor: string): Promise<void> {
     const { client, keys, options } = this.#deps.space;
     const { claim, leaseId: lease } = this.#win;
-    return this.#exclusively(transferInProgressText, async () => {
+    return this.#exclusively(codes.transferInProgress.text, async () => {
       const value = leaderCodec.encode({ ...claim, successor });
       const operations = [{ kind: "put", key: keys.leader, value, lease } as const];
       const transaction = { compares: [this.#fence.compare], operations };

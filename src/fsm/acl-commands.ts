@@ -5,6 +5,7 @@
  * uniqueness, existence of linked rows) are checked again here, identically on every server. A batch applies wholly or
  * not at all. Source: Consul's state/acl.go.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { foldNamespace, namespaceOf } from "../domain/namespaces.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import {
@@ -250,9 +251,7 @@ export const aclCommands: readonly AnyCommand[] = [
   encodedCommand(aclWrites.bootstrap, (scope, index, request) => {
     const [done, reset] = [scope.maxIndex(bootstrapIndex), request.get("ResetIndex")];
     if (done !== 0 && reset !== done)
-      return new Refusal(
-        reset === 0 ? "ACL bootstrap no longer allowed" : "Invalid ACL bootstrap reset index",
-      );
+      return new Refusal(reset === 0 ? codes.bootstrapDone.text : "Invalid ACL bootstrap reset index");
     const token = request.child("Token", AclToken);
     const problem = tokenProblem(scope, token, {});
     if (problem !== undefined) return new Refusal(`failed inserting bootstrap token: ${problem}`);

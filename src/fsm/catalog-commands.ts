@@ -1,13 +1,7 @@
 /** Log commands 0 and 1, and the catalog's snapshot records. */
+import * as codes from "../domain/errors/codes.ts";
 import { deleteNode, register, restoreRegistration } from "../state/catalog/nodes.ts";
-import {
-  missingServiceText,
-  nodes,
-  servicesOfNode,
-  nodeChecks,
-  services,
-  checks,
-} from "../state/catalog/tables.ts";
+import { nodes, servicesOfNode, nodeChecks, services, checks } from "../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { withDefaultPort } from "../wire/definitions/named-ports.ts";
@@ -84,7 +78,7 @@ export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | un
   apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp }) => {
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0)
-      return new Refusal(missingServiceText);
+      return new Refusal(codes.missingService.text);
     withActivity(store, Stamp, () => {
       if (ServiceID !== "") deleteService(rows, index, node, ServiceID);
       else if (CheckID !== "") deleteCheck(rows, index, node, CheckID);

@@ -2,11 +2,11 @@
  * Encodes commands for the log. Each is read back first, as strictly as any server of the cluster will read it: an
  * entry that one server cannot decode stops that server at every start.
  */
+import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../wire/msgpack/writer.ts";
-import { unstorableText } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { ignoreUnknownTypeFlag, type Command } from "./command.ts";
 
@@ -78,6 +78,6 @@ function encodeChecked<Body>(command: Encodable<Body>, body: Body, origin: Comma
     return { bytes, decoded, addedField: writer.addedField };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new RpcError(`${unstorableText}: ${error.message}`, { cause: error });
+    throw new RpcError(`${codes.unstorable.text}: ${error.message}`, { cause: error });
   }
 }

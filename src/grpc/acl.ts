@@ -1,4 +1,6 @@
 /** gRPC ACL login and logout, as used by consul-dataplane. Source: Consul 1.16, proto-public/pbacl. */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { messageOf } from "../lib/errors.ts";
 import { protoString } from "../wire/protobuf/fields.ts";
 import { protoMap, protoMessage } from "../wire/protobuf/message.ts";
@@ -38,7 +40,7 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
         const args = { Auth: auth, Datacenter: datacenterOf(Datacenter), Token: "" };
         const login = inNamespace(aclLogin, requestedNamespace({ namespace, partition }));
         const token = await rpc.call(login, args, call.signal).catch((error: unknown) => {
-          if (messageOf(error).includes(`auth method ${JSON.stringify(method)} not found`))
+          if (hasCode(error, codes.unknownAuthMethod))
             throw new GrpcError("invalidArgument", `auth method ${JSON.stringify(method)} not found`);
           throw toGrpcError(error, "unauthenticated");
         });
@@ -49,7 +51,7 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
         const args = { Datacenter: datacenterOf(Datacenter), Token: secret };
         await rpc.call(aclLogout, args, call.signal).catch((error: unknown) => {
           // Logout is idempotent.
-          if (!messageOf(error).includes("ACL not found")) throw toGrpcError(error, "internal");
+          if (!hasCode(error, codes.aclNotFound)) throw toGrpcError(error, "internal");
         });
         return new Uint8Array(0);
       }),
@@ -57,11 +59,10 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
   };
 }
 
-/** Matches on the message, since errors forwarded from the leader lose their type. */
 function toGrpcError(error: unknown, fallback: "unauthenticated" | "internal"): unknown {
   const reason = messageOf(error);
-  const off = ["ACL support disabled", "oken replication is required for auth methods to function"];
-  if (off.some((one) => reason.includes(one))) return new GrpcError("failedPrecondition", reason);
+  if (hasCode(error, codes.aclDisabled, codes.tokenReplicationOff))
+    return new GrpcError("failedPrecondition", reason);
   // Leave these to the default status mapping, for example "no leader".
   if (error instanceof PermissionDeniedError || mayRetry(error, false)) return error;
   return new GrpcError(fallback, reason);

@@ -3,12 +3,13 @@
  *
  * Source: Consul 1.16, proto-public/pbconnectca.
  */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { nextIndex } from "../lib/async/blocking-queries.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { protoBool, protoString, protoTime, protoUint64 } from "../wire/protobuf/fields.ts";
 import { protoList, protoMessage } from "../wire/protobuf/message.ts";
 import { connectCaRoots, connectCaSign } from "../wire/rpc/connect-ca-methods.ts";
-import { connectOffText, signRateText } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc, RpcError } from "../wire/rpc/method.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { CaSignRequest, type IndexedCaRoots } from "../wire/structs/connect-ca.ts";
@@ -87,8 +88,8 @@ function encodeRoots(found: IndexedCaRoots): Uint8Array {
 
 function throwRootsError(error: unknown): never {
   const reason = messageOf(error);
-  if (reason.includes(connectOffText)) throw new GrpcError("failedPrecondition", connectOffText);
-  if (reason.includes("CA has not finished initializing"))
+  if (hasCode(reason, codes.connectOff)) throw new GrpcError("failedPrecondition", codes.connectOff.text);
+  if (hasCode(reason, codes.caInitializing))
     throw new GrpcError("failedPrecondition", "Connect CA is not yet initialized");
   throw error;
 }
@@ -104,13 +105,13 @@ async function validateCsr(csr: string): Promise<void> {
   }
 }
 
-/** Matches on the message, since errors forwarded from the leader lose their type. */
 function throwSignError(error: unknown): never {
   const reason = messageOf(error);
   if (error instanceof PermissionDeniedError) throw error;
-  if (reason.includes(connectOffText)) throw new GrpcError("failedPrecondition", connectOffText);
-  if (reason.includes(signRateText)) throw new GrpcError("resourceExhausted", reason);
-  if (/\b(?:CSR|SPIFFE ID)\b/u.test(reason)) throw new GrpcError("invalidArgument", reason);
+  if (hasCode(reason, codes.connectOff)) throw new GrpcError("failedPrecondition", codes.connectOff.text);
+  if (hasCode(reason, codes.signRate)) throw new GrpcError("resourceExhausted", reason);
+  if (hasCode(reason, codes.invalidCsr, codes.invalidSpiffeId))
+    throw new GrpcError("invalidArgument", reason);
   if (error instanceof RpcError) throw new GrpcError("internal", "failed to sign leaf certificate");
   throw error;
 }

@@ -4,20 +4,14 @@
  * Statuses, headers and messages match Consul. Paths are matched undecoded. A path with empty or dot segments is
  * redirected to its canonical form, except under `/v1/kv/`, where they are part of the key.
  */
-import { BodyTooLargeError, DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
+import { errorResponseParts } from "./errors/status.ts";
+import * as codes from "../domain/errors/codes.ts";
+import { ProconsulError, messageOf } from "../lib/errors.ts";
 import { displayText } from "../lib/bytes/byte-string.ts";
-import {
-  invalidTemplatedPolicyText,
-  rateExceededText,
-  tryOtherServerText,
-  tryLaterText,
-  unstorableText,
-} from "../wire/rpc/error-text.ts";
 import { withMaxStale } from "../wire/rpc/max-stale.ts";
-import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
-import { namespaceStatus, withIdempotentRemovals } from "./namespaces/tenancy.ts";
+import { withIdempotentRemovals } from "./namespaces/tenancy.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -332,7 +326,7 @@ function unknownPath({ path }: HttpRequest, uiPath: string | undefined): HttpRes
   const problem = path.includes("/v1/")
     ? "not a recognized HTTP API endpoint"
     : "if attempting to use the HTTP API, ensure the path starts with '/v1/'";
-  return plainResponse(404, `Invalid URL path: ${problem}\n`);
+  return plainResponse(codes.unknownPath.status, `${codes.unknownPath.text}: ${problem}\n`);
 }
 
 function redirect(request: HttpRequest): HttpResponse {
@@ -345,33 +339,12 @@ function redirect(request: HttpRequest): HttpResponse {
   return redirectTo(`/${retained.join("/")}${slash}`, request.search);
 }
 
-/** Matches on the message, because errors from other servers arrive as strings. */
-function failureStatus(text: string): number {
-  if (text.includes(rateExceededText) || text.includes(tryOtherServerText)) return 429;
-  if (text.includes(unstorableText) || text.includes(invalidTemplatedPolicyText)) return 400;
-  return text.includes(tryLaterText) ? 503 : 500;
-}
-
 /** Logs an error and converts it to a response. */
 function failure(error: unknown, request: HttpRequest, log: RequestLog): HttpResponse {
   const text = messageOf(error);
-  const [status, shown, headers] = errorResponseParts(error, text);
+  const [status, shown, headers] = errorResponseParts(error);
   const isOurs = error instanceof HttpError || error instanceof ProconsulError;
   // An unexpected error is a bug, so log its stack.
   log.failed(request, isOurs || !(error instanceof Error) ? shown : (error.stack ?? text));
   return plainResponse(status, shown, headers);
-}
-
-function errorResponseParts(
-  error: unknown,
-  text: string,
-): readonly [status: number, text: string, headers?: Readonly<Record<string, string>>] {
-  const isRelayed = error instanceof HttpError ? error.status === 500 : error instanceof RpcError;
-  const refusal = isRelayed ? namespaceStatus(text) : undefined;
-  if (refusal !== undefined) return refusal;
-  if (error instanceof HttpError) return [error.status, text, error.headers];
-  if (error instanceof BodyTooLargeError) return [413, text];
-  if (error instanceof PermissionDeniedError) return [403, text];
-  if (error instanceof DecodeError) return [400, `Request decode failed: ${text}`];
-  return [error instanceof ProconsulError ? failureStatus(text) : 500, text];
 }

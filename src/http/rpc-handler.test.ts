@@ -59,7 +59,7 @@ const routes = routesOf(
           missing: "Missing name",
           reply: "Rows",
           headers: { "X-Total": "Total" },
-          errors: { Conflict: 409 },
+          errors: [{ text: "Conflict", status: 409 }],
         },
       ),
     },

@@ -1,10 +1,9 @@
 /** Serves the operations that are declared as one RPC (`src/wire/api/rpc-operation.ts`). */
-import { messageOf } from "../lib/errors.ts";
+import { httpErrorOf } from "./errors/status.ts";
 import { isOpaqueContent, type Operation } from "../wire/api/operation.ts";
 import type { Fields, RpcBinding, ListOutput } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
 import type { CacheableRequest } from "../wire/rpc/cache-types.ts";
-import { isUnknownMethod } from "../wire/rpc/error-text.ts";
 import { type Codec, writeJson } from "../wire/schema/codec.ts";
 import { callCached, callServer, type MaybeCached, listSelectors } from "./catalog/discovery.ts";
 import { readHeaders } from "./read-headers.ts";
@@ -18,10 +17,6 @@ import { assert } from "../lib/assert.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
 export type Parser<Parsed> = (request: RoutedRequest, context: HttpContext) => Promise<Parsed> | Parsed;
-
-const unsupportedText =
-  "This route requires servers that run a current Proconsul: the one that was queried does not";
-const forwardingPrefixes = /^(?:rpc error making call: )+/u;
 
 export function rpcHandler(entry: Entry, rpc: RpcBinding, parser?: Parser<Fields>): Route["handle"] {
   const parse = parser ?? declaredFields(entry, rpc);
@@ -70,24 +65,6 @@ async function send(
 /** Reports whether the method is a read whose reply has query metadata. */
 function isQuery({ method: { kind, reply } }: RpcBinding): boolean {
   return kind === "read" && Object.hasOwn(reply.zero ?? {}, "KnownLeader");
-}
-
-/** Gives the error of an RPC its declared status. */
-export function httpErrorOf(
-  {
-    errors = {},
-    notFound,
-    unsupported = unsupportedText,
-  }: Pick<RpcBinding, "errors" | "notFound" | "unsupported">,
-  error: unknown,
-): unknown {
-  const whole = messageOf(error);
-  if (notFound !== undefined && whole.includes(notFound.text))
-    return new HttpError(404, notFound.message ?? whole, error instanceof HttpError ? error.headers : {});
-  const text = whole.replace(forwardingPrefixes, "");
-  const status = Object.entries(errors).find(([start]) => text.startsWith(start))?.[1];
-  if (status !== undefined) return new HttpError(status, text);
-  return text.startsWith("rpc: ") && isUnknownMethod(text) ? new HttpError(501, unsupported) : error;
 }
 
 function respond(

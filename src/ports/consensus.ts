@@ -3,22 +3,15 @@
  *
  * Code above this interface does not depend on Raft, so the engine can be replaced.
  */
+import * as codes from "../domain/errors/codes.ts";
 import type { SizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { ProconsulError } from "../lib/errors.ts";
-
-/** Clients match on this text. */
-export const noLeaderText = "No cluster leader";
-
-/** Error for a proposal rejected during a leadership transfer. Peers match on this text. */
-export const transferInProgressText = "leadership transfer in progress";
-
-export const leadershipLostText = "leadership lost while committing log";
 
 /** There is no leader, or this server does not know it. */
 export class NoLeaderError extends ProconsulError {
   readonly code = "no-leader";
   constructor() {
-    super(noLeaderText);
+    super(codes.noLeader.text);
   }
 }
 
@@ -34,7 +27,7 @@ export class NotLeaderError extends ProconsulError {
 export class LeadershipLostError extends ProconsulError {
   readonly code = "leadership-lost";
   constructor() {
-    super(leadershipLostText);
+    super(codes.leadershipLost.text);
   }
 }
 

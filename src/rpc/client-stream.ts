@@ -1,10 +1,10 @@
 /** Client side of one pooled stream, which carries one RPC at a time. */
+import { makingCallPrefix } from "../domain/errors/code.ts";
 import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import {
-  makingCallPrefix,
   relayedError,
   RpcAbandonedError,
   RpcConnectionError,

@@ -5,6 +5,7 @@
  * An error from the method leaves the stream open. If the peer closes or resets the stream, the in-flight request is
  * aborted and its response dropped. Source: protocol reference, RPC section 3.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { BufferBudget } from "../lib/async/buffer-budget.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
@@ -12,7 +13,6 @@ import type { Metrics } from "../lib/metrics.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { MsgpackWriter, OmittedList } from "../wire/msgpack/writer.ts";
-import { tryOtherServerText } from "../wire/rpc/error-text.ts";
 import {
   acceptsSparseReply,
   PairReader,
@@ -200,7 +200,7 @@ export class RequestStream {
       return this.#refuse(header, error.message);
     }
     if (run === "repeated") request = withoutWait(request);
-    if (budget.isBusy) return this.#fail(header, tryOtherServerText);
+    if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
     budget.begin();
@@ -362,8 +362,8 @@ function missingText(service: RpcService, name: string): string {
   const dot = name.lastIndexOf(".");
   if (dot < 0) return `rpc: service/method request ill-formed: ${name}`;
   return service.hasService(name.slice(0, dot))
-    ? `rpc: can't find method ${name}`
-    : `rpc: can't find service ${name}`;
+    ? `${codes.unknownMethod.text} ${name}`
+    : `${codes.unknownRpcService.text} ${name}`;
 }
 
 /** A query that has timed out would block again, past its caller's deadline, and hold the budget meanwhile. */

@@ -1,10 +1,12 @@
 /** Client side of the snapshot RPC. Source: protocol reference, RPC section 6. */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode, isDenial } from "../domain/errors/match.ts";
 import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Connection } from "../lib/net.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
-import { isDenial, RpcAbandonedError, RpcConnectionError, staleRestoreText } from "../wire/rpc/error-text.ts";
+import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { PairReader } from "../wire/rpc/framing.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
 import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../wire/structs/snapshot.ts";
@@ -57,7 +59,7 @@ export class SnapshotClient {
     try {
       await this.restore(server, new Uint8Array(), { ...target, allowStale: true });
     } catch (error) {
-      if (!(error instanceof RpcError && error.message.includes(staleRestoreText))) throw error;
+      if (!(error instanceof RpcError && hasCode(error, codes.staleRestore))) throw error;
     }
   }
 

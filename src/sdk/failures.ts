@@ -1,4 +1,6 @@
 /** Converts the errors of the underlying client to `ConsulError`. */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { isTransient, problemOf, type Problem } from "../client/http/problem.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -56,7 +58,7 @@ export function systemErrorOf(error: unknown): ConsulErrorCode | undefined {
 /** Agents reject these inputs with status 500, which would count as transient. An election would retry forever. */
 function withTrueStatus(problem: Problem | undefined): Problem | undefined {
   const isInvalid =
-    problem?.kind === "refused" && /Invalid (?:Session TTL|prepared query)/u.test(problem.text);
+    problem?.kind === "refused" && hasCode(problem.text, codes.invalidSessionTtl, codes.invalidQuery);
   return isInvalid ? { ...problem, status: 400 } : problem;
 }
 

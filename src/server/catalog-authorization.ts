@@ -4,6 +4,7 @@
  * A write requires permission on the submitted row and on the stored row it replaces or removes. Names in a request say
  * nothing about stored rows: services and checks are addressed by ID, nodes by ID or case-insensitive name.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../acl/authorizer.ts";
 import { reserversOf } from "../acl/reserved-checks.ts";
 import { requireServiceWrite } from "../acl/service-permissions.ts";
@@ -158,12 +159,12 @@ export function authorizeDeregistration(
   if (authorizer.may("node:write", node)) return;
   if (request.ServiceID !== "") {
     const service = getService(scope, node, request.ServiceID);
-    if (service === undefined) throw new RpcError(`Unknown service ID '${request.ServiceID}'`);
+    if (service === undefined) throw new RpcError(`${codes.unknownService.text} ID '${request.ServiceID}'`);
     return requirePermission(authorizer, "service:write", service.Service);
   }
   if (request.CheckID === "") throw permissionDenied(authorizer, "node:write", node);
   const check = getCheck(scope, node, request.CheckID);
-  if (check === undefined) throw new RpcError(`Unknown check ID '${request.CheckID}'`);
+  if (check === undefined) throw new RpcError(`${codes.unknownCheck.text} ID '${request.CheckID}'`);
   const { kind, name } = ownerOfCheck(scope, check);
   requirePermission(authorizer, `${kind}:write`, name);
 }

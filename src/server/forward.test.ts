@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import * as codes from "../domain/errors/codes.ts";
 import { NoLeaderError, type ConsensusStatus } from "../ports/consensus.ts";
 import { byteString } from "../lib/bytes/byte-string.ts";
 import { silentLog } from "../lib/log.ts";
@@ -11,7 +12,7 @@ import { RpcPool, serverPoolOptions } from "../rpc/rpc-pool.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { archiveTools } from "../client/operator/archive-tools.ts";
 import { StateStore } from "../state/store/store.ts";
-import { RpcAbandonedError, RpcConnectionError, tryLaterText } from "../wire/rpc/error-text.ts";
+import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet, statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
@@ -241,14 +242,14 @@ describe("without a leader", () => {
     cluster.random = (limit) => limit - 1;
     const { consensus } = await cluster.add("10.0.0.1", leaderStatus);
     const { server } = await cluster.add("10.0.0.2", followerStatus);
-    consensus.failure = new RateLimitedError(tryLaterText);
+    consensus.failure = new RateLimitedError(codes.tryLater.text);
     const early = failure(server.call(kvsApply, write("one")));
     await cluster.clock.pass(6_000);
     const late = failure(server.call(kvsApply, write("two")));
     await cluster.clock.pass(2_000);
     consensus.failure = undefined;
     await cluster.clock.pass(1_000);
-    expect(String(await early)).toEndWith(tryLaterText);
+    expect(String(await early)).toEndWith(codes.tryLater.text);
     expect(await late).toBe("no failure");
   });
 

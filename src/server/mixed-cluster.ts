@@ -2,6 +2,7 @@
  * Keeps data out of the log that another server of the datacenter does not understand. Such a server drops unknown
  * fields silently, so its state would differ, and an inverted match or a templated policy would change its meaning.
  */
+import * as codes from "../domain/errors/codes.ts";
 import type { Proposer } from "../fsm/propose.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Member } from "../ports/members.ts";
@@ -12,7 +13,6 @@ import {
   ownFeatureLevel,
 } from "../wire/gossip/agent-tags.ts";
 import { additionText, requiredLevel } from "../wire/rpc/additions.ts";
-import { olderServerText } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
 import { replicatedAdditions, storedAdditions, type StoredAddition } from "./stored-additions.ts";
@@ -34,7 +34,7 @@ export function requireProconsulServers(cluster: Cluster, subject: string, level
   const server = findOlderServer(cluster, level);
   if (server === undefined) return;
   throw new RpcError(
-    `${subject} ${olderServerText}: ${server} does not. Replace that server, or force-leave it if it is gone`,
+    `${subject} ${codes.olderServer.text}: ${server} does not. Replace that server, or force-leave it if it is gone`,
   );
 }
 
@@ -65,7 +65,9 @@ export function refuseSnapshotAdditions(restored: Scope, { pool, settings }: Clu
     if (findNonProconsulServer([member], settings.datacenter, ownFeatureLevel) === undefined) continue;
     const additions = listAdditions(storedAdditions(restored), featureLevelOf(member));
     if (additions !== "")
-      throw new RpcError(`This snapshot ${olderServerText}: ${member.name} does not, and ${additions}`);
+      throw new RpcError(
+        `This snapshot ${codes.olderServer.text}: ${member.name} does not, and ${additions}`,
+      );
   }
 }
 
@@ -82,7 +84,7 @@ function requireKnownPeers(
   const peer = consensus.status().servers.find(({ id }) => !known.has(id));
   if (peer === undefined || listAdditions(replicatedAdditions(store), level - 1) !== "") return;
   throw new RpcError(
-    `${subject} ${olderServerText}: the version of the Raft peer ${peer.address} is not known. Start that server, or remove the peer if it is gone`,
+    `${subject} ${codes.olderServer.text}: the version of the Raft peer ${peer.address} is not known. Start that server, or remove the peer if it is gone`,
   );
 }
 

@@ -3,6 +3,7 @@
  *
  * Source: Consul's Catalog.Register.
  */
+import * as codes from "../domain/errors/codes.ts";
 import { nullCheckText } from "../state/catalog/nodes.ts";
 import { isSameName } from "../state/store/fold-name.ts";
 import { checkKind } from "../wire/definitions/check-kinds.ts";
@@ -96,6 +97,6 @@ export function checkServicesOfChecks(scope: Scope, request: RegisterRequest): v
     }
     if (service === "" || service === request.Service?.ID) continue;
     if (getService(scope, request.Node, service) === undefined)
-      throw new RpcError(`Unknown service ID '${service}' for check ID '${id}'`);
+      throw new RpcError(`${codes.unknownService.text} ID '${service}' for check ID '${id}'`);
   }
 }

@@ -5,13 +5,13 @@
  *
  * Source: Consul's agent/consul/rate. Clients match on the error messages.
  */
+import * as codes from "../domain/errors/codes.ts";
 import type { Clock } from "../lib/clock.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
-import { tryOtherServerText, tryLaterText } from "../wire/rpc/error-text.ts";
 import { onlyWhile, retainOrCall } from "../wire/rpc/retained.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 
@@ -80,7 +80,7 @@ export class RequestLimiter {
     ]);
     if (this.#mode !== "enforcing") return;
     const isLeadersWork = rateClass === "write" && this.#deps.isLeader();
-    throw new RateLimitedError(isLeadersWork ? tryLaterText : tryOtherServerText);
+    throw new RateLimitedError(isLeadersWork ? codes.tryLater.text : codes.tryOtherServer.text);
   }
 }
 

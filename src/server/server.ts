@@ -6,22 +6,13 @@
  * without side effects are retried until `rpcHoldTimeoutMs`, then fail with `No cluster leader`. Source: protocol
  * reference, RPC section 5.
  */
-import {
-  LeadershipLostError,
-  NoLeaderError,
-  NotLeaderError,
-  transferInProgressText,
-} from "../ports/consensus.ts";
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode, isBareCode } from "../domain/errors/match.ts";
+import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
-import {
-  mayRetry,
-  noPathToDatacenter,
-  RpcAbandonedError,
-  tryLaterText,
-  wasInFlight,
-} from "../wire/rpc/error-text.ts";
+import { mayRetry, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
@@ -163,11 +154,11 @@ export class Server implements RpcService {
 
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
     const endpoint = this.#endpoints.get(method.name);
-    if (endpoint === undefined) throw new RpcError(`rpc: can't find method ${method.name}`);
+    if (endpoint === undefined) throw new RpcError(`${codes.unknownMethod.text} ${method.name}`);
     const datacenter = datacenterOf(request);
     const { settings, remoteDatacenter } = this.#context;
     if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
-      if (remoteDatacenter === undefined) throw new RpcError(noPathToDatacenter);
+      if (remoteDatacenter === undefined) throw new RpcError(codes.noPathToDatacenter.text);
       // The remote servers enforce ACLs and forward to their leader.
       return remoteDatacenter(datacenter).call(method, request, signal);
     }
@@ -392,13 +383,13 @@ export class Server implements RpcService {
 
 /** Matches the error of a leadership transfer in progress. */
 function isTransferring(error: unknown): boolean {
-  return error instanceof ProconsulError && error.message === transferInProgressText;
+  return error instanceof ProconsulError && isBareCode(error.message, codes.transferInProgress);
 }
 
 /** Returns true if the failed request had no effect and can be retried. */
 function isRetryable(error: unknown, isRead: boolean): boolean {
   if (error instanceof NotLeaderError || error instanceof NoLeaderError) return true;
   // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
-  if (error instanceof RpcError && error.message.endsWith(tryLaterText)) return true;
+  if (error instanceof RpcError && hasCode(error, codes.tryLater)) return true;
   return mayRetry(error, isRead) || (isRead && error instanceof LeadershipLostError);
 }

@@ -2,6 +2,7 @@
  * Fuzz scenario for the RPC listener: a multiplexing client, handlers that respond now, later or never, and a network
  * that splits and delays. Until the input is corrupted, every response must be correct and in order.
  */
+import * as codes from "../../src/domain/errors/codes.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { MonotonicMs } from "../../src/lib/clock.ts";
 import { silentLog } from "../../src/lib/log.ts";
@@ -14,7 +15,6 @@ import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
 import { testMethod, testService } from "../../src/rpc/testing/kit.ts";
 import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../src/wire/msgpack/writer.ts";
-import { tryOtherServerText } from "../../src/wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../../src/wire/rpc/framing.ts";
 import { read, RpcError } from "../../src/wire/rpc/method.ts";
 import { str } from "../../src/wire/schema/scalars.ts";
@@ -316,7 +316,7 @@ export class RpcScenario {
         stream.isOver = true;
         return;
       }
-      if (header.Error === tryOtherServerText) continue;
+      if (header.Error === codes.tryOtherServer.text) continue;
       const failure = kind === "fail" ? (text === "" ? "unknown error" : text) : "";
       expect(header.Error === failure, `${kind} failed: ${header.Error}`);
       if (kind !== "fail") expect(str.decode(reader) === text, `${kind} answers something else`);

@@ -1,10 +1,10 @@
 /** Parses policy rules from HCL or JSON. */
+import * as codes from "../../domain/errors/codes.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { positionAt } from "../../lib/text/text-position.ts";
 import { nestedMax, parseHclTreeSliced, type HclTree } from "../../wire/hcl/syntax.ts";
 import { parseJsonTree } from "../../wire/hcl/json-syntax.ts";
-import { unstorableText } from "../../wire/rpc/error-text.ts";
 import type { NamedBlock } from "./blocks.ts";
 import { decodeBlockPolicy, decodeRawRules, type RawRule } from "./decode.ts";
 import { type LostRule, lostRules } from "./lost-rules.ts";
@@ -29,7 +29,7 @@ export function parseRules(source: string, namespace = ""): RuleSet {
 
 export function* parseRulesSliced(source: string, namespace: string): SlicedWork<RuleSet> {
   if (isNestedTooDeep(source))
-    throw new RulesError(`${unstorableText}: ACL rules are nested deeper than ${nestedMax} levels`);
+    throw new RulesError(`${codes.unstorable.text}: ACL rules are nested deeper than ${nestedMax} levels`);
   yield;
   const { rules, tree, sections } = yield* read(source, true);
   if (tree.problem !== undefined) throw new RulesError(`Failed to parse ACL rules: ${tree.problem}`);

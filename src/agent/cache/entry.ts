@@ -5,12 +5,12 @@
  * repeated failures it backs off exponentially, until a request cuts the delay short. If both a value and an error are
  * set, the error is newer. Source: Consul 1.16's agent/cache.
  */
+import { hasCode } from "../../domain/errors/match.ts";
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { TokenBucket, type BucketOptions } from "../../lib/async/token-bucket.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
@@ -205,7 +205,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Returns `superseded` if the token's permissions changed during the fetch, which voids its result. */
   async #fetch(): Promise<"done" | "superseded"> {
     const { rpc, clock, metrics } = this.#deps;
-    const { method, name, isRefreshed, goneText } = this.#type;
+    const { method, name, isRefreshed, goneCode } = this.#type;
     this.#limit.configure(this.#deps.rate());
     const waitMs = this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
@@ -229,7 +229,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       metrics.count(`cache.${name}.fetch_success`);
     } catch (error) {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
-      const isGone = goneText !== undefined && messageOf(error).includes(goneText);
+      const isGone = goneCode !== undefined && hasCode(error, goneCode);
       if (isGone || error instanceof PermissionDeniedError) this.#withhold();
       this.#error = error;
       this.#lostContactAtMs ??= clock.monotonicMs();

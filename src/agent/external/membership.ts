@@ -2,6 +2,7 @@
  * Announces a monitor with a KV entry that its session holds. The entry vanishes when gossip declares the agent dead,
  * or when the agent cannot renew the session, and the other monitors then take over.
  */
+import { parseSessionTtlMin } from "../../domain/errors/match.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
@@ -102,7 +103,7 @@ export class Membership {
 
   #failed(error: string): void {
     // The servers' `session_ttl_min` is above the default.
-    this.#ttl = /Invalid Session TTL .* between \[([^=]+)=/u.exec(error)?.[1] ?? this.#ttl;
+    this.#ttl = parseSessionTtlMin(error) ?? this.#ttl;
     if (error !== this.#lastError)
       this.#deps.log.warn("cannot take part in external checks, will retry", { error });
     this.#lastError = error;

@@ -2,6 +2,8 @@
  * Builds the probes of external checks. Their definitions come from anyone who may write to the catalog, so the
  * addresses and the output are restricted.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort } from "../../lib/net.ts";
 import { CheckType, type HealthCheckDefinition } from "../../wire/definitions/check.ts";
@@ -66,7 +68,7 @@ function pingPoll({ io, icmp, config, resolve }: ProbeDeps, host: string): Poll 
     };
     return io.tcp(probe, signal).then(
       () => true,
-      (error: unknown) => messageOf(error).endsWith("connection refused"),
+      (error: unknown) => hasCode(error, codes.connectionRefused),
     );
   };
   return async (signal) => {

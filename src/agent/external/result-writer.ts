@@ -1,7 +1,7 @@
 /** Writes the results of external checks in batched transactions. */
+import { isDenial } from "../../domain/errors/match.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { checkKey } from "../../wire/external/assignment.ts";
-import { isDenial } from "../../wire/rpc/error-text.ts";
 import { txnApply } from "../../wire/rpc/methods.ts";
 import { TxnRequest, type TxnOp, type TxnResponse } from "../../wire/structs/txn.ts";
 import type { CheckTask } from "./check-task.ts";

@@ -1,8 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import * as codes from "../../domain/errors/codes.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { caNotReadyText } from "../../wire/rpc/connect-ca-methods.ts";
-import { signRateText } from "../../wire/rpc/error-text.ts";
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import { CaRoot, IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { AgentCache } from "../cache/cache.ts";
@@ -132,7 +131,7 @@ test("metrics show the expiry and failed renewals of the certificates in use", a
   await world.get();
   world.clock.advance(95 * hourMs);
   expect(scrape()).not.toContain("cert_expiry");
-  world.failure = new RpcError(signRateText);
+  world.failure = new RpcError(codes.signRate.text);
   await world.get();
   const lines = scrape().split("\n");
   expect(lines).toContain(`consul_leaf_certs_cert_expiry{${labels}} 18000`);
@@ -210,7 +209,7 @@ test("a renewal by one caller wakes the others immediately", async () => {
 
 test("retries the first certificate while the servers are rate limiting", async () => {
   const world = new World();
-  world.failure = new RpcError(signRateText);
+  world.failure = new RpcError(codes.signRate.text);
   const first = world.get();
   await settled();
   world.failure = undefined;
@@ -227,7 +226,7 @@ describe("when signing fails", () => {
     expect((await world.get()).leaf.ModifyIndex).toBe(10);
   });
 
-  test.each(["no servers", `rpc error: ${signRateText}`])(
+  test.each(["no servers", `rpc error: ${codes.signRate.text}`])(
     "an existing certificate is still served: %s",
     async (reason) => {
       const world = new World();
@@ -262,7 +261,7 @@ test("a blocking query gets a certificate from a restored root promptly, even if
   const next = world.get({ minIndex: leaf.ModifyIndex });
   await settled();
   world.spread = 100;
-  world.failure = new RpcError(caNotReadyText);
+  world.failure = new RpcError(codes.caNotReady.text);
   world.restore("other");
   await settled();
   world.failure = undefined;

@@ -5,6 +5,8 @@
  * A certificate is signed on first request. It is renewed when due, during a blocking query or on the next request.
  * After a root rotation, renewals are staggered. Source: Consul's agent/leafcert.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -13,8 +15,7 @@ import { pause } from "../../lib/async/pause.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { renderSpiffeId, type SpiffeId } from "../../domain/spiffe.ts";
 import { connectCaRootsCache } from "../../wire/rpc/cache-types.ts";
-import { caNotReadyText, connectCaSign, otherTrustDomainText } from "../../wire/rpc/connect-ca-methods.ts";
-import { signRateText } from "../../wire/rpc/error-text.ts";
+import { connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { CaSignRequest, IndexedCaRoots, type IssuedCert } from "../../wire/structs/connect-ca.ts";
@@ -331,13 +332,12 @@ export class LeafCertificates {
 
 /** Reports whether the servers rate limited the request. */
 function isRateLimited(error: unknown): boolean {
-  return error instanceof ProconsulError && error.message.includes(signRateText);
+  return error instanceof ProconsulError && hasCode(error, codes.signRate);
 }
 
 /** Reports whether the CA is still initializing, or differs from the cached roots. */
 function isCaChanging(error: unknown): boolean {
-  const texts = [caNotReadyText, otherTrustDomainText];
-  return error instanceof ProconsulError && texts.some((text) => error.message.includes(text));
+  return error instanceof ProconsulError && hasCode(error, codes.caNotReady, codes.otherTrustDomain);
 }
 
 class LeafError extends ProconsulError {

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { quotaExceededText, qualifiedId } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { qualifiedId } from "../../domain/namespaces.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
@@ -12,7 +13,7 @@ class FullCatalog extends FakeCatalog {
   override call<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
     if (!this.isFull || !(request as RegisterRequest).Service?.Namespace) return super.call(method, request);
     this.refusalCount += 1;
-    return Promise.reject(new RpcError(quotaExceededText));
+    return Promise.reject(new RpcError(codes.quotaExceeded.text));
   }
 }
 
@@ -26,7 +27,7 @@ test("a refused service shows its error, and holds up no full sync", async () =>
   catalog.isFull = true;
   catalog.services.delete("cart");
   await clock.pass(60_000);
-  expect(agent.state.syncErrorOf(qualifiedId("shop", "cart"))).toBe(quotaExceededText);
+  expect(agent.state.syncErrorOf(qualifiedId("shop", "cart"))).toBe(codes.quotaExceeded.text);
   catalog.services.delete("pay");
   for (let Port = 1; Port <= 4; Port += 1) {
     await addService({ agent }, { Name: "web", Port });

@@ -4,8 +4,8 @@
  * The agent asks the servers for room first. Concurrent registrations can all get the same room, so their sync decides,
  * and the rows that it could not store are removed again.
  */
+import { isNamespaceFull } from "../../domain/errors/match.ts";
 import { localCheckId, localServiceId } from "../../domain/local-ids.ts";
-import { isNamespaceFull } from "../../domain/namespaces.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { LocalState, Row } from "./local-state.ts";
 import type { CheckPlan, ServicePlan, WantedService } from "./planner.ts";

@@ -1,8 +1,7 @@
 /** No reload, registration or restart makes a failing service look healthy. */
 import { describe, expect, test } from "bun:test";
+import * as codes from "../../domain/errors/codes.ts";
 import { testLoad } from "../../config/testing/kit.ts";
-import { leadershipLostText, noLeaderText } from "../../ports/consensus.ts";
-import { tryLaterText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { AgentDefinitions } from "../settings.ts";
@@ -206,9 +205,9 @@ describe("after a restart", () => {
 });
 
 test.each([
-  [noLeaderText, false],
-  [leadershipLostText, false],
-  [tryLaterText, false],
+  [codes.noLeader.text, false],
+  [codes.leadershipLost.text, false],
+  [codes.tryLater.text, false],
   ["quota exceeded", true],
 ])("a first sync whose writes fail with %p revives the node: %p", async (text, isRevived) => {
   const catalog = new FakeCatalog();

@@ -9,6 +9,8 @@
  * The session locks each result key, so all are deleted when it ends. Source: observed behavior of Consul's agent.
  */
 import { posix } from "node:path";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -60,7 +62,7 @@ export async function handleRemoteExec(deps: RemoteExecDeps, event: UserEvent): 
     } catch (error) {
       log.error("failed to write for remote exec job", { key, error: messageOf(error) });
       // The caller has gone. Other failures, such as an election, leave the job running.
-      if (messageOf(error).includes("invalid session")) cancel.abort();
+      if (hasCode(error, codes.invalidSession)) cancel.abort();
       return false;
     }
   };

@@ -1,5 +1,6 @@
 /** Answers unknown commands: typos, and the commands that users of etcdctl, kubectl, redis-cli or nomad guess. */
-import { describeCharacter, escapeInline, indexOfInvisible } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
+import { escapeInline, indexOfInvisible } from "../../lib/text/characters.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
 import { childrenOf, findEntry, lastWord, registry } from "../registry.ts";
 

@@ -1,4 +1,6 @@
 /** The snapshot agent's client, with a fixed token or one from a login. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { logIn, logOut } from "../../client/acl/login.ts";
 import { HttpClient, readAll } from "../../client/http/http-client.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
@@ -68,7 +70,7 @@ export class Login {
         body: replay(body),
       };
       const isOver = stop.aborted || request.signal?.aborted === true;
-      if (isOver || !new TextDecoder().decode(body).includes("ACL not found")) return refusal;
+      if (isOver || !hasCode(new TextDecoder().decode(body), codes.aclNotFound)) return refusal;
       if (host.clock.monotonicMs() - atMs < replicationMs) {
         await pause(host.clock, replicationRetryMs, stop);
         continue;

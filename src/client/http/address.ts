@@ -1,5 +1,5 @@
 /** Parses agent addresses: `127.0.0.1:8500`, `https://agent.example/consul`, `unix:///run/a.sock`. */
-import { describeCharacter } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { ClientSettingsError } from "./errors.ts";
 import type { HttpEndpoint } from "./transport.ts";
 

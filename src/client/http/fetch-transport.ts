@@ -3,7 +3,7 @@
  *
  * Forbidden headers (`Host`, `Accept-Encoding`) are left to the browser.
  */
-import { describeCharacter } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { ClientUseError } from "./errors.ts";

@@ -4,10 +4,10 @@
  * The per-area functions (`kv.ts`, `agent.ts`, …) build on `request`. It never retries: only the caller knows what is
  * idempotent.
  */
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { assert } from "../../lib/assert.ts";
-import { describeCharacter } from "../../lib/text/characters.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";

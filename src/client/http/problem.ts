@@ -1,4 +1,6 @@
 /** Classification of a failed request, for display and retry decisions. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode, isBareCode } from "../../domain/errors/match.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ClientUseError, StatusError, TransportError, UnsupportedError } from "./errors.ts";
 
@@ -15,9 +17,6 @@ export type Problem =
   | { readonly kind: "missing" }
   | { readonly kind: "refused"; readonly status: number; readonly text: string };
 
-/** Messages for features disabled in the agent's config. */
-const isTurnedOff = /ACL support disabled|must be enabled in order to use this endpoint$/u;
-
 /** Classifies a failed request. Returns `undefined` for other errors, which are bugs. */
 export function problemOf(error: unknown): Problem | undefined {
   if (error instanceof TransportError) return { kind: "silent" };
@@ -27,18 +26,18 @@ export function problemOf(error: unknown): Problem | undefined {
   if (error instanceof ClientUseError) return { kind: "refused", status: 400, text: error.message };
   if (!(error instanceof StatusError)) return undefined;
   const { status, body: text } = error;
-  if (text.includes("No cluster leader")) return { kind: "leaderless" };
-  if (status === 501 || isTurnedOff.test(text)) return { kind: "absent", text };
+  if (hasCode(text, codes.noLeader)) return { kind: "leaderless" };
+  if (status === 501 || hasCode(text, codes.aclDisabled, codes.featureOff)) return { kind: "absent", text };
   // A missing token is reported with 403, unlike other resources.
-  if (text.endsWith(" does not exist: ACL not found")) return { kind: "missing" };
+  if (hasCode(text, codes.aclObjectMissing)) return { kind: "missing" };
   if (status === 401 || status === 403) {
     // Some denials name no permission; append the request as a hint.
-    const isBare = text === "Permission denied" && error.request !== undefined;
+    const isBare = isBareCode(text, codes.permissionDenied) && error.request !== undefined;
     return { kind: "denied", text: isBare ? `${text} (${error.request})` : text };
   }
   // A missing resource has an empty body or a different message than an unknown path.
   if (status === 404)
-    return text.startsWith("Invalid URL path") ? { kind: "absent", text } : { kind: "missing" };
+    return hasCode(text, codes.unknownPath) ? { kind: "absent", text } : { kind: "missing" };
   return { kind: "refused", status, text };
 }
 

@@ -1,3 +1,5 @@
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { isTransient, problemOf } from "../http/problem.ts";
 
@@ -10,5 +12,5 @@ export function isOutage(error: unknown): error is ProconsulError {
 
 /** Reports whether the servers refused a request because its session has ended. Consul's routes use status 500. */
 export function isInvalidSession(error: unknown): boolean {
-  return error instanceof ProconsulError && /invalid session/iu.test(error.message);
+  return error instanceof ProconsulError && hasCode(error, codes.invalidSession);
 }

@@ -1,8 +1,10 @@
 /** Creates, renews and destroys sessions. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { call, send } from "../http/api.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { messageOf, ProconsulError } from "../../lib/errors.ts";
+import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { readJson, type HttpClient } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
@@ -37,7 +39,7 @@ export async function sessionCreate(
     return await requestSession(client, session, signal);
   } catch (error) {
     const mayBeRemote = client.datacenter !== undefined && session.node === undefined;
-    if (!mayBeRemote || !messageOf(error).includes("Missing node registration")) throw error;
+    if (!mayBeRemote || !hasCode(error, codes.missingNode)) throw error;
     const node = await findServerNode(client, signal);
     if (node === undefined) throw error;
     return requestSession(client, { ...session, node }, signal);

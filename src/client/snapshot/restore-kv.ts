@@ -1,4 +1,6 @@
 /** Restores keys with check-and-set transactions. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { must } from "../../lib/assert.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
@@ -58,7 +60,7 @@ export async function planKvRestore(snapshot: StateItems, options: KvRestoreOpti
       for await (const outcomes of kvChange(client, [...changes.keys()]))
         yield outcomes.map(({ step, refusal }) => ({
           step: must(changes.get(step), "each outcome belongs to a step"),
-          refusal: refusal?.endsWith("index is stale") === true ? modifiedText : refusal,
+          refusal: hasCode(refusal, codes.staleIndex) ? modifiedText : refusal,
         }));
     },
   };

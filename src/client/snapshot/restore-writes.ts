@@ -1,4 +1,5 @@
 /** Applies the writes of `restore-objects.ts`. */
+import { isIndefinite } from "../../domain/errors/match.ts";
 import { at } from "../../lib/text/json-path.ts";
 import type { ApiPath } from "../../wire/api/table.ts";
 import { StatusError } from "../http/errors.ts";
@@ -20,9 +21,6 @@ export interface ObjectWrite {
   readonly body: JsonRecord | undefined;
 }
 
-/** Servers refuse with status 500 too. These messages mean that the outcome is unknown instead. */
-const indefinite = /leader|timed out|timeout|deadline|EOF|connection|i\/o|shut ?down/iu;
-
 /** Repeats refused writes while others succeed: an entry may be valid only after one that comes later. */
 export async function* applyWrites(
   client: HttpClient,
@@ -35,8 +33,8 @@ export async function* applyWrites(
         yield [{ step: write.step, refusal: (await applyWrite(client, write)) ? undefined : modifiedText }];
       } catch (error) {
         if (!(error instanceof StatusError) || error.status > 500) throw error;
-        // The names in a refusal are quoted, and may contain any word.
-        if (error.status === 500 && indefinite.test(error.body.replaceAll(/"[^"]*"/gu, ""))) throw error;
+        // Servers refuse with status 500 too.
+        if (error.status === 500 && isIndefinite(error.body)) throw error;
         refused.set(write, error.body);
       }
     }

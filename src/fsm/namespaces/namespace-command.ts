@@ -1,5 +1,7 @@
 /** Log command 57: creates, updates and deletes namespaces. */
-import { deletedNamespaceText, defaultNamespace } from "../../domain/namespaces.ts";
+import { errorText } from "../../domain/errors/code.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { defaultNamespace } from "../../domain/namespaces.ts";
 import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
@@ -36,7 +38,7 @@ function upsert(
 ): Namespace | Refusal {
   const existing = getNamespace(scope, given.Name);
   if (existing !== undefined && existing.DeletedAt !== 0)
-    return new Refusal(deletedNamespaceText(given.Name));
+    return new Refusal(errorText(codes.deletedNamespace, given.Name));
   const quota = given.Quota ?? existing?.Quota ?? null;
   const Quota = quota !== null && Object.values(quota).some((limit) => limit > 0) ? quota : null;
   const row = {

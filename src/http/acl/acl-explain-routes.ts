@@ -4,6 +4,7 @@
  *
  * It reads the expanded token, like `GET /v1/acl/token/ID?expanded`, so it also works with Consul servers.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { normalizeSecret, type Access } from "../../acl/access.ts";
 import { needs, type RuleAuthorizerInput } from "../../acl/rules/authorizer.ts";
 import { isPlain } from "../../acl/rules/blocks.ts";
@@ -96,7 +97,7 @@ async function explainMany(
 }
 
 function accessOf({ access }: RouteAgent): Access {
-  if (access === undefined) throw new HttpError(401, "ACL support disabled");
+  if (access === undefined) throw new HttpError(codes.aclDisabled.status, codes.aclDisabled.text);
   return access;
 }
 

@@ -1,4 +1,5 @@
 /** ACL routes while ACLs are disabled: every path exists and returns 401. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { HttpError, type Route } from "../types.ts";
 
@@ -9,7 +10,7 @@ export function requireAclsEnabled(
 ): readonly Route[] {
   if (access !== undefined) return routes;
   const handle = (): never => {
-    throw new HttpError(401, "ACL support disabled");
+    throw new HttpError(codes.aclDisabled.status, codes.aclDisabled.text);
   };
   return routes.map((route) => ({ ...route, handle }));
 }

@@ -3,6 +3,8 @@
  *
  * Servers record the RPCs that they handle. This agent records the requests that it handles locally.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import type { Access } from "../../acl/access.ts";
 import { runRecorderCommand } from "../../acl/recorder-command.ts";
 import type { RecordedPermission } from "../../acl/recorder.ts";
@@ -11,13 +13,11 @@ import { renderBlock, renderRules } from "../../acl/rules/render.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
 import { aclRecordApi } from "../../wire/api/acl-explain.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
-import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import { AclTokenGetRequest } from "../../wire/structs/acl-requests.ts";
 import {
   AclRecording,
@@ -100,7 +100,7 @@ function parseCommand(request: RoutedRequest, order: Omit<Order, "AccessorID">):
 }
 
 function accessOf({ access }: RouteAgent): Access {
-  if (access === undefined) throw new HttpError(401, "ACL support disabled");
+  if (access === undefined) throw new HttpError(codes.aclDisabled.status, codes.aclDisabled.text);
   return access;
 }
 
@@ -113,7 +113,7 @@ async function sendCommand(
   const { recorder } = accessOf(agent);
   const toServers = { Datacenter: context.datacenter, Token: tokenOf(request), IsRelayed: false };
   const reply = await context.rpc.call(aclRecord, { ...order, ...toServers }).catch((error: unknown) => {
-    throw isUnknownMethod(messageOf(error)) ? new HttpError(501, foreignText) : error;
+    throw isUnknownMethod(error) ? new HttpError(501, foreignText) : error;
   });
   const { nodeName } = agent.settings;
   // A server shares its agent's recorder, so it has already run the command.

@@ -1,4 +1,5 @@
 /** `/v1/acl/templated-polic…`. The templates are built in, so the agent responds without a server. */
+import * as codes from "../../domain/errors/codes.ts";
 import {
   policyTemplates,
   templatedPolicy,
@@ -9,7 +10,6 @@ import { policyRow } from "../../acl/synthetic-policies.ts";
 import { must } from "../../lib/assert.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { aclTemplateApi } from "../../wire/api/acl.ts";
-import { invalidTemplatedPolicyText } from "../../wire/rpc/error-text.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AclPolicy, AclTemplateVariables, AclPolicyTemplate } from "../../wire/structs/acl.ts";
 import { decodeAclBody } from "./acl-bodies.ts";
@@ -57,7 +57,11 @@ async function preview(request: RoutedRequest): Promise<HttpResponse> {
       : decodeAclBody({ request, body }, AclTemplateVariables, "Failed to decode request body");
   const use = { TemplateName, TemplateVariables };
   const problem = templateUseProblem(use);
-  if (problem !== undefined) throw new HttpError(400, `${invalidTemplatedPolicyText}: ${problem}`);
+  if (problem !== undefined)
+    throw new HttpError(
+      codes.invalidTemplatedPolicy.status,
+      `${codes.invalidTemplatedPolicy.text}: ${problem}`,
+    );
   const policy = must(templatedPolicy(use), "a valid use of a template renders");
   return jsonResponse(request, renderJson(AclPolicy, policyRow({ ...policy, datacenters: null })));
 }

@@ -1,4 +1,6 @@
 /** `/v1/acl/token…`, ACL bootstrap, and authorization checks for the caller's token. Source: Consul's HTTP API. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { authorizeAll } from "../../acl/authorize-requests.ts";
 import { withoutStandInLinks } from "../../acl/stand-in-policies.ts";
@@ -26,7 +28,6 @@ import {
   type RoutedRequest,
 } from "../types.ts";
 
-const notAllowedText = "ACL bootstrap no longer allowed";
 const requestsMax = 64;
 const cloneEnd = "/clone";
 
@@ -42,7 +43,7 @@ async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<
     return jsonResponse(request, renderJson(AclBootstrapReply, { ID: token.SecretID, ...token }));
   } catch (error) {
     const text = messageOf(error);
-    throw text.includes(notAllowedText) ? new PermissionDeniedError(text) : error;
+    throw hasCode(error, codes.bootstrapDone) ? new PermissionDeniedError(text) : error;
   }
 }
 
@@ -82,7 +83,7 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   });
   const reply = await callServer(request, context, { method: methods.aclTokenRead, args });
   const { Token } = reply;
-  if (Token === null) throw new HttpError(404, "Requested token does not exist: ACL not found");
+  if (Token === null) throw new HttpError(404, `Requested token ${codes.aclObjectMissing.text}`);
   const json = Expanded
     ? renderJson(requests.AclTokenExpanded, { ...reply, ...Token })
     : renderJson(AclToken, Token);

@@ -1,4 +1,5 @@
 /** `/v1/agent/token/…`: replaces the agent's own tokens while it runs. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -22,7 +23,7 @@ export function agentTokenRoutes(agent: Agent): readonly Route[] {
     (permissions, handle) => {
       const guarded = guard(permissions, handle);
       return (request, context) => {
-        if (!agent.settings.aclEnabled) throw new HttpError(401, "ACL support disabled");
+        if (!agent.settings.aclEnabled) throw new HttpError(codes.aclDisabled.status, codes.aclDisabled.text);
         return guarded(request, context);
       };
     },

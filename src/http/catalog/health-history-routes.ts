@@ -1,7 +1,7 @@
 /** `/v1/health/history` and the routes of the minimum healthy share. Proconsul extensions. */
+import * as codes from "../../domain/errors/codes.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { healthHistoryApi } from "../../wire/api/health-history.ts";
-import * as methods from "../../wire/rpc/health-methods.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { HealthFloorSetting, type HealthFloorRequest } from "../../wire/structs/health-floor.ts";
@@ -37,7 +37,7 @@ function decodePercent(json: JsonValue): number {
 
 async function parseFloor(request: RoutedRequest): Promise<Partial<typeof HealthFloorRequest.zero>> {
   const Service = requiredPathName(request, "Missing service name");
-  const options = { prefix: methods.invalidFloorText, bytesMax: bodyBytesMax };
+  const options = { prefix: codes.invalidFloor.text, bytesMax: bodyBytesMax };
   return { Service, MinHealthyPercent: await parseBody(request, decodePercent, options) };
 }
 

@@ -1,11 +1,13 @@
 /** `/v1/query`: prepared queries. Messages, statuses and headers match Consul. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { parseGoBool } from "../../lib/go/bool.ts";
 import { parseIp, renderIp } from "../../lib/ip.ts";
 import { preparedQueryCache } from "../../wire/rpc/cache-types.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseDecimal } from "../../lib/go/integers.ts";
 import { queryApi } from "../../wire/api/queries.ts";
-import { preparedQueryExecute, queryNotFoundText } from "../../wire/rpc/prepared-query-methods.ts";
+import { preparedQueryExecute } from "../../wire/rpc/prepared-query-methods.ts";
 import { QuerySource } from "../../wire/structs/common.ts";
 import {
   PreparedQuery,
@@ -92,8 +94,8 @@ async function executeOnServer(
   try {
     return await callServer(request, context, { method: preparedQueryExecute, args });
   } catch (error) {
-    const isMissing = error instanceof HttpError && error.message.includes(queryNotFoundText);
-    throw isMissing ? new HttpError(404, error.message, error.headers) : error;
+    const isMissing = error instanceof HttpError && hasCode(error, codes.queryNotFound);
+    throw isMissing ? new HttpError(codes.queryNotFound.status, error.message, error.headers) : error;
   }
 }
 

@@ -1,9 +1,10 @@
 /** Proconsul's writes under `/v1/kv/`: `?queue`, `?add`, `?sequence` and `?renew`. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode, isDenial } from "../../domain/errors/match.ts";
 import { encodeCounter, parseCounter } from "../../domain/counter-value.ts";
 import { byteString, bytesOf, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { txnApplyExtended } from "../../wire/rpc/coordination-methods.ts";
-import { isDenial } from "../../wire/rpc/error-text.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
@@ -58,7 +59,7 @@ export async function coordinationWrite(
   });
   const { Results, Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
   const refusal = Errors?.[0]?.What;
-  if (refusal?.startsWith("failed to renew") === true) return jsonResponse(request, "false");
+  if (hasCode(refusal, codes.renewalFailed)) return jsonResponse(request, "false");
   if (refusal !== undefined) throw new HttpError(isDenial(refusal) ? 403 : 409, refusal);
   const entry = Results?.[0]?.KV ?? null;
   // The token lost its permission during the write.

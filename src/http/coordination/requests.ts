@@ -1,4 +1,5 @@
 /** Parsing and RPCs that the coordination routes share. */
+import { httpErrorOf } from "../errors/status.ts";
 import { idempotencyKeyLengthMax } from "../../domain/kv-limits.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -6,7 +7,6 @@ import { coordinationRefusals } from "../../wire/rpc/coordination-methods.ts";
 import { CoordinationRequest, type CoordinationReply } from "../../wire/structs/coordination.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
-import { httpErrorOf } from "../rpc-handler.ts";
 import {
   HttpError,
   type HttpContext,

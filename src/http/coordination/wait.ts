@@ -4,6 +4,7 @@
  * One write joins the queue, and blocking queries follow it. They are retried during a change of leader. A last
  * write pauses the waiter, so the log decides between the grant and the timeout.
  */
+import { isNamespaceGone } from "../../domain/errors/match.ts";
 import { waitJitterShare } from "../../domain/wait-jitter.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -16,7 +17,6 @@ import {
   type CoordinationRequest,
 } from "../../wire/structs/coordination.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { isNamespaceGone } from "../../domain/namespaces.ts";
 
 /** Bounds the time that a query stays at a server that was cut off from the others. */
 const queryMsMax = 5000;
@@ -77,7 +77,7 @@ async function awaitProgress(
   } catch (error) {
     // An election can outlast the hold timeout of an RPC. A failure that persists also fails the last write.
     if (!(error instanceof ProconsulError) || error instanceof PermissionDeniedError) throw error;
-    if (isNamespaceGone(error.message)) throw error;
+    if (isNamespaceGone(error)) throw error;
     await pause(clock, Math.min(waitMs, retryMs), signal);
     return undefined;
   }

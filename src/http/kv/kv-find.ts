@@ -3,6 +3,7 @@
  *
  * Returns summary rows by default, key names with `keys`, and full entries with `recurse`.
  */
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { kvsFind } from "../../wire/rpc/find-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -83,6 +84,6 @@ function searchHeaders(
 }
 
 function refusal(error: unknown): unknown {
-  if (!(error instanceof RpcError) || !/can't find (?:service|method)/.test(error.message)) return error;
+  if (!(error instanceof RpcError) || !isUnknownMethod(error)) return error;
   return new HttpError(501, "Searching requires Proconsul servers: the server that was queried is not one");
 }

@@ -3,9 +3,10 @@
  *
  * Writes have their own paths. A Consul agent would ignore an unknown parameter, and overwrite or delete the key.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { kvHistoryApi, noHistoryText } from "../../wire/api/keys.ts";
-import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import * as methods from "../../wire/rpc/history-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { list } from "../../wire/schema/collections.ts";
@@ -120,7 +121,7 @@ function parsePurge(request: RoutedRequest): Partial<KeyPurgeRequest> {
 }
 
 async function parseLimits(request: RoutedRequest): Promise<{ readonly Limits: KeyHistoryLimits }> {
-  const options = { prefix: methods.invalidLimitsText, bytesMax: limitsBytesMax };
+  const options = { prefix: codes.invalidLimits.text, bytesMax: limitsBytesMax };
   return { Limits: await parseBody(request, parseHistoryLimitsBody, options) };
 }
 
@@ -139,9 +140,7 @@ function indexParam(query: QueryParams, name: string, min: number): number {
 
 /** Reports a server without a key history as 501. */
 function rethrow(error: unknown): never {
-  throw error instanceof RpcError && isUnknownMethod(error.message)
-    ? new HttpError(501, noHistoryText)
-    : error;
+  throw error instanceof RpcError && isUnknownMethod(error) ? new HttpError(501, noHistoryText) : error;
 }
 
 export const kvHistoryRoutes: readonly Route[] = routesOf(kvHistoryApi, {

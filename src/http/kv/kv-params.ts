@@ -1,4 +1,5 @@
 /** Parses parameters of KV writes. Error messages match Consul's. */
+import * as codes from "../../domain/errors/codes.ts";
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -28,7 +29,7 @@ export function separatorOf(query: QueryParams): ByteString {
 }
 
 export function missingKey(): HttpError {
-  return new HttpError(400, "Missing key name");
+  return new HttpError(codes.missingKey.status, codes.missingKey.text);
 }
 
 /** Throws `HttpError` 400 if more than one of `names` is given. */

@@ -1,4 +1,5 @@
 /** Range reads, a Proconsul extension: `?start=`, `?end=`, `?reverse` and `?at=` under `/v1/kv/`. */
+import { httpErrorOf } from "../errors/status.ts";
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { kvsRange, rangeRefusals } from "../../wire/rpc/range-methods.ts";
@@ -9,7 +10,6 @@ import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
-import { httpErrorOf } from "../rpc-handler.ts";
 import {
   HttpError,
   type HttpContext,

@@ -4,6 +4,7 @@
  * Nodes, services and checks are written in full, as in a registration. Unknown fields are rejected. Source: Consul's
  * api/txn.go and txn_endpoint.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { defaultTxnOpsMax } from "../../domain/kv-limits.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
@@ -99,7 +100,10 @@ export function checkOpCount(
   { txnOpsMax = defaultTxnOpsMax }: TxnSettings,
 ): void {
   if (length > txnOpsMax)
-    throw new HttpError(413, `Transaction contains too many operations (${length} > ${txnOpsMax})`);
+    throw new HttpError(
+      codes.tooManyOperations.status,
+      `${codes.tooManyOperations.text} (${length} > ${txnOpsMax})`,
+    );
 }
 
 /** The first field that is set determines the operation's type. */
@@ -123,7 +127,7 @@ function kvOp(
   if (kvStoringVerbs.has(Verb)) checkKeyName(Key, settings);
   const size = Value?.length ?? 0;
   if (size > kvValueBytesMax) {
-    const text = `Value for key ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;
+    const text = `${codes.valueTooLarge.text} ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;
     throw new HttpError(413, text);
   }
   if (Verb === "add" ? !Number.isSafeInteger(Delta) || size > 0 : Delta !== null)

@@ -1,9 +1,9 @@
 /** `/v1/config…`. Source: Consul's agent/config_endpoint.go. */
+import * as codes from "../../domain/errors/codes.ts";
 import { anyNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { configEntryApi } from "../../wire/api/config-entries.ts";
 import * as methods from "../../wire/rpc/config-entry-methods.ts";
-import { olderServerText } from "../../wire/rpc/error-text.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import {
@@ -117,7 +117,7 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
       AllNamespaces: true,
     });
     const { Entry } = await context.rpc.call(methods.configEntryGet, query, request.signal);
-    if (Entry?.Namespace === "") throw new HttpError(501, `A namespace ${olderServerText}`);
+    if (Entry?.Namespace === "") throw new HttpError(501, `A namespace ${codes.olderServer.text}`);
   }
   const { Deleted } = await context.rpc.call(methods.configEntryDelete, args, request.signal);
   return jsonResponse(request, args.Op === "delete" ? "{}" : String(Deleted));

@@ -1,4 +1,6 @@
 /** `/v1/connect/ca/…` and `/v1/agent/connect/ca/…`. Source: Consul's HTTP API. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { qualify } from "../../domain/qualified-name.ts";
@@ -6,14 +8,12 @@ import { parseGoBool } from "../../lib/go/bool.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { dayMs } from "../../domain/certificate-expiry.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { agentCaApi, caApi } from "../../wire/api/connect-ca.ts";
 import { PeeringReadRequest, TrustBundleListRequest } from "../../wire/peering/requests.ts";
 import { isPeeringUnavailable } from "../../wire/peering/unavailable.ts";
 import { PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import { connectCaRootsCache, trustBundleCache, trustBundlesCache } from "../../wire/rpc/cache-types.ts";
 import * as methods from "../../wire/rpc/connect-ca-methods.ts";
-import { readOnlyStateText } from "../../wire/rpc/error-text.ts";
 import { asObject, list } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
@@ -74,7 +74,7 @@ async function configure(request: RoutedRequest, context: HttpContext): Promise<
   try {
     await context.rpc.call(methods.connectCaConfigurationSet, args, request.signal);
   } catch (error) {
-    if (!messageOf(error).includes(readOnlyStateText)) throw error;
+    if (!hasCode(error, codes.readOnlyState)) throw error;
     const text = "Provider State is read-only. It must be omitted or identical to the current value";
     throw new HttpError(400, text);
   }

@@ -1,7 +1,8 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
+import { withStatus } from "../errors/status.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { foldNamespace, partitionProblem } from "../../domain/namespaces.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { intentionApi } from "../../wire/api/intentions.ts";
 import { intentionMatchCache } from "../../wire/rpc/cache-types.ts";
@@ -36,10 +37,7 @@ async function readOne(
     const [found = Intention.zero] = reply.Intentions ?? [];
     return jsonResponse(request, renderJson(Intention, found), readHeaders(reply));
   } catch (error) {
-    const reason = messageOf(error);
-    if (reason.includes("Intention not found")) throw new HttpError(404, reason);
-    if (reason.includes("UUID")) throw new HttpError(400, reason);
-    throw error;
+    throw withStatus(error, [codes.intentionNotFound, codes.invalidUuid]);
   }
 }
 

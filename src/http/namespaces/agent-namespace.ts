@@ -1,18 +1,13 @@
 /** The namespace of a request that the agent serves from its own registrations. */
+import * as codes from "../../domain/errors/codes.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import type { Growth } from "../../agent/registry/admission.ts";
-import {
-  anyNamespace,
-  foldNamespace,
-  wildcardRefusedText,
-  defaultNamespace,
-  withNamespace,
-} from "../../domain/namespaces.ts";
+import { anyNamespace, foldNamespace, defaultNamespace, withNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { namespaceAdmit } from "../../wire/namespaces/methods.ts";
 import { AdmissionRequest } from "../../wire/namespaces/structs.ts";
-import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
@@ -23,7 +18,8 @@ import { namesDefault } from "./tenancy.ts";
 
 /** Returns `undefined` for the token's namespace. Throws `HttpError` 400 for the wildcard. */
 export function namedNamespace({ namespace }: RoutedRequest): string | undefined {
-  if (namespace === anyNamespace) throw new HttpError(400, wildcardRefusedText);
+  if (namespace === anyNamespace)
+    throw new HttpError(codes.wildcardRefused.status, codes.wildcardRefused.text);
   return namespace === "" ? undefined : foldNamespace(namespace);
 }
 
@@ -78,7 +74,7 @@ export async function requireRoom(
     try {
       return await rpc.call(inNamespace(namespaceAdmit, namespace), args, request.signal);
     } catch (error) {
-      if (!(error instanceof ProconsulError) || isUnknownMethod(error.message)) throw error;
+      if (!(error instanceof ProconsulError) || isUnknownMethod(error)) throw error;
       return "";
     }
   };

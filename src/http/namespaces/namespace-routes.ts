@@ -1,5 +1,5 @@
 /** `/v1/namespace` and `/v1/namespaces`. */
-import { invalidNamespaceText } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { namespaceApi } from "../../wire/api/namespaces.ts";
 import { Namespace, type NamespaceWriteRequest } from "../../wire/namespaces/structs.ts";
 import { decodeStrictly, pathSuffix } from "../request-fields.ts";
@@ -12,7 +12,10 @@ async function parse(request: RoutedRequest): Promise<Partial<NamespaceWriteRequ
   const given = decodeStrictly(Namespace, takeNamespace(request, parseJson(await request.body())));
   const Name = pathSuffix(request) || given.Name;
   if (given.Name !== "" && given.Name.toLowerCase() !== Name.toLowerCase())
-    throw new HttpError(400, `${invalidNamespaceText}: the names in the URL and in the body differ`);
+    throw new HttpError(
+      codes.invalidNamespace.status,
+      `${codes.invalidNamespace.text}: the names in the URL and in the body differ`,
+    );
   return { Namespace: { ...given, Name } };
 }
 

@@ -2,8 +2,9 @@
  * Limits the requests of tokens outside the default namespace before they are parsed, since parsing cannot be sliced.
  * Only a request above a limit has its token resolved.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
-import { namespaceOf, quotaExceededText } from "../../domain/namespaces.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { HttpError, type HttpContext, type Route, type RoutedRequest } from "../types.ts";
@@ -53,7 +54,10 @@ async function refuseTenant(agent: Agent, request: RoutedRequest, limit: string)
     if (error instanceof ProconsulError) return;
     throw error;
   }
-  throw new HttpError(413, `${quotaExceededText}: a token outside the default namespace may send ${limit}`);
+  throw new HttpError(
+    codes.quotaExceeded.status,
+    `${codes.quotaExceeded.text}: a token outside the default namespace may send ${limit}`,
+  );
 }
 
 /** Keeps a tenant from avoiding the limit on bodies by sending no token, or an unknown one. */

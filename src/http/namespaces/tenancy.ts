@@ -1,18 +1,13 @@
 /** Selects a request's namespace: from its body, its query or its header. Without any, servers use the token's. */
+import * as codes from "../../domain/errors/codes.ts";
+import { isNamespaceGone } from "../../domain/errors/match.ts";
 import {
   anyNamespace,
   defaultNamespace,
   namespaceNameProblem,
   partitionProblem,
-  namespaceRefusedText,
-  wildcardRefusedText,
-  invalidNamespaceText,
-  quotaExceededText,
-  isNamespaceGone,
 } from "../../domain/namespaces.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { metricsProxyPath } from "../../wire/api/catalog.ts";
-import { olderServerText } from "../../wire/rpc/error-text.ts";
 import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/codec.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { tokenOf } from "../read-params.ts";
@@ -55,7 +50,7 @@ export function withIdempotentRemovals(route: Route): Route {
 
 /** A row goes with its namespace, so tools such as Terraform may delete both in any order. */
 function unlessGone(request: RoutedRequest, error: unknown): HttpResponse {
-  if (!isNamespaceGone(messageOf(error))) throw error;
+  if (!isNamespaceGone(error)) throw error;
   return jsonResponse(request, "true");
 }
 
@@ -71,7 +66,7 @@ export function selectNamespace(request: RoutedRequest, given: string | undefine
   const problem = name === anyNamespace ? undefined : namespaceNameProblem(name);
   if (problem !== undefined) throw new HttpError(400, problem);
   if (name !== defaultNamespace && request.tenancy === "default-only")
-    throw new HttpError(400, namespaceRefusedText);
+    throw new HttpError(codes.namespaceRefused.status, codes.namespaceRefused.text);
   // Cursors name a row within one namespace.
   if (name === anyNamespace && (request.query.has("limit") || request.query.has("after")))
     throw new HttpError(400, "Cannot use a wildcard namespace with ?limit or ?after");
@@ -97,7 +92,7 @@ const nestedRows: ReadonlySet<string> = new Set([
   "sidecar_service",
 ]);
 const depthMax = 8;
-const mixedText = `${invalidNamespaceText}: all parts of a registration or operation must be in the same namespace`;
+const mixedText = `${codes.invalidNamespace.text}: all parts of a registration or operation must be in the same namespace`;
 
 /**
  * Selects the namespace that a parsed body names, and returns the body after deleting its `Namespace` and `Partition`
@@ -133,17 +128,4 @@ export function extractNamespace(body: JsonValue): string {
 /** Reports whether the response spells out `default` as the namespace of its rows. */
 export function namesDefault({ namespace }: RoutedRequest): boolean {
   return namespace === defaultNamespace || namespace === anyNamespace;
-}
-
-/** Returns the response to a server's error that concerns the namespace. */
-export function namespaceStatus(message: string): readonly [status: number, text: string] | undefined {
-  const text = message.replace(/^(?:rpc error making call: )+/u, "");
-  if (/^rpc: can't find (?:method|service) [\w.]+@/u.test(text))
-    return [501, `A namespace ${olderServerText}`];
-  // Clients retry a 429, which helps only against the rate.
-  if (text.startsWith(quotaExceededText)) return [text.endsWith("per second") ? 429 : 413, text];
-  const isRefused = [invalidNamespaceText, wildcardRefusedText, namespaceRefusedText].some((start) =>
-    text.startsWith(start),
-  );
-  return isRefused || isNamespaceGone(text) ? [400, text] : undefined;
 }

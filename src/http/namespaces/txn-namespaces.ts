@@ -1,20 +1,14 @@
 /** Sends a transaction to the namespaces that its operations name. One without a name is in the request's. */
-import {
-  anyNamespace,
-  defaultNamespace,
-  namespaceNameProblem,
-  wildcardRefusedText,
-} from "../../domain/namespaces.ts";
-import { messageOf } from "../../lib/errors.ts";
-import { crossNamespaceFeature } from "../../wire/namespaces/methods.ts";
-import { olderServerText } from "../../wire/rpc/error-text.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode, originalText } from "../../domain/errors/match.ts";
+import { anyNamespace, defaultNamespace, namespaceNameProblem } from "../../domain/namespaces.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/structs/txn.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 import { selectNamespace } from "./tenancy.ts";
 
-const unsupportedText = `The ${crossNamespaceFeature.noun} ${crossNamespaceFeature.name} ${olderServerText}`;
+const unsupportedText = `${codes.crossNamespaceUnsupported.text} ${codes.olderServer.text}`;
 
 interface TxnCall<Q, R> {
   /** The methods for one namespace and for several. */
@@ -51,10 +45,9 @@ async function callNamed<Q extends TxnOperations, R>(
   try {
     return new DefaultNamer().name(across.reply, await rpc.call(across, args, signal));
   } catch (error) {
-    const message = messageOf(error);
-    if (message.includes(unsupportedText))
-      throw new HttpError(501, message.slice(message.indexOf(unsupportedText)));
-    if (!message.includes(`can't find method ${across.name}`)) throw error;
+    if (hasCode(error, codes.crossNamespaceUnsupported))
+      throw new HttpError(codes.crossNamespaceUnsupported.status, originalText(error));
+    if (!hasCode(error, codes.unknownMethod)) throw error;
     // A client that spells out `default` in only some operations also works with older servers.
     if (named.length === 1 && named[0] === defaultNamespace) return callWithin(defaultNamespace);
     throw new HttpError(501, `${unsupportedText}: one does not`);
@@ -67,7 +60,7 @@ function namespacesOf(request: RoutedRequest, { Ops }: TxnOperations): readonly 
     (Ops ?? []).flatMap(({ Namespace, Node }) => Namespace ?? (Node === null ? request.namespace : [])),
   );
   for (const name of names) {
-    const problem = name === anyNamespace ? wildcardRefusedText : name && namespaceNameProblem(name);
+    const problem = name === anyNamespace ? codes.wildcardRefused.text : name && namespaceNameProblem(name);
     if (problem) throw new HttpError(400, problem);
   }
   return [...names].sort();

@@ -7,6 +7,9 @@
  * resumes mid-commit. Chunks are produced on demand, so a slow subscriber buffers only one. Once it falls behind the
  * change log, its stream ends with an error.
  */
+import { withStatus } from "../errors/status.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
@@ -36,7 +39,7 @@ export function createStreamRoutes(agent: Agent): readonly Route[] {
 
 async function stream(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const all = request.query.all("topic").filter((topic) => topic !== "");
-  if (all.length === 0) throw new HttpError(400, "Missing topic");
+  if (all.length === 0) throw new HttpError(codes.missingTopic.status, codes.missingTopic.text);
   const names = all.filter(isEvents).map((topic) => topic.slice("events:".length));
   const topics = all.filter((topic) => !isEvents(topic)).map(utf8ByteString);
   const changesOnly = request.query.has("changes");
@@ -105,7 +108,7 @@ function startOf(request: RoutedRequest): StreamPosition | undefined {
 
 function refusal(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
-  if (/can't find (?:service|method)/.test(error.message))
+  if (isUnknownMethod(error))
     return new HttpError(501, "Streaming requires Proconsul servers: the server that was queried is not one");
-  return /topic/i.test(error.message) ? new HttpError(400, error.message) : error;
+  return withStatus(error, [codes.missingTopic, codes.unknownTopic, codes.tooManyTopics]);
 }

@@ -3,9 +3,10 @@
  *
  * `?summary`, a Proconsul extension, returns rows in the format of the `nodes` and `services` topics of `/v1/stream`.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { joinName, localName, namespacePart, splitQualified } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { noLeaderText } from "../../ports/consensus.ts";
 import { uiApi } from "../../wire/api/catalog.ts";
 import {
   internalCatalogOverview,
@@ -60,7 +61,7 @@ async function read<Q extends { readonly AllowStale: boolean }, R>(
   try {
     return await callServer(request, context, { method, args });
   } catch (error) {
-    const isLeaderless = error instanceof HttpError && error.message.includes(noLeaderText);
+    const isLeaderless = error instanceof HttpError && hasCode(error, codes.noLeader);
     if (!isLeaderless || args.AllowStale) throw error;
     return callServer(request, context, { method, args: { ...args, AllowStale: true } });
   }

@@ -1,5 +1,5 @@
 /** Diagnoses flags that ended earlier than the user meant. Hints never repeat a value: it may be a secret. */
-import { describeCharacter } from "../text/characters.ts";
+import { describeCharacter } from "../text/describe-character.ts";
 import type { FlagTable } from "./flag-table.ts";
 
 interface SplitLine {

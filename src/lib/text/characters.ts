@@ -1,20 +1,11 @@
 /** Characters that a reader cannot see, or that a terminal would execute. */
 
-const printable = /^[\p{L}\p{N}\p{P}\p{S} ]$/u;
 /** Zero-width and bidirectional formatting characters. The joiners are left out: scripts and emoji need them. */
 const formatting = String.raw`\u00ad\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff`;
 const invisible = new RegExp(String.raw`[${formatting}\u00a0\u2007\u202f]`, "u");
 const controls = new RegExp(String.raw`[\p{Cc}${formatting}]`, "gu");
 const controlsBesidesLayout = new RegExp(String.raw`(?![\t\n]|\r\n)${controls.source}`, "gu");
 const named: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
-
-/** Names one character for a message: `'x'`, `'“' (U+201C)`, or `U+00A0` if it has no glyph. */
-export function describeCharacter(char: string): string {
-  const code = char.codePointAt(0) ?? 0;
-  const number = `U+${code.toString(16).toUpperCase().padStart(4, "0")}`;
-  if (!printable.test(char)) return number;
-  return code < 0x80 ? `'${char}'` : `'${char}' (${number})`;
-}
 
 /** Returns the offset of the first zero-width character or no-break space, or -1. Copy and paste brings them in. */
 export function indexOfInvisible(text: string): number {

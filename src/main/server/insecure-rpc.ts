@@ -1,4 +1,5 @@
 /** RPCs that agents may call before they have a certificate. Source: Consul's AutoEncrypt endpoint. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Config } from "../../config/config.ts";
 import { must } from "../../lib/assert.ts";
 import type { RpcService } from "../../rpc/service.ts";
@@ -45,7 +46,7 @@ export function insecureRpcService(deps: InsecureRpcDeps, introduce: AutoConfigH
 
 async function sign({ config, rpc, tls }: InsecureRpcDeps, request: CaSignRequest): Promise<SignedResponse> {
   if (config.settings.bool("auto_encrypt.allow_tls") !== true)
-    throw new RpcError("AutoEncrypt.AllowTLS must be enabled in order to use this endpoint");
+    throw new RpcError(`AutoEncrypt.AllowTLS ${codes.featureOff.text}`);
   const { datacenter } = config;
   if (request.Datacenter !== datacenter) {
     throw new RpcError(

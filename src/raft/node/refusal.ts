@@ -1,6 +1,7 @@
 /** Raft errors beyond those in `ports/consensus.ts`. */
+import * as codes from "../../domain/errors/codes.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { LeadershipLostError, NotLeaderError, transferInProgressText } from "../../ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { RefusalReason } from "../core/effects.ts";
 
@@ -67,7 +68,7 @@ export function refusalError(reason: RefusalReason): ProconsulError {
     case "leadershipLost":
       return new LeadershipLostError();
     case "transferInProgress":
-      return new RaftRefusedError(reason, transferInProgressText);
+      return new RaftRefusedError(reason, codes.transferInProgress.text);
     case "restoreInProgress":
       return new RaftRefusedError(reason, "a snapshot is being restored");
     case "diskFull":

@@ -1,7 +1,7 @@
 /** Chooses the server for every call to another datacenter, including prepared queries, replication and snapshots. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { datacenterDownText, noPathToDatacenter } from "../../wire/rpc/error-text.ts";
 import { isIdempotent, RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import type { ServerCaller } from "../call-server.ts";
 import { withWaitSpent } from "../../domain/wait-spent.ts";
@@ -79,7 +79,9 @@ export class RemoteDatacenters {
     const candidates = healthy.length > 0 ? healthy : servers;
     const chosen = candidates[this.#deps.random(Math.max(1, candidates.length))];
     if (chosen === undefined)
-      throw new RpcError(this.#deps.isKnown(datacenter) ? datacenterDownText : noPathToDatacenter);
+      throw new RpcError(
+        this.#deps.isKnown(datacenter) ? codes.datacenterDown.text : codes.noPathToDatacenter.text,
+      );
     return chosen;
   }
 }

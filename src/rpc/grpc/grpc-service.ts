@@ -1,4 +1,6 @@
 /** Routes gRPC calls on the server RPC port and maps errors to statuses. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
@@ -7,7 +9,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { withOptions } from "../../wire/grpc/query-metadata.ts";
-import { mayRetry, tryOtherServerText, tryLaterText } from "../../wire/rpc/error-text.ts";
+import { mayRetry } from "../../wire/rpc/error-text.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { struct } from "../../wire/schema/struct.ts";
 import { queryOptions } from "../../wire/structs/common.ts";
@@ -70,6 +72,6 @@ function statusOf(error: unknown): number {
   if (error instanceof DecodeError) return grpcStatus.invalidArgument;
   if (error instanceof PermissionDeniedError) return grpcStatus.permissionDenied;
   const text = messageOf(error);
-  if (text.includes(tryOtherServerText)) return grpcStatus.resourceExhausted;
-  return mayRetry(error, true) || text.includes(tryLaterText) ? grpcStatus.unavailable : grpcStatus.unknown;
+  if (hasCode(text, codes.tryOtherServer)) return grpcStatus.resourceExhausted;
+  return mayRetry(error, true) || hasCode(text, codes.tryLater) ? grpcStatus.unavailable : grpcStatus.unknown;
 }

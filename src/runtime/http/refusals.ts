@@ -1,5 +1,6 @@
 /** Reasons for rejecting a client, and fixed responses to those that are rejected before they send a request. */
 import type { Socket } from "node:net";
+import * as codes from "../../domain/errors/codes.ts";
 import type { HttpSyntaxError } from "../../wire/http/syntax-error.ts";
 
 /** Metric label for a rejected or dropped client. */
@@ -23,7 +24,7 @@ export function refusalOf({ status }: HttpSyntaxError): HttpRefusal {
 const refusalMs = 250;
 export const tooManyConnectionsResponse = closingResponse(
   "429 Too Many Requests",
-  "Your IP is issuing too many concurrent connections, please rate limit your calls\n",
+  `${codes.tooManyConnections.text}, please rate limit your calls\n`,
 );
 export const httpsRequiredResponse = closingResponse(
   "400 Bad Request",

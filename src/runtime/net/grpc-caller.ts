@@ -5,18 +5,14 @@
  * a host that loses power sends no reset.
  */
 import type { ClientHttp2Session } from "node:http2";
+import { makingCallPrefix } from "../../domain/errors/code.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Connection, type Net } from "../../lib/net.ts";
 import type { GrpcCaller, GrpcReply, GrpcRequest } from "../../rpc/grpc/grpc-caller.ts";
 import type { RpcServer } from "../../rpc/service.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { relayedGrpcError } from "../../wire/grpc/grpc-error.ts";
-import {
-  dialError,
-  makingCallPrefix,
-  RpcConnectionError,
-  RpcTimeoutError,
-} from "../../wire/rpc/error-text.ts";
+import { dialError, RpcConnectionError, RpcTimeoutError } from "../../wire/rpc/error-text.ts";
 import { toDuplex } from "./connection-duplex.ts";
 import { GrpcExchange, grpcHeaders, openSession } from "./http2-client.ts";
 

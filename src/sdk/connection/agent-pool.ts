@@ -4,6 +4,8 @@
  * All requests go to the current agent until it refuses or drops a connection, misses a ping or has no leader. A failed
  * request is sent to the next agent only if it is repeatable or was certainly not received.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { UnsupportedError } from "../../client/http/errors.ts";
 import { readAll, readText } from "../../client/http/http-client.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
@@ -179,11 +181,7 @@ export class AgentPool {
   /** Leaves an agent that is cut off from the servers. */
   async #checkLeader(agent: Agent, reply: HttpReply): Promise<HttpReply> {
     const bytes = await readAll(reply.body, errorBytesMax);
-    if (
-      /No cluster leader|No known Consul servers|rpc error getting client/u.test(
-        new TextDecoder().decode(bytes),
-      )
-    )
+    if (hasCode(new TextDecoder().decode(bytes), codes.noLeader, codes.noServers, codes.dialFailed))
       this.#leave(agent);
     return { ...reply, body: replay([bytes]) };
   }

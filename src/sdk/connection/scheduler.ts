@@ -4,6 +4,8 @@
  * Short requests queue. A request that waits keeps a connection if one is left, and polls otherwise, so that any number
  * of watches and streams stay live.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { TransportError } from "../../client/http/errors.ts";
 import { readAll } from "../../client/http/http-client.ts";
 import { RequestTimeout, requestWaitMsMax } from "../../client/http/request-timeout.ts";
@@ -160,8 +162,7 @@ export class Scheduler {
       const reply = await this.#agents.send(request);
       if (reply.status !== 429 || request.signal.aborted) return reply;
       const refusal = await buffer(reply);
-      if (!decoder.decode(refusal.bytes).startsWith("Your IP is issuing too many concurrent connections"))
-        return refusal;
+      if (!hasCode(decoder.decode(refusal.bytes), codes.tooManyConnections)) return refusal;
       this.#budget(request).recordRefusal(this.#clock.monotonicMs());
       await pause(this.#clock, backoffMs(refusalBackoff, retry), request.signal);
     }

@@ -1,3 +1,4 @@
+import { isDenial } from "../../domain/errors/match.ts";
 import { anyObject, listOf } from "../../client/json/reader.ts";
 import { durationParameter } from "../../client/kv/coordination.ts";
 import { toPair } from "../../client/kv/kv.ts";
@@ -22,7 +23,7 @@ export async function runTxn(
   const { body, errors, index } = await exchange.write("txn", options, (client) => sendTxn(client, json));
   if (errors.length > 0) {
     const reasons = errors.map(({ OpIndex, What }) => `operation ${OpIndex}: ${What}`).join("; ");
-    const isDenied = errors.some(({ What }) => /^(?:Permission denied|ACL not found)/u.test(What));
+    const isDenied = errors.some(({ What }) => isDenial(What));
     throw new ConsulError(`txn was rolled back: ${reasons}`, {
       code: isDenied ? "PERMISSION_DENIED" : "CONFLICT",
     });

@@ -1,4 +1,5 @@
 /** The `ACL.AuthMethod*` endpoints. Source: Consul's acl_endpoint.go. */
+import * as codes from "../../domain/errors/codes.ts";
 import { checkNamespaceRules, selectsNamespaces } from "../../acl/login/namespace-rules.ts";
 import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
 import { isAuthMethodName } from "../../acl/rules/names.ts";
@@ -116,7 +117,7 @@ function refused(reason: string): RpcError {
 export function methodNamed(scope: Scope, name: string): AclAuthMethod {
   const method = aclAuthMethods.get(scope, name);
   if (method !== undefined) return method;
-  throw PermissionDeniedError.relayed(`ACL not found: auth method ${quoteGo(name)} not found`);
+  throw PermissionDeniedError.relayed(`${codes.aclNotFound.text}: auth method ${quoteGo(name)} not found`);
 }
 
 export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {

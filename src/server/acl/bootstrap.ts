@@ -4,6 +4,7 @@
  * An operator who has lost all management tokens can bootstrap again by writing the reset index to a file on the
  * leader. Source: Consul's acl_endpoint.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { tokenHash } from "../../acl/hashes.ts";
 import { globalManagement } from "../../acl/rules/built-in.ts";
 import { bootstrapIndex, aclTokens } from "../../state/acl/tables.ts";
@@ -34,7 +35,7 @@ const bootstrap = endpoint({
   handle: async (server, { BootstrapSecret }, { scope }) => {
     requireAcls(server);
     if (!isPrimary(server))
-      throw new RpcError("ACL support disabled: only the primary datacenter can be bootstrapped");
+      throw new RpcError(`${codes.aclDisabled.text}: only the primary datacenter can be bootstrapped`);
     const { consensus, log } = server;
     const ResetIndex = await resetIndex({ server, scope });
     const isTaken = (id: string): boolean => isInUse(scope, id);
@@ -64,7 +65,7 @@ async function resetIndex({ server, scope }: ScopedContext): Promise<number> {
   if (given !== 0)
     throw new RpcError(`Invalid bootstrap reset index (specified ${given}, reset index: ${done})`);
   if (text !== undefined) log.error("the ACL bootstrap reset file contains no index");
-  throw new RpcError(`ACL bootstrap no longer allowed (reset index: ${done})`);
+  throw new RpcError(`${codes.bootstrapDone.text} (reset index: ${done})`);
 }
 
 function checkedSecret(scope: Scope, secret: string): string {

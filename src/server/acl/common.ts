@@ -1,4 +1,5 @@
 /** Helpers shared by the ACL endpoints. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
@@ -12,7 +13,7 @@ export const hiddenSecret = "<hidden>";
 
 /** Throws if ACLs are disabled. */
 export function requireAcls({ access }: ServerContext): Access {
-  if (access === undefined) throw new RpcError("ACL support disabled");
+  if (access === undefined) throw new RpcError(codes.aclDisabled.text);
   return access;
 }
 
@@ -44,7 +45,7 @@ export function callPrimary<Q extends { readonly Datacenter: string }, R>(
 
 /** Clients match the message suffix. The HTTP API maps it to 403. */
 export function aclNotFound(what: string): PermissionDeniedError {
-  return PermissionDeniedError.relayed(`${what}: ACL not found`);
+  return PermissionDeniedError.relayed(`${what}: ${codes.aclNotFound.text}`);
 }
 
 /** Generates an unused, unreserved UUID. */

@@ -3,6 +3,7 @@
  *
  * Source: Consul 1.16's ACLResolver with the server backend.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import {
   anonymousSecret,
   normalizeSecret,
@@ -50,8 +51,7 @@ export function serverSecret(scope: Scope): string {
   return getSystemMetadata(scope, serverTokenKey) ?? "";
 }
 
-const notBootstrapped =
-  "ACL system must be bootstrapped before making any requests that require authorization: ACL not found";
+const notBootstrapped = `ACL system must be bootstrapped before making any requests that require authorization: ${codes.aclNotFound.text}`;
 
 interface CacheEntry extends Disposable {
   readonly authorizer: Authorizer;

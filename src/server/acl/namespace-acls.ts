@@ -1,8 +1,9 @@
 /** The ACL parts of a namespace's definition. */
+import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
 import { policyHash } from "../../acl/hashes.ts";
 import { namespaceManagement } from "../../acl/rules/built-in.ts";
-import { defaultNamespace, invalidNamespaceText } from "../../domain/namespaces.ts";
+import { defaultNamespace } from "../../domain/namespaces.ts";
 import { aclPolicies, aclRoles } from "../../state/acl/tables.ts";
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -39,7 +40,9 @@ export function resolveDefaults(
       }
     );
   } catch (error) {
-    throw error instanceof RpcError ? new RpcError(`${invalidNamespaceText}: ${error.message}`) : error;
+    throw error instanceof RpcError
+      ? new RpcError(`${codes.invalidNamespace.text}: ${error.message}`)
+      : error;
   }
 }
 

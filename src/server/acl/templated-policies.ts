@@ -1,7 +1,7 @@
 /** Validates and normalizes the templated policies of tokens and roles. */
+import * as codes from "../../domain/errors/codes.ts";
 import { nameVariable, policyTemplates, templateUseProblem } from "../../acl/rules/templates.ts";
 import { uniteDatacenters, type GrantHolder } from "../../acl/synthetic-policies.ts";
-import { invalidTemplatedPolicyText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclTemplatedPolicy } from "../../wire/structs/acl.ts";
 
@@ -26,7 +26,7 @@ export function normalizeTemplatedPolicies(
     const one = entry ?? AclTemplatedPolicy.zero;
     const key = keyOf(one);
     const problem = retained.has(key) ? undefined : templateUseProblem(one);
-    if (problem !== undefined) throw new RpcError(`${invalidTemplatedPolicyText}: ${problem}`);
+    if (problem !== undefined) throw new RpcError(`${codes.invalidTemplatedPolicy.text}: ${problem}`);
     found.set(key, {
       TemplateID: policyTemplates.get(one.TemplateName)?.id ?? one.TemplateID,
       TemplateName: one.TemplateName,
@@ -34,7 +34,9 @@ export function normalizeTemplatedPolicies(
       Datacenters: uniteDatacenters((found.get(key) ?? one).Datacenters, one.Datacenters),
     });
     if (found.size > Math.max(countMax, retained.size))
-      throw new RpcError(`${invalidTemplatedPolicyText}: a token or role can have at most ${countMax}`);
+      throw new RpcError(
+        `${codes.invalidTemplatedPolicy.text}: a token or role can have at most ${countMax}`,
+      );
   }
   return found.size === 0 ? null : [...found.values()];
 }

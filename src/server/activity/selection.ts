@@ -1,8 +1,8 @@
 /** Validates the selectors of an activity request, and applies them. */
+import * as codes from "../../domain/errors/codes.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { forEachSliced, SlicedResult } from "../../lib/async/sliced-work.ts";
 import { activityIndex, activityOf, watchActivity, type Activity } from "../../state/activity/events.ts";
-import { invalidActivityText } from "../../wire/rpc/activity-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
 import { AclFilter } from "../acl-filter.ts";
@@ -13,7 +13,7 @@ import { mayReadKind, mayReadWholeKind, visibilityOf } from "./visibility.ts";
 const searchLimits = { words: 8, length: 256 } as const;
 
 export function invalidQuery(problem: string): RpcError {
-  return new RpcError(`${invalidActivityText}: ${problem}`);
+  return new RpcError(`${codes.invalidActivity.text}: ${problem}`);
 }
 
 /** Visits the readable events that match, newest first, in time slices. */

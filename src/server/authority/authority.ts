@@ -4,6 +4,7 @@
  * Initialization, reconfiguration and renewal are serialized. Signing continues meanwhile with the previous provider
  * and root, which switch together once the change is committed. Source: Consul's leader_connect_ca.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { commonSettings, renewalCheckMs, signingLimits } from "../../config/build/ca-settings.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
@@ -15,7 +16,6 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { trustDomainOf } from "../../domain/spiffe.ts";
-import { caNotReadyText } from "../../wire/rpc/connect-ca-methods.ts";
 import { IssuedCert, type CaConfiguration, type CaRoot } from "../../wire/structs/connect-ca.ts";
 import { subjectHosts } from "../../wire/x509/certified-hosts.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
@@ -260,7 +260,7 @@ export class CaManager {
 }
 
 function notReady(): CaError {
-  return new CaError(`${caNotReadyText}: provider is nil`);
+  return new CaError(`${codes.caNotReady.text}: provider is nil`);
 }
 
 /** Throws if the root or intermediate has expired: no client would accept its signatures. */

@@ -1,5 +1,5 @@
 /** Creates, validates and compares the stored CA configuration. */
-import { readOnlyStateText } from "../../wire/rpc/error-text.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { CaConfiguration } from "../../wire/structs/connect-ca.ts";
 import { CaError, type CaStore } from "./ca-store.ts";
@@ -39,7 +39,7 @@ export function checkUpdate(wanted: CaConfiguration, current: CaConfiguration): 
   const stateOf = ({ State }: CaConfiguration): string =>
     CaConfiguration.json(CaConfiguration.make({ State }));
   const isGiven = Object.keys(wanted.State ?? {}).length > 0;
-  if (isGiven && stateOf(wanted) !== stateOf(current)) throw new CaError(readOnlyStateText);
+  if (isGiven && stateOf(wanted) !== stateOf(current)) throw new CaError(codes.readOnlyState.text);
   if (wanted.ModifyIndex !== 0 && wanted.ModifyIndex !== current.ModifyIndex)
     throw new CaError("ModifyIndex did not match existing");
 }

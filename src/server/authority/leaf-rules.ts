@@ -1,10 +1,10 @@
 /** Authorizes and validates leaf certificate requests. Source: Consul's AuthorizeAndSignCertificate. */
+import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, type Authorizer } from "../../acl/authorizer.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceNameProblem } from "../../domain/namespaces.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { parseSpiffeId, renderSpiffeId, type SpiffeId } from "../../domain/spiffe.ts";
-import { otherTrustDomainText } from "../../wire/rpc/connect-ca-methods.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
 import type { ParsedCsr } from "../../wire/x509/requests.ts";
 import { CaError } from "./ca-store.ts";
@@ -44,7 +44,7 @@ export function checkLeafRequest(
       `SPIFFE ID in CSR from a different datacenter: ${id.datacenter}, we are ${rules.datacenter}`,
     );
   if (id.host.toLowerCase() !== rules.trustDomain)
-    throw new CaError(`${otherTrustDomainText}: ${id.host}, we are ${rules.trustDomain}`);
+    throw new CaError(`${codes.otherTrustDomain.text}: ${id.host}, we are ${rules.trustDomain}`);
   // Intentions match the text of the URI, so another spelling would escape those that deny.
   if (id.kind === "service" && id.namespace !== "default") {
     const canonical = renderSpiffeId({

@@ -1,4 +1,5 @@
 /** The CA of the primary datacenter, which owns the root. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
 import type { Log } from "../../lib/log.ts";
@@ -64,7 +65,7 @@ export class PrimaryCa implements CaRole {
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
     const { caStore, log } = this.#deps;
     const current = caStore.config();
-    if (current === undefined) throw new CaError("CA has not finished initializing");
+    if (current === undefined) throw new CaError(codes.caInitializing.text);
     checkUpdate(wanted, current);
     const isSameProvider = wanted.Provider === current.Provider;
     if (now !== undefined && isSameConfig(wanted, current)) return now;

@@ -2,6 +2,7 @@
  * The CA of a secondary datacenter. It signs leaf certificates with an intermediate from the primary, and gets a new
  * one when the primary's root changes. Source: Consul's CAManager.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { nextIndex } from "../../lib/async/blocking-queries.ts";
 import { CaConfiguration, type CaRoot, type IndexedCaRoots } from "../../wire/structs/connect-ca.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
@@ -45,7 +46,7 @@ export class SecondaryCa implements CaRole {
   async configure(now: Signing | undefined, wanted: CaConfiguration): Promise<Signing> {
     const { caStore, log } = this.#deps;
     const current = caStore.config();
-    if (current === undefined) throw new CaError("CA has not finished initializing");
+    if (current === undefined) throw new CaError(codes.caInitializing.text);
     checkUpdate(wanted, current);
     if (now !== undefined && isSameConfig(wanted, current)) return now;
     const isOther = wanted.Provider !== current.Provider;

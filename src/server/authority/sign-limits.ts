@@ -2,9 +2,9 @@
  * Rate and concurrency limits for leaf signing. After a root rotation, every service requests a certificate at once;
  * rejected agents retry with jitter.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { signRateText } from "../../wire/rpc/error-text.ts";
 import { CaError } from "./ca-store.ts";
 
 /** Maximum time a request waits for a slot. */
@@ -35,13 +35,17 @@ export class SignLimits {
     }
     if (csrMaxConcurrent <= 0) return work();
     this.#slots.limit = csrMaxConcurrent;
-    return this.#slots.run(work, { clock: this.#clock, waitMsMax, error: () => new CaError(signRateText) });
+    return this.#slots.run(work, {
+      clock: this.#clock,
+      waitMsMax,
+      error: () => new CaError(codes.signRate.text),
+    });
   }
 
   #waitForRate(everyMs: number): Promise<void> {
     const nowMs = this.#clock.monotonicMs();
     const atMs = Math.max(nowMs, this.#nextMs);
-    if (atMs - nowMs > waitMsMax) return Promise.reject(new CaError(signRateText));
+    if (atMs - nowMs > waitMsMax) return Promise.reject(new CaError(codes.signRate.text));
     this.#nextMs = atMs + everyMs;
     if (atMs === nowMs) return Promise.resolve();
     return new Promise((resolve) => void this.#clock.after(atMs - nowMs, resolve));

@@ -1,4 +1,5 @@
 /** The `Coordination.*` endpoints. An agent waits by alternating `Apply` and the blocking query `Progress`. */
+import * as codes from "../../domain/errors/codes.ts";
 import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { coordinationCommand } from "../../fsm/coordination/command.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -33,7 +34,7 @@ async function apply(
 ): Promise<CoordinationReply> {
   const { scope } = caller;
   const problem = requestProblem(request);
-  if (problem !== undefined) throw new RpcError(`${methods.invalidRequestText}: ${problem}`);
+  if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
   requireCoordination({ server, scope });
   const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
   return request.Op === "claim" ? server.claimGate.claim(scope, request, write) : write();

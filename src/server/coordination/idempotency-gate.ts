@@ -5,13 +5,13 @@
  * receipt, is in flight here, or will never commit.
  */
 import { createHash } from "node:crypto";
+import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { isExpired, lastReceiptMs, receipts } from "../../state/txn/receipts.ts";
 import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
-import { usedKeyText } from "../../wire/rpc/coordination-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { TxnRequest, type TxnResponse } from "../../wire/structs/txn.ts";
 
@@ -48,11 +48,11 @@ export class IdempotencyGate {
       this.#inFlight.set(name, { Digest: head.Digest, outcome });
       return outcome;
     }
-    if (earlier.Digest !== head.Digest) throw new RpcError(`${usedKeyText} for a different request`);
+    if (earlier.Digest !== head.Digest) throw new RpcError(`${codes.usedKey.text} for a different request`);
     if ("outcome" in earlier) return earlier.outcome;
     if (earlier.Response !== null) return earlier.Response;
     throw new RpcError(
-      `${usedKeyText}: the transaction was applied at index ${earlier.Index}, but its results are not stored`,
+      `${codes.usedKey.text}: the transaction was applied at index ${earlier.Index}, but its results are not stored`,
     );
   }
 

@@ -1,4 +1,5 @@
 /** `Catalog.Register` and `Catalog.Deregister`. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { isNamespaceFull } from "../../domain/errors/match.ts";
 import { registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -10,8 +11,6 @@ import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
 import { stampOf } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
-import { isNamespaceFull } from "../../domain/namespaces.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { findOlderServer } from "../mixed-cluster.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
@@ -30,7 +29,7 @@ const register = endpoint({
     const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {
       // The exemption enters the log only where it is needed, since an older server would not apply it.
       const isExempt =
-        isNamespaceFull(messageOf(error)) &&
+        isNamespaceFull(error) &&
         startsMaintenance(body, scope) &&
         findOlderServer(server, featureLevels.quotaExemption) === undefined;
       if (!isExempt) throw error;

@@ -1,4 +1,5 @@
 /** Reads and sets the minimum healthy share of services. A Proconsul extension. */
+import * as codes from "../../domain/errors/codes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { instancesOf } from "../../state/catalog/tables.ts";
@@ -65,10 +66,10 @@ const set = endpoint({
       enforce(authorizer, serviceWrite, name);
     if (Service === "" || Service.length > nameLengthMax)
       throw new RpcError(
-        `${methods.invalidFloorText}: the service name must have 1 to ${nameLengthMax} characters`,
+        `${codes.invalidFloor.text}: the service name must have 1 to ${nameLengthMax} characters`,
       );
     if (MinHealthyPercent > 100)
-      throw new RpcError(`${methods.invalidFloorText}: MinHealthyPercent must be from 0 to 100`);
+      throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
     if (MinHealthyPercent > 0)
       requireProconsulServers(server, "A minimum healthy share", featureLevels.operations);
     else if (floorPercent(scope, Service) === 0) return true;

@@ -1,4 +1,5 @@
 /** The `PreparedQuery.*` endpoints. Source: Consul's prepared_query_endpoint.go. */
+import * as codes from "../../domain/errors/codes.ts";
 import { namespaceNameProblem } from "../../domain/namespaces.ts";
 import { preparedQueryCommand } from "../../fsm/prepared-query-commands.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -75,7 +76,7 @@ function checkedQuery(server: ServerContext, request: PreparedQueryRequest, call
     case "create":
     case "update": {
       const problem = preparedQueryProblem(query);
-      if (problem !== undefined) throw new RpcError(`Invalid prepared query: ${problem}`);
+      if (problem !== undefined) throw new RpcError(`${codes.invalidQuery.text}: ${problem}`);
       return query;
     }
     case "delete":
@@ -98,7 +99,7 @@ const get = endpoint({
     const access = queryAccess(caller.authorizer);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const query = unlessRefused(preparedQueryGet(scope, request.QueryID));
-      if (query === undefined) throw new RpcError(methods.queryNotFoundText);
+      if (query === undefined) throw new RpcError(codes.queryNotFound.text);
       // Knowing the ID is enough to read an unnamed query.
       const isSecret = query.Name !== "" || query.Template.Type !== "";
       if (isSecret && !access.mayRead(query)) throw new PermissionDeniedError();
@@ -214,7 +215,7 @@ async function verified(server: ServerContext, { RequireConsistent }: ReadOption
 
 function resolved(scope: Scope, request: PreparedQueryExecuteRequest): PreparedQuery {
   const query = unlessRefused(preparedQueryResolve(scope, request.QueryIDOrName, request.Agent.Segment));
-  if (query === undefined) throw new RpcError(methods.queryNotFoundText);
+  if (query === undefined) throw new RpcError(codes.queryNotFound.text);
   return query;
 }
 

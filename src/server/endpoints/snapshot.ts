@@ -1,4 +1,5 @@
 /** Saves and restores snapshot archives for users. Source: Consul's snapshot endpoint. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
 import {
@@ -10,7 +11,7 @@ import {
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../../rpc/service.ts";
-import { noPathToDatacenter, RpcAbandonedError, staleRestoreText } from "../../wire/rpc/error-text.ts";
+import { RpcAbandonedError } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { LeaderAddress } from "../forward.ts";
 import {
@@ -97,7 +98,7 @@ export class Snapshots {
     const { consensus, tools, datacenter, stateCheck, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
-      throw new RpcError(staleRestoreText);
+      throw new RpcError(codes.staleRestore.text);
     }
     const leader = this.#leaderFor(target);
     const forward = leader && (() => leader.restore(archive, target));
@@ -135,7 +136,7 @@ export class Snapshots {
   #leaderFor({ datacenter, allowStale }: SnapshotTarget): SnapshotService | undefined {
     const { consensus, forwarder, datacenter: localDatacenter, remote } = this.#options;
     if (datacenter !== localDatacenter) {
-      if (remote === undefined) throw new RpcError(noPathToDatacenter);
+      if (remote === undefined) throw new RpcError(codes.noPathToDatacenter.text);
       return remote;
     }
     if (allowStale) return undefined;

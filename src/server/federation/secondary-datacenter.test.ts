@@ -1,5 +1,6 @@
 /** A primary and a secondary datacenter in memory: token resolution, ACL replication and read-your-write. */
 import { describe, expect, test } from "bun:test";
+import * as codes from "../../domain/errors/codes.ts";
 import type { AccessSettings } from "../../acl/access.ts";
 import { RemoteAccess } from "../../acl/remote-access.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
@@ -8,7 +9,6 @@ import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import * as acl from "../../wire/rpc/acl-methods.ts";
 import { configEntryApply, configEntryDelete } from "../../wire/rpc/config-entry-methods.ts";
-import { noPathToDatacenter } from "../../wire/rpc/error-text.ts";
 import { intentionApply } from "../../wire/rpc/intention-methods.ts";
 import { RpcError, type Rpc, type RpcMethod } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
@@ -45,7 +45,7 @@ class Datacenters {
     const mainServer = new Server(this.main.context, serverEndpoints());
     const wan: Rpc = {
       call: (method, request, signal) => {
-        if (this.link === "down") return Promise.reject(new RpcError(noPathToDatacenter));
+        if (this.link === "down") return Promise.reject(new RpcError(codes.noPathToDatacenter.text));
         const isLost = this.link === "silent" || (this.link !== "up" && method.name.includes("List"));
         return isLost ? new Promise(() => undefined) : mainServer.call(method, request, signal);
       },

@@ -2,9 +2,9 @@
  * Logs why the cluster has no leader: which servers are missing, and since when. Repeats with exponential backoff, and
  * logs once when a leader is elected.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
 import {
-  noLeaderText,
   serversFormQuorum,
   type Consensus,
   type ConsensusServer,
@@ -160,7 +160,7 @@ export class LeaderAbsence implements Disposable {
       externalLog: consensus.status().externalLog,
     });
     const since = new Date(clock.wallMs() - (nowMs - this.#sinceMs)).toISOString().slice(0, 19);
-    const heading = `${noLeaderText} since ${since}Z (${this.#age(nowMs)})`;
+    const heading = `${codes.noLeader.text} since ${since}Z (${this.#age(nowMs)})`;
     const report = (cause = reason): void => {
       if (this.#hasWarned && !this.#isDisposed) log.warn(`${heading}: ${cause}`);
     };

@@ -2,6 +2,7 @@
  * Plans the transactions that store and remove leases. Each operation is a check-and-set against the row that was
  * inspected, so a concurrent write fails the transaction and is never overwritten.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -21,7 +22,6 @@ import {
   leasedNodeMeta,
   pingCheckId,
 } from "../../wire/external/marks.ts";
-import { leaseConflictText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/structs/txn.ts";
@@ -75,7 +75,7 @@ export function registrationOps(scope: Scope, authorizer: Authorizer, rows: Leas
 }
 
 export function leaseConflict(reason: string): RpcError {
-  return new RpcError(`${leaseConflictText}: ${reason}`);
+  return new RpcError(`${codes.leaseConflict.text}: ${reason}`);
 }
 
 export function agentNodeText(node: string): string {

@@ -1,4 +1,5 @@
 /** Validates a lease registration, and converts it to catalog rows. Throws `RpcError`. */
+import * as codes from "../../domain/errors/codes.ts";
 import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
@@ -13,7 +14,6 @@ import { isAnyAddress, serviceProblem, weightsProblem } from "../../wire/definit
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { externalNodeMeta, leaseCheckId, leaseCheckType, leasedNodeMeta } from "../../wire/external/marks.ts";
 import { probeOf } from "../../wire/external/probe.ts";
-import { invalidLeaseText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { LeaseHealth, LeaseRegistration } from "../../wire/structs/lease.ts";
@@ -153,5 +153,5 @@ function refuseIf(problem: string | undefined, prefix: string): void {
 }
 
 function refuse(problem: string): never {
-  throw new RpcError(`${invalidLeaseText}: ${problem}`);
+  throw new RpcError(`${codes.invalidLease.text}: ${problem}`);
 }

@@ -1,9 +1,10 @@
 /** The `Lease.*` endpoints. */
+import * as codes from "../../domain/errors/codes.ts";
 import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { leaseRegister, leaseRenew, leaseRevoke, unknownLeaseText } from "../../wire/rpc/lease-methods.ts";
+import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { requireProconsulServers } from "../mixed-cluster.ts";
@@ -30,7 +31,7 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
       handle: async (_server, request, { authorizer, scope }) => {
         const lease = await leases.renew(parseLeaseId(scope, request.ID), parseHealth(request), authorizer);
         if (lease !== undefined) return leaseOf(lease);
-        throw new RpcError(`${unknownLeaseText} ${quoteGo(request.ID)}: register the service again`);
+        throw new RpcError(`${codes.unknownLease.text} ${quoteGo(request.ID)}: register the service again`);
       },
     }),
     endpoint({

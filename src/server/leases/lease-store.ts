@@ -4,11 +4,11 @@
  * A lease is a check of type `lease` in the catalog, written with ordinary transactions. Only the time of its last
  * renewal is in memory. Operations on one node run in order, so an expiry never overtakes an acknowledged renewal.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { foldName, isSameName } from "../../state/store/fold-name.ts";
 import { expiredLeaseText, isExpiredLease } from "../../wire/external/marks.ts";
-import { leaseLimitText } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { LeaseHealth } from "../../wire/structs/lease.ts";
@@ -61,7 +61,7 @@ export class LeaseStore {
           if (pool.members().some(({ name, status }) => status === "alive" && isSameName(name, lease.Node)))
             throw leaseConflict(agentNodeText(lease.Node));
           if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
-            throw new RpcError(`${leaseLimitText}: a datacenter holds at most ${leasesMax}`);
+            throw new RpcError(`${codes.leaseLimit.text}: a datacenter holds at most ${leasesMax}`);
           return ops;
         },
         lease,

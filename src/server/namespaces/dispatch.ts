@@ -1,13 +1,8 @@
 /** Resolves the namespace of a request, and runs its endpoint there. */
+import { errorText } from "../../domain/errors/code.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { isStranger, strangerDenied } from "../../acl/authorizer.ts";
-import {
-  anyNamespace,
-  foldNamespace,
-  namespaceNameProblem,
-  namespaceRefusedText,
-  quotaExceededText,
-  namespaceText,
-} from "../../domain/namespaces.ts";
+import { anyNamespace, foldNamespace, namespaceNameProblem, namespaceText } from "../../domain/namespaces.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { getNamespace, namespaces } from "../../state/namespaces/table.ts";
@@ -93,7 +88,7 @@ export class NamespaceDispatcher {
         : this.#bucketOf(row.Name, rateClass, rate);
     if (bucket.take(root.clock.monotonicMs())) return context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
-    throw new RpcError(`${quotaExceededText}: "${namespace}" may send ${rate} requests per second`);
+    throw new RpcError(errorText(codes.namespaceRateExceeded, namespace, rate));
   }
 
   #bucketOf(name: string, bucketName: BucketName, rate: number): TokenBucket {
@@ -142,6 +137,6 @@ function resolveNamespace({ endpoint, caller }: TokenCall, given: string): strin
   if (given === tokenNamespace)
     return tenancy === "cluster" || caller.scope.peerName !== "" ? "" : caller.tokenNamespace;
   const namespace = foldNamespace(given);
-  if (tenancy === "cluster" && namespace !== "") throw new RpcError(namespaceRefusedText);
+  if (tenancy === "cluster" && namespace !== "") throw new RpcError(codes.namespaceRefused.text);
   return namespace;
 }

@@ -1,11 +1,11 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
+import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
 import {
   foldNamespace,
   namespaceText,
   namespaceNameProblem,
-  invalidNamespaceText,
   defaultNamespace,
 } from "../../domain/namespaces.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
@@ -70,7 +70,7 @@ async function write(
   const changesQuota = row.Quota !== null && !isSameValue(row.Quota, stored?.Quota ?? NamespaceQuota.zero);
   if (changesQuota) requirePermission(authorizer, "operator:write");
   const problem = definitionProblem(row) ?? (stored === undefined ? creationProblem(scope, row) : undefined);
-  if (problem !== undefined) throw new RpcError(`${invalidNamespaceText}: ${problem}`);
+  if (problem !== undefined) throw new RpcError(`${codes.invalidNamespace.text}: ${problem}`);
   const proposer: Proposer = server.consensus;
   proposer.admitField?.({
     noun: "namespace",
@@ -118,14 +118,14 @@ const remove = endpoint({
   handle: async ({ consensus, clock, primary, settings }, request, { scope, signal }) => {
     const Name = validName(request.Name);
     if (Name === defaultNamespace)
-      throw new RpcError(`${invalidNamespaceText}: the default namespace cannot be deleted`);
+      throw new RpcError(`${codes.invalidNamespace.text}: the default namespace cannot be deleted`);
     // A namespace from before this datacenter became a secondary one is its own.
     if (primary !== undefined && namespaces.get(scope, Name)?.SourceIndex !== 0)
       return primary.call(namespaceDelete, { ...request, Datacenter: settings.primaryDatacenter }, signal);
     const route = findRouteInto(scope.in(Name));
     if (route !== undefined)
       throw new RpcError(
-        `${invalidNamespaceText}: ${route.kind} ${quoteGo(route.name)} routes to "${Name}". Change that entry first`,
+        `${codes.invalidNamespace.text}: ${route.kind} ${quoteGo(route.name)} routes to "${Name}". Change that entry first`,
       );
     if (namespaces.has(scope, Name))
       await propose(consensus, namespaceCommand, {

@@ -1,4 +1,5 @@
 /** Replicates the definitions of namespaces from the primary datacenter. Their keys and services stay local. */
+import { isUnknownMethod } from "../../domain/errors/match.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { propose, type Proposer } from "../../fsm/propose.ts";
@@ -8,7 +9,6 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { namespaceList } from "../../wire/namespaces/methods.ts";
 import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
-import { isUnknownMethod } from "../../wire/rpc/error-text.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { EntryReplicationDeps } from "../leader/mesh/entry-replication.ts";
 import { type Round, runReplicationLoop } from "../leader/replication-loop.ts";
@@ -47,7 +47,7 @@ async function replicate(
     WithDeleted: true,
   });
   const there = await primary.call(namespaceList, request, round.listing).catch(async (error: unknown) => {
-    if (!isUnknownMethod(messageOf(error))) throw error;
+    if (!isUnknownMethod(error)) throw error;
     await pause(clock, unsupportedMs, round.listing);
   });
   if (there === undefined) return 0;

@@ -2,7 +2,7 @@
  * Limits the size of rows in a namespace with a quota. A quota counts rows, so it bounds memory and CPU time only
  * together with these limits. They apply before a proposal, and only to growth: larger rows can still be updated.
  */
-import { quotaExceededText } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { getOwnCheck, getService } from "../../state/catalog/tables.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -37,7 +37,9 @@ export function quotaOf(scope: Scope): NamespaceQuota | undefined {
 }
 
 export function limitError(subject: string, limit: string): RpcError {
-  return new RpcError(`${quotaExceededText}: in a namespace with a quota, ${subject} may have ${limit}`);
+  return new RpcError(
+    `${codes.quotaExceeded.text}: in a namespace with a quota, ${subject} may have ${limit}`,
+  );
 }
 
 /** No struct has more fields, so the keys of a larger object are data. */

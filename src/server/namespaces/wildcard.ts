@@ -1,5 +1,5 @@
 /** Serves `ns=*`: runs a read in each namespace that the caller may see, within one blocking query. */
-import { wildcardRefusedText } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { findNode } from "../../state/catalog/reads.ts";
 import { nodes } from "../../state/catalog/tables.ts";
 import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
@@ -17,7 +17,7 @@ const joinedNodesMax = 100_000;
 
 /** Throws `RpcError` if the endpoint cannot merge its replies. */
 export function acrossNamespaces(endpoint: AnyRead): AnyRead {
-  if (endpoint.merge === undefined) throw new RpcError(wildcardRefusedText);
+  if (endpoint.merge === undefined) throw new RpcError(codes.wildcardRefused.text);
   return {
     method: endpoint.method,
     handle: async (server, request, caller) => {
@@ -33,7 +33,7 @@ export function acrossNamespaces(endpoint: AnyRead): AnyRead {
           scopes.length * nodes.scan(scope.coveredBy()).size > joinedNodesMax
         )
           throw new RpcError(
-            `${wildcardRefusedText} in a cluster of this size: read one namespace at a time`,
+            `${codes.wildcardRefused.text} in a cluster of this size: read one namespace at a time`,
           );
         // An endpoint reads before its first `await`, so all replies show one state.
         const reads = scopes.map(async (one) =>

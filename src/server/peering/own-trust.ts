@@ -1,4 +1,5 @@
 /** The data with which peers verify this cluster. */
+import * as codes from "../../domain/errors/codes.ts";
 import { peeringServerName, trustDomainOf } from "../../domain/spiffe.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { readCaConfig, readCaRoots } from "../../state/mesh/ca.ts";
@@ -16,7 +17,7 @@ export interface OwnTrust {
 export function ownTrust(scope: Scope, datacenter: string): OwnTrust {
   const clusterId = readCaConfig(scope)?.ClusterID ?? "";
   const { roots } = readCaRoots(scope);
-  if (clusterId === "" || roots.length === 0) throw new RpcError("CA has not finished initializing");
+  if (clusterId === "" || roots.length === 0) throw new RpcError(codes.caInitializing.text);
   const trustDomain = trustDomainOf(clusterId);
   return {
     trustDomain,

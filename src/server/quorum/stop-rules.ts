@@ -1,4 +1,6 @@
 /** Decides whether a server may stop or leave without costing the quorum. Pure. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import type { StopVerdict, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { electionMaxMs } from "../leader/absence.ts";
@@ -106,7 +108,7 @@ function staysRunning(server: SurveyedServer): boolean {
 
 /** Only a refused connection proves that a server is down. A silent one may be slow, or unreachable only from here. */
 function isDown(server: SurveyedServer): boolean {
-  return server.Error.includes("connection refused");
+  return hasCode(server.Error, codes.connectionRefused);
 }
 
 /** Lists the servers that autopilot would promote: new ones, and those that it removed while they were down. */

@@ -4,6 +4,9 @@
  * Servers are discovered through gossip and through the Raft configurations that they report. Consul and earlier
  * releases lack `Status.Report`, so their reports are assembled from the other status RPCs and marked as partial.
  */
+import { makingCallPrefix } from "../../domain/errors/code.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { must } from "../../lib/assert.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -13,7 +16,7 @@ import type { MemberPool } from "../../ports/members.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import type { RpcServer } from "../../rpc/service.ts";
 import { featureLevels, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
-import { gettingClientPrefix, makingCallPrefix } from "../../wire/rpc/error-text.ts";
+import { gettingClientPrefix } from "../../wire/rpc/error-text.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { statusLeader, statusPeers } from "../../wire/rpc/methods.ts";
 import { statusPing, statusRaftStats, statusReport } from "../../wire/rpc/status-methods.ts";
@@ -168,7 +171,7 @@ async function fetchReport(
       const call = { method: statusReport, request: { Probe: probe }, timeoutMs };
       return { Report: await deps.call(rpcServerOf(server), call), Partial: false };
     } catch (error) {
-      if (!messageOf(error).includes("can't find method")) throw error;
+      if (!hasCode(error, codes.unknownMethod)) throw error;
     }
   }
   return { Report: await fetchPartialReport(deps, server, timeoutMs), Partial: true };

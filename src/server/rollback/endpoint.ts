@@ -1,5 +1,5 @@
+import * as codes from "../../domain/errors/codes.ts";
 import { releaseLevels } from "../../wire/gossip/agent-tags.ts";
-import { unknownReleaseText } from "../../wire/rpc/error-text.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { endpoint } from "../context.ts";
@@ -12,7 +12,7 @@ export const rollbackEndpoint = endpoint({
   handle: async ({ consensus, pool }, { To }, { scope }) => {
     const level = releaseLevels.get(To || "consul");
     if (level === undefined)
-      throw new RpcError(`${unknownReleaseText}: use one of ${[...releaseLevels.keys()].join(", ")}`);
+      throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
     await consensus.barrier();
     const all = [...rollbackObstacles({ consensus, pool, store: scope }, level)];
     return { Possible: all.length === 0, Obstacles: all.slice(0, listedMax), Total: all.length };

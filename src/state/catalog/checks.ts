@@ -1,4 +1,5 @@
 /** Health check mutations. Source: Consul's ensureCheckTxn and deleteCheckTxn. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
 import {
@@ -6,8 +7,6 @@ import {
   getNode,
   getService,
   missingCheckIdText,
-  missingNodeText,
-  missingServiceText,
   checks,
   rowKey,
   scopeOfCheck,
@@ -28,9 +27,9 @@ export function ensureCheck(addressed: Scope, index: number, check: HealthCheck)
   const scope = scopeOfCheck(addressed, check);
   const problem = checkKeyProblem(scope, check);
   if (problem !== undefined) return new Refusal(problem);
-  if (getNode(scope, check.Node) === undefined) return new Refusal(missingNodeText);
+  if (getNode(scope, check.Node) === undefined) return new Refusal(codes.missingNode.text);
   const service = check.ServiceID === "" ? undefined : getService(scope, check.Node, check.ServiceID);
-  if (check.ServiceID !== "" && service === undefined) return new Refusal(missingServiceText);
+  if (check.ServiceID !== "" && service === undefined) return new Refusal(codes.missingService.text);
 
   const existing = getOwnCheck(scope, check.Node, check.CheckID);
   const Status = check.Status === "" ? "critical" : check.Status;

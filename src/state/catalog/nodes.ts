@@ -3,6 +3,7 @@
  *
  * Rules and error messages follow Consul's ensureNodeTxn, deleteNodeTxn and ensureRegistrationTxn.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
@@ -13,7 +14,6 @@ import {
   getNodeById,
   getService,
   isCheckOf,
-  missingServiceText,
   nodes,
   services,
   checks,
@@ -167,7 +167,7 @@ function firstCheckProblem(
       check.ServiceID === "" ||
       (request.Service !== null && isCheckOf(check, request.Service.ID)) ||
       getService(scope, request.Node, check.ServiceID) !== undefined;
-    const problem = checkKeyProblem(scope, check) ?? (served ? undefined : missingServiceText);
+    const problem = checkKeyProblem(scope, check) ?? (served ? undefined : codes.missingService.text);
     if (problem !== undefined)
       return `failed inserting check on node ${JSON.stringify(check.Node)}: ${problem}`;
   }

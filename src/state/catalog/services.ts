@@ -1,9 +1,9 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
+import * as codes from "../../domain/errors/codes.ts";
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
-import { invalidNamespaceText } from "../../domain/namespaces.ts";
 import type { NodeService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
-import { checksOfService, getNode, getService, missingNodeText, rowKey, services, checks } from "./tables.ts";
+import { checksOfService, getNode, getService, rowKey, services, checks } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isEqualIgnoring, isSameService } from "./same-rows.ts";
 import { releaseVirtualIps, virtualIpProblem, withVirtualIps } from "../mesh/virtual-ips.ts";
@@ -29,7 +29,7 @@ export function ensureService(
   const problem = invalidMetaText(scope, nodeName, service) ?? meshProblem(scope, service);
   if (problem !== undefined) return new Refusal(problem);
   const node = getNode(scope, nodeName);
-  if (node === undefined) return new Refusal(missingNodeText);
+  if (node === undefined) return new Refusal(codes.missingNode.text);
   const existing = getService(scope, nodeName, service.ID);
   const shortage = virtualIpProblem(scope, service);
   if (shortage !== undefined) return new Refusal(shortage);
@@ -108,5 +108,5 @@ export function meshProblem(
   { Kind }: NodeService,
 ): string | undefined {
   if (namespace === "" || Kind !== "mesh-gateway") return undefined;
-  return `${invalidNamespaceText}: a mesh gateway serves all namespaces, and must be in the default namespace`;
+  return `${codes.invalidNamespace.text}: a mesh gateway serves all namespaces, and must be in the default namespace`;
 }

@@ -19,9 +19,6 @@ import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
 import { countInstance } from "./service-counts.ts";
 
-/** Error messages that clients match on. */
-export const missingNodeText = "Missing node registration";
-export const missingServiceText = "Missing service registration";
 export const missingCheckIdText = "index error: object is missing a value for this index";
 
 /** Index of the last time a service lost its last instance. */

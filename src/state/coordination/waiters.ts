@@ -1,8 +1,8 @@
 /** Arrival, timeout and progress of the waiters of locks and barriers. */
+import * as codes from "../../domain/errors/codes.ts";
 import { lockSessionsMax, placeRetentionMs } from "../../domain/kv-limits.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import { conflictingUseText, queueFullText } from "../../wire/rpc/coordination-methods.ts";
 import type { Contender, CoordinationReply, CoordinationRequest } from "../../wire/structs/coordination.ts";
 import { ownedValue } from "../kv/tables.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -34,7 +34,7 @@ export function contenderProgress(scope: Scope, id: ContenderId): CoordinationRe
 }
 
 export function conflictingUse(key: ByteString, reason: string): Refusal {
-  return new Refusal(`${conflictingUseText} ${quoteGoBytes(key)}: ${reason}`);
+  return new Refusal(`${codes.conflictingUse.text} ${quoteGoBytes(key)}: ${reason}`);
 }
 
 /** Builds the row of a request without storing it. A session that is already in the queue keeps its place. */
@@ -43,7 +43,7 @@ export function newWaiter(scope: Scope, index: number, request: CoordinationRequ
   const earlier = getContender(scope, request);
   if (earlier === undefined && contenders.ownedBy(scope, escapeKey(Key)).length >= lockSessionsMax)
     return new Refusal(
-      `${queueFullText} ${quoteGoBytes(Key)}: at most ${lockSessionsMax} can hold or await it`,
+      `${codes.queueFull.text} ${quoteGoBytes(Key)}: at most ${lockSessionsMax} can hold or await it`,
     );
   return {
     Key,

@@ -2,7 +2,7 @@
  * Work queues. An item is a sequence key, and a claim is a plain lock on it, so the end of the session returns it.
  * Its `LockIndex` counts its deliveries.
  */
-import { invalidRequestText } from "../../wire/rpc/coordination-methods.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import type { CoordinationReply } from "../../wire/structs/coordination.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
@@ -45,7 +45,9 @@ export function claimProgress(scope: Scope, id: ContenderId): CoordinationReply 
 export function claimItem(scope: Scope, index: number, id: ContenderId): CoordinationReply | Refusal {
   const { Session } = id;
   if (sessions.get(scope, Session.toLowerCase())?.Behavior === "delete")
-    return new Refusal(`${invalidRequestText}: a session with the Behavior "delete" would lose its item`);
+    return new Refusal(
+      `${codes.invalidRequest.text}: a session with the Behavior "delete" would lose its item`,
+    );
   const found = nextItem(scope, id);
   if (found === undefined) return progress("waiting", index);
   const Item =

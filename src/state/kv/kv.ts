@@ -4,6 +4,7 @@
  * A write that leaves an entry unchanged raises no index and fires no watch. A deletion leaves a tombstone, so that the
  * index of a listing never decreases. Source: Consul's state/kvs.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
@@ -16,7 +17,6 @@ import type { Scope } from "../store/scope.ts";
 import { kvs, expiryOf, ownedValue } from "./tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { holdersOf, isHolding, isReserved, removeContender } from "../coordination/contenders.ts";
-import { invalidSessionText } from "../../wire/rpc/coordination-methods.ts";
 import { markSequence } from "./sequence-marks.ts";
 
 /** Entries below a prefix. */
@@ -87,7 +87,7 @@ export function refuseUnknownSession(scope: Scope, session: string): Refusal | u
   if (session === "") return new Refusal("missing session");
   return sessions.has(scope, session.toLowerCase())
     ? undefined
-    : new Refusal(`${invalidSessionText} ${quoteGo(session)}`);
+    : new Refusal(`${codes.invalidSession.text} ${quoteGo(session)}`);
 }
 
 /** Sets an entry if its session can hold the lock; `undefined` if another session holds or awaits it. */

@@ -1,4 +1,5 @@
 /** Renews the TTL of a key. Only its expiry changes, so no index rises, no watcher wakes and no version is recorded. */
+import * as codes from "../../domain/errors/codes.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -14,7 +15,7 @@ export function kvRenew(
   const before = kvs.get(scope, Key);
   if (before === undefined || before.ExpiresAt === 0) {
     const reason = before === undefined ? "it doesn't exist" : "it has no TTL";
-    return new Refusal(`failed to renew key ${quoteGoBytes(Key)}, ${reason}`);
+    return new Refusal(`${codes.renewalFailed.text} ${quoteGoBytes(Key)}, ${reason}`);
   }
   const after = { ...before, ExpiresAt };
   // This command has written the entry, and streams must get its final state.

@@ -4,6 +4,7 @@
  * Deletion has two steps. Marking the peering drops its secrets immediately. The row is removed once the leader has
  * deleted the imported data. Rules and error messages follow Consul's state/peering.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { isDialer, isPeeringLive, peeringState, peeringStateName } from "../../domain/peering-state.ts";
 import {
@@ -208,7 +209,7 @@ function changeProblem(existing: Peering, given: Peering): string | undefined {
   if (isDialer(given) !== isDialer(existing))
     return `Cannot switch peering dialing mode from ${isDialer(existing)} to ${isDialer(given)}`;
   if (given.ID.toLowerCase() === existing.ID.toLowerCase()) return undefined;
-  return `A peering already exists with the name ${quoteGo(given.Name)} and a different ID ${quoteGo(existing.ID)}`;
+  return `${codes.peeringNameTaken.text} ${quoteGo(given.Name)} and a different ID ${quoteGo(existing.ID)}`;
 }
 
 /** Tests if the write deletes or terminates a peering that is already ending. */

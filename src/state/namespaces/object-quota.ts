@@ -1,5 +1,5 @@
 /** The quota of ACL objects and config entries. It is checked only when one is created. */
-import { quotaExceededText } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/tables.ts";
 import { ownEntriesIndex, ownEntryRows } from "../mesh/config-entries.ts";
 import type { Scope } from "../store/scope.ts";
@@ -27,5 +27,5 @@ export function newObjectProblem(
   if (limit === 0 || (isReplicated && row?.SourceIndex !== 0)) return undefined;
   const count = countObjects(scope);
   if (count < limit) return undefined;
-  return `${quotaExceededText}: "${scope.namespace}" may have ${limit} ACL objects and config entries, and this write needs ${count + 1}`;
+  return `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${limit} ACL objects and config entries, and this write needs ${count + 1}`;
 }

@@ -1,11 +1,7 @@
 /** The table of namespaces. The default one has a row only once it has been updated. */
-import {
-  defaultNamespace,
-  namespaceText,
-  missingNamespaceText,
-  deletedNamespaceText,
-  foldNamespace,
-} from "../../domain/namespaces.ts";
+import { errorText } from "../../domain/errors/code.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { defaultNamespace, namespaceText, foldNamespace } from "../../domain/namespaces.ts";
 import { namespaceRecordType } from "../../wire/namespaces/envelope.ts";
 import { Namespace } from "../../wire/namespaces/structs.ts";
 import type { Scope } from "../store/scope.ts";
@@ -54,8 +50,8 @@ export function namespaceScopes(scope: Scope): readonly Scope[] {
 /** Explains why a namespace accepts no writes. */
 export function namespaceProblem(scope: Scope, namespace: string): string | undefined {
   const row = getNamespace(scope, namespace);
-  if (row === undefined) return missingNamespaceText(namespace);
-  return row.DeletedAt === 0 ? undefined : deletedNamespaceText(namespace);
+  if (row === undefined) return errorText(codes.missingNamespace, namespace);
+  return row.DeletedAt === 0 ? undefined : errorText(codes.deletedNamespace, namespace);
 }
 
 /** Prefix of the system metadata that belongs to the scope's namespace, and is removed with it. */

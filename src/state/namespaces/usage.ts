@@ -1,5 +1,5 @@
 /** Measures a namespace against its quota. */
-import { quotaExceededText } from "../../domain/namespaces.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import type { NamespaceUsage, NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { services, checks } from "../catalog/tables.ts";
 import { kvs } from "../kv/tables.ts";
@@ -42,6 +42,6 @@ export function quotaProblem(
   );
   return (
     over &&
-    `${quotaExceededText}: "${scope.namespace}" may have ${quota[over]} ${units[over]}, and this write needs ${after[over]}`
+    `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${quota[over]} ${units[over]}, and this write needs ${after[over]}`
   );
 }

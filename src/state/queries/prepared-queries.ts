@@ -5,6 +5,7 @@
  * is deleted with it.
  * Source: Consul's state/prepared_query.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { QueryTemplate, TemplateProblem, isTemplate, type StoredQuery } from "./query-template.ts";
@@ -127,7 +128,7 @@ function nameProblem(scope: Scope, given: PreparedQuery): string | undefined {
 
 function sessionProblem(scope: Scope, { Session: session }: PreparedQuery): string | undefined {
   if (session === "" || sessions.has(scope, session.toLowerCase())) return undefined;
-  return `invalid session ${JSON.stringify(session)}`;
+  return `${codes.invalidSession.text} ${JSON.stringify(session)}`;
 }
 
 /** Removes a query; nothing happens if it is missing. */

@@ -5,8 +5,9 @@
  * critical. Its keys are then released or deleted, and cannot be locked again during its lock delay.
  * Source: Consul's state/session.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import type { Session } from "../../wire/structs/session.ts";
-import { getCheck, getNode, missingNodeText, ownerKey } from "../catalog/tables.ts";
+import { getCheck, getNode, ownerKey } from "../catalog/tables.ts";
 import { asSessionEnd } from "../kv/history.ts";
 import { kvDelete, kvRelease } from "../kv/kv.ts";
 import { deleteSessionQueries } from "../queries/prepared-queries.ts";
@@ -61,7 +62,7 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
   if (behavior !== "release" && behavior !== "delete") {
     return new Refusal(`Invalid session behavior: ${behavior}`);
   }
-  if (getNode(scope, given.Node) === undefined) return new Refusal(missingNodeText);
+  if (getNode(scope, given.Node) === undefined) return new Refusal(codes.missingNode.text);
   for (const checkId of checkIds(given)) {
     const check = getCheck(scope, given.Node, checkId);
     if (check === undefined) return new Refusal(`Missing check '${checkId}' registration`);

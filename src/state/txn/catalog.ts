@@ -1,4 +1,5 @@
 /** Node, service and check operations of transactions. Source: Consul's state/txn.go. */
+import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
@@ -27,12 +28,12 @@ export function txnNode(scope: Scope, index: number, { Verb, Node }: Infer<typeo
     case "cas":
       if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex))
         return afterCas(scope, setNode(scope, index, Node), () => storedNode(scope, Node));
-      return new Refusal(`failed to set node ${name}, index is stale`);
+      return new Refusal(`failed to set node ${name}, ${codes.staleIndex.text}`);
     case "set":
       return setNode(scope, index, Node);
     case "delete-cas":
       if (getNode(scope, Node.Node)?.ModifyIndex !== Node.ModifyIndex) {
-        return new Refusal(`failed to delete node ${name}, index is stale`);
+        return new Refusal(`failed to delete node ${name}, ${codes.staleIndex.text}`);
       }
       deleteNode(scope, index, Node.Node);
       return [];
@@ -54,12 +55,12 @@ export function txnService(scope: Scope, index: number, op: Infer<typeof TxnServ
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Service: found })];
     case "cas":
       if (casHolds(found, Service.ModifyIndex)) return setService(scope, index, op);
-      return new Refusal(`failed to set ${subject}, index is stale`);
+      return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
       return setService(scope, index, op);
     case "delete-cas":
       if (found?.ModifyIndex !== Service.ModifyIndex)
-        return new Refusal(`failed to delete ${subject}, index is stale`);
+        return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
       deleteService(scope, index, node, Service.ID);
       return [];
     case "delete":
@@ -83,12 +84,12 @@ export function txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheckO
     case "cas":
       if (casHolds(found, Check.ModifyIndex))
         return afterCas(scope, setCheck(scope, index, op), () => storedCheck(scope, Check));
-      return new Refusal(`failed to set ${subject}, index is stale`);
+      return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
       return setCheck(scope, index, op);
     case "delete-cas":
       if (found?.ModifyIndex !== Check.ModifyIndex)
-        return new Refusal(`failed to delete ${subject}, index is stale`);
+        return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
       deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     case "delete":

@@ -1,4 +1,5 @@
 /** KV operations of transactions, with Consul's error messages. Source: state/txn.go. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
@@ -29,7 +30,7 @@ export function txnKv(
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "cas":
-      return orStale(kvSetCas(scope, index, DirEnt), `failed to set key ${key}, index is stale`);
+      return orStale(kvSetCas(scope, index, DirEnt), `failed to set key ${key}, ${codes.staleIndex.text}`);
     case "lock":
       return orStale(kvLock(scope, index, DirEnt), lockHeldText(DirEnt.Key));
     case "unlock":
@@ -45,7 +46,7 @@ export function txnKv(
       return [];
     case "delete-cas":
       if (kvDeleteCas(scope, index, DirEnt)) return [];
-      return new Refusal(`failed to delete key ${key}, index is stale`);
+      return new Refusal(`failed to delete key ${key}, ${codes.staleIndex.text}`);
     default:
       return txnKvRead(scope, { Verb, DirEnt });
   }

@@ -4,9 +4,9 @@
  * Every operation runs, so that the response lists all failures. Any failure rolls everything back.
  * Source: Consul's state/txn.go.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { TxnError, TxnOp, TxnOperations, TxnResponse, TxnResult } from "../../wire/structs/txn.ts";
-import { missingServiceText } from "../catalog/tables.ts";
 import { watchRemoval } from "../catalog/misspelled-checks.ts";
 import { Refusal } from "../store/refusal.ts";
 import { sessionDestroy, sessionGet } from "../sessions/session.ts";
@@ -87,7 +87,7 @@ function applyAll(scopes: Scopes, ops: readonly TxnOp[], run: (op: TxnOp) => Out
   }
   const ran = runAll(ops, run);
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
-  return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: missingServiceText }] } : ran;
+  return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: codes.missingService.text }] } : ran;
 }
 
 /** Runs operations that only read; any other is refused. */

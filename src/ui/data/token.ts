@@ -4,6 +4,8 @@
  * The token never appears in a URL, a title or a copied command.
  */
 import { signal, type ReadonlySignal } from "@preact/signals-core";
+import * as codes from "../../domain/errors/codes.ts";
+import { originalText, isBareCode } from "../../domain/errors/match.ts";
 import type { Problem } from "../../client/http/problem.ts";
 
 /** Subset of the Web Storage API. */
@@ -11,7 +13,7 @@ export type TextStore = Pick<Storage, "getItem" | "setItem" | "removeItem">;
 
 /** Reports if the agent rejected the token itself, whatever was requested: it has expired or was deleted. */
 export function isTokenRejection(problem: Problem | undefined): boolean {
-  return problem?.kind === "denied" && /(?:^|making call: )ACL not found$/u.test(problem.text.trim());
+  return problem?.kind === "denied" && isBareCode(originalText(problem.text.trim()), codes.aclNotFound);
 }
 
 const name = "proconsul-token";

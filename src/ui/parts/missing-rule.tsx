@@ -1,21 +1,20 @@
 /** Shows the ACL rule that would allow a denied request. */
 import type { JSX } from "preact";
+import { parseMissingPermission, parseDeniedRequest } from "../../domain/errors/match.ts";
 import { lazy } from "./lazy.ts";
 
 const Advice = lazy(async () => (await import("./missing-rule-advice.tsx")).MissingRuleAdvice);
 
 /** Parses an error message. Renders nothing unless it is a permission error. */
 export function MissingRule({ text }: { readonly text: string }): JSX.Element | null {
-  const denial = /lacks permission '(?<right>\w+:\w+)'(?: on (?<name>"(?:[^"\\]|\\.)*"))?/u.exec(
-    text,
-  )?.groups;
+  const denial = parseMissingPermission(text);
   if (denial !== undefined) {
     const name = unquoted(denial["name"] ?? '""');
     return name === undefined ? null : (
       <MissingPermission key={text} right={denial["right"] ?? ""} name={name} />
     );
   }
-  const request = /Permission denied \((?<method>[A-Z]+) (?<path>\/v1\/\S+)\)/u.exec(text)?.groups;
+  const request = parseDeniedRequest(text);
   if (request === undefined) return null;
   const { method = "", path = "" } = request;
   return <Advice key={text} request={{ kind: "request", method, path, accessor: undefined }} />;

@@ -1,4 +1,5 @@
 /** Auth method, binding rule and login endpoints. */
+import * as codes from "../../domain/errors/codes.ts";
 import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../rpc/acl-login-methods.ts";
 import * as methods from "../rpc/acl-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
@@ -87,7 +88,7 @@ export const aclLoginApi = area(
         request: { AuthMethodName: "{name}" },
         missing: "Missing auth method name",
         reply: "AuthMethod",
-        absent: "Requested auth method does not exist: ACL not found",
+        absent: `Requested auth method ${codes.aclObjectMissing.text}`,
         absentHasHeaders: true,
       }),
       PUT: parsedRpc(methods.aclAuthMethodSet, {
@@ -103,7 +104,7 @@ export const aclLoginApi = area(
         request: { AuthMethodName: "{name}" },
         missing: "Missing auth method name",
         reply: () => true,
-        notFound: { text: "auth method does not exist", message: "Cannot find auth method to delete" },
+        notFound: { code: codes.authMethodMissing, message: "Cannot find auth method to delete" },
       }),
     },
     "/v1/acl/binding-rules": {
@@ -131,7 +132,7 @@ export const aclLoginApi = area(
         request: { BindingRuleID: "{id}" },
         missing: "Missing binding rule ID",
         reply: "BindingRule",
-        absent: "Requested binding rule does not exist: ACL not found",
+        absent: `Requested binding rule ${codes.aclObjectMissing.text}`,
         absentHasHeaders: true,
       }),
       PUT: parsedRpc(methods.aclBindingRuleSet, {
@@ -147,7 +148,7 @@ export const aclLoginApi = area(
         request: { BindingRuleID: "{id}" },
         missing: "Missing binding rule ID",
         reply: () => true,
-        notFound: { text: "binding rule does not exist", message: "Cannot find binding rule to delete" },
+        notFound: { code: codes.bindingRuleMissing, message: "Cannot find binding rule to delete" },
       }),
     },
   },

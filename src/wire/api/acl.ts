@@ -1,4 +1,5 @@
 /** ACL token, policy and role endpoints. */
+import * as codes from "../../domain/errors/codes.ts";
 import * as methods from "../rpc/acl-methods.ts";
 import { list, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
@@ -28,13 +29,13 @@ import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 /** Optional caller-supplied secret for the initial management token. */
 export const AclBootstrapBody = struct("api.BootstrapRequest", { BootstrapSecret: str });
 
-const absent = (what: string): string => `Requested ${what} does not exist: ACL not found`;
+const absent = (what: string): string => `Requested ${what} ${codes.aclObjectMissing.text}`;
 /** An unknown request token produces the same error as an unknown object. */
 const deletion = (what: string) =>
   ({
     response: bool,
     reply: () => true,
-    notFound: { text: "ACL not found", message: `Cannot find ${what} to delete` },
+    notFound: { code: codes.aclNotFound, message: `Cannot find ${what} to delete` },
   }) as const;
 const withoutNulls = <T>(rows: readonly (T | null)[] | null): readonly T[] =>
   (rows ?? []).filter((row) => row !== null);

@@ -1,12 +1,7 @@
 /** The activity timeline. Proconsul extensions. */
+import * as codes from "../../domain/errors/codes.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
-import {
-  activityCounts,
-  activityList,
-  healthTimelines,
-  invalidActivityText,
-  HealthTimeline,
-} from "../rpc/activity-methods.ts";
+import { activityCounts, activityList, healthTimelines, HealthTimeline } from "../rpc/activity-methods.ts";
 import { list } from "../schema/collections.ts";
 import { ActivityCount, ActivityEvent } from "../structs/activity/reads.ts";
 import { activityDetails } from "./details/activity.ts";
@@ -24,7 +19,7 @@ const selectors = {
 
 const shared = {
   reportsConsistency: true,
-  errors: { [invalidActivityText]: 400 },
+  errors: [codes.invalidActivity],
 } as const;
 
 const introduction = "Proconsul extensions; see [Activity](../operate/monitoring.md#activity).";

@@ -1,4 +1,5 @@
 /** The catalog: nodes, services and checks of a whole datacenter. */
+import * as codes from "../../domain/errors/codes.ts";
 import { ServiceNode } from "../definitions/service-node.ts";
 import { catalogGatewayServices } from "../rpc/operator-methods.ts";
 import { list, map, ptr } from "../schema/collections.ts";
@@ -72,7 +73,6 @@ import {
 } from "../rpc/methods.ts";
 import { catalogServiceCache } from "../rpc/cache-types.ts";
 import { withTags } from "../summaries/lists.ts";
-import { olderServerText } from "../rpc/error-text.ts";
 
 const both = ["node:read", "service:read"] as const;
 const instances = {
@@ -88,7 +88,7 @@ const instances = {
 } as const;
 
 /** Every server has these methods in the default namespace. */
-const discovery = { reportsConsistency: true, unsupported: `A namespace ${olderServerText}` } as const;
+const discovery = { reportsConsistency: true, unsupported: `A namespace ${codes.olderServer.text}` } as const;
 
 const instanceList = {
   ...discovery,

@@ -1,4 +1,5 @@
 /** Cluster endpoints: status, operator, gossip keyring, snapshots and coordinates. */
+import * as codes from "../../domain/errors/codes.ts";
 import {
   autopilotGetConfiguration,
   autopilotSetConfiguration,
@@ -41,14 +42,12 @@ import {
   CoordinateUpdateRequest,
   RaftConfigurationResponse,
   ReplicationPause,
-  replicationPauseChangedText,
 } from "../structs/operator.ts";
 import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 import { RollbackVerdict } from "../structs/quorum.ts";
-import { unknownReleaseText } from "../rpc/error-text.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
 
@@ -170,7 +169,7 @@ export const operatorApi = area(
         query: { ...datacenter, id: text("`ID` of the list. Yields 409 if the list has changed.") },
         request: { ID: "?id" },
         response: bool,
-        errors: { [replicationPauseChangedText]: 409 },
+        errors: [codes.replicationPauseChanged],
       }),
     },
     "/v1/operator/rollback": {
@@ -180,7 +179,7 @@ export const operatorApi = area(
         query: { ...datacenter, to: text("Release to go back to: `consul` (the default), `0.1` or `0.2`.") },
         request: { To: "?to" },
         response: RollbackVerdict,
-        errors: { [unknownReleaseText]: 400 },
+        errors: [codes.unknownRelease],
       }),
     },
     "/v1/operator/features": {

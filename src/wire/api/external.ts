@@ -1,5 +1,5 @@
 /** Services without an agent: leases and external checks. */
-import { olderServerText } from "../rpc/error-text.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import * as methods from "../rpc/lease-methods.ts";
 import { ExternalChecks } from "../structs/external-checks.ts";
 import { Lease, LeaseHealth, LeaseRegistration, LeaseState } from "../structs/lease.ts";
@@ -12,13 +12,8 @@ import { parsedRpc, rpc } from "./rpc-operation.ts";
 import { list } from "../schema/collections.ts";
 
 const failures = {
-  errors: {
-    [methods.invalidLeaseText]: 400,
-    [methods.unknownLeaseText]: 404,
-    [methods.leaseConflictText]: 409,
-    [methods.leaseLimitText]: 429,
-  },
-  unsupported: `A lease ${olderServerText}: the server that answered does not`,
+  errors: [codes.invalidLease, codes.unknownLease, codes.leaseConflict, codes.leaseLimit],
+  unsupported: `A lease ${codes.olderServer.text}: the server that answered does not`,
 } as const;
 
 export const leaseApi = area(

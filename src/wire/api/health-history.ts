@@ -1,5 +1,6 @@
 /** The health history and the minimum healthy share. Proconsul extensions. */
-import { healthFloors, healthHistory, healthSetFloor, invalidFloorText } from "../rpc/health-methods.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { healthFloors, healthHistory, healthSetFloor } from "../rpc/health-methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { HealthFloor, HealthFloorSetting } from "../structs/health-floor.ts";
@@ -54,7 +55,7 @@ export const healthHistoryApi = area(
         query: datacenter,
         body: HealthFloorSetting,
         response: bool,
-        errors: { [invalidFloorText]: 400 },
+        errors: [codes.invalidFloor],
       }),
       DELETE: rpc(healthSetFloor, {
         summary: "Removes the minimum healthy share of a service.",
@@ -62,7 +63,7 @@ export const healthHistoryApi = area(
         response: bool,
         request: { Service: "{service}" },
         missing: "Missing service name",
-        errors: { [invalidFloorText]: 400 },
+        errors: [codes.invalidFloor],
       }),
     },
   },

@@ -1,12 +1,6 @@
 /** KV, transaction and session endpoints. */
-import {
-  invalidLimitsText,
-  kvsHistoryLimits,
-  kvsPurge,
-  kvsRevert,
-  kvsSetHistoryLimits,
-  unknownVersionText,
-} from "../rpc/history-methods.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { kvsHistoryLimits, kvsPurge, kvsRevert, kvsSetHistoryLimits } from "../rpc/history-methods.ts";
 import {
   sessionApply,
   sessionGet,
@@ -155,7 +149,7 @@ export const kvHistoryApi = area(
           ),
         },
         response: bool,
-        errors: { [unknownVersionText]: 404 },
+        errors: [codes.unknownVersion],
         unsupported: noHistoryText,
       }),
     },
@@ -189,7 +183,7 @@ export const kvHistoryApi = area(
         body: KeyHistoryLimits,
         response: bool,
         reply: () => true,
-        errors: { [invalidLimitsText]: 400 },
+        errors: [codes.invalidLimits],
         unsupported: noHistoryText,
       }),
     },

@@ -1,10 +1,10 @@
 /** Prepared query endpoints. */
+import * as codes from "../../domain/errors/codes.ts";
 import {
   preparedQueryApply,
   preparedQueryExplain,
   preparedQueryGet,
   preparedQueryList,
-  queryNotFoundText,
   preparedQueryExecute,
 } from "../rpc/prepared-query-methods.ts";
 import { list, ptr } from "../schema/collections.ts";
@@ -19,7 +19,7 @@ import { cached, consistency, datacenter, near } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
 const reads = { ...datacenter, ...consistency } as const;
-const lookup = { notFound: { text: queryNotFoundText }, reportsConsistency: true } as const;
+const lookup = { notFound: { code: codes.queryNotFound }, reportsConsistency: true } as const;
 const queries = list(ptr(PreparedQuery));
 
 export const queryApi = area(

@@ -1,4 +1,5 @@
 /** The link between an operation and its RPC. `rpc-operation.ts` declares it. */
+import { type ErrorCode, type StatusCode } from "../../domain/errors/code.ts";
 import type { CacheableRequest, CacheType } from "../rpc/cache-types.ts";
 import type { RpcMethod } from "../rpc/method.ts";
 import type { FieldOf, Codec } from "../schema/codec.ts";
@@ -21,10 +22,10 @@ export interface Outputs<Q, R> {
   readonly headers?: Readonly<
     Record<string, FieldOf<R, string | number> | ((reply: R) => string | undefined)>
   >;
-  /** Statuses of the server's errors, by the start of their message. */
-  readonly errors?: Readonly<Record<string, number>>;
-  /** Errors that contain `text` become a 404, with `message` in place of their own. */
-  readonly notFound?: { readonly text: string; readonly message?: string };
+  /** Errors that begin with one of these codes get its status. */
+  readonly errors?: readonly StatusCode[];
+  /** Errors with this code become a 404, with `message` in place of their own. */
+  readonly notFound?: { readonly code: ErrorCode; readonly message?: string };
   /** Text of the 501 if the server lacks the method. */
   readonly unsupported?: string;
   /** Sends no query headers with errors. */

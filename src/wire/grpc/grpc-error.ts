@@ -1,4 +1,4 @@
-import { isDenial } from "../rpc/error-text.ts";
+import { isDenial } from "../../domain/errors/match.ts";
 import { PermissionDeniedError, RpcError } from "../rpc/method.ts";
 import { grpcStatus } from "./framing.ts";
 

@@ -8,7 +8,7 @@
  * Duplicate keys are all kept, and trailing commas are accepted. Source of grammar and error messages: the JSON parser
  * of hashicorp/hcl v1.
  */
-import { describeCharacter } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { positionAt } from "../../lib/text/text-position.ts";
 import { nestedMax, type HclItem, type HclKey, type HclNode, type HclTree } from "./syntax.ts";

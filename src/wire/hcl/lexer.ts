@@ -4,7 +4,7 @@
  * Skips comments (`#`, `//`, `/* … *\/`). Keeps `${…}` in strings verbatim, including quotes and line breaks. Source of
  * grammar and error messages: the scanner of hashicorp/hcl v1.
  */
-import { describeCharacter } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { positionAt } from "../../lib/text/text-position.ts";
 import { HclError } from "./hcl-error.ts";
 import { unindentHeredoc, unquote } from "./strings.ts";

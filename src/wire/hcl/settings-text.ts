@@ -1,5 +1,6 @@
 /** Parses an agent configuration file or a config entry, in HCL or JSON. */
-import { describeCharacter, indexOfInvisible } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
+import { indexOfInvisible } from "../../lib/text/characters.ts";
 import { hidden, isSecret } from "../../lib/text/secret-text.ts";
 import { renderPosition } from "../../lib/text/text-position.ts";
 import { checkJsonDocument } from "../schema/json-document.ts";

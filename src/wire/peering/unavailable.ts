@@ -1,3 +1,5 @@
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { grpcStatus } from "../grpc/framing.ts";
 import { GrpcError } from "../grpc/grpc-error.ts";
 import { RpcError } from "../rpc/method.ts";
@@ -7,5 +9,5 @@ const statuses: readonly number[] = [grpcStatus.failedPrecondition, grpcStatus.u
 /** Tests whether an error only means that peering is disabled or that the server is too old for it. */
 export function isPeeringUnavailable(error: unknown): boolean {
   if (error instanceof GrpcError) return statuses.includes(error.status);
-  return error instanceof RpcError && error.message.includes("can't find method");
+  return error instanceof RpcError && hasCode(error, codes.unknownMethod);
 }

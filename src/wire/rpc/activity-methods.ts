@@ -50,6 +50,3 @@ export const healthTimelines = read("Health.Timelines", {
   access: { checks: checkRead },
   tenancy: "namespace",
 });
-
-/** Begins the error for a selector that is malformed or beyond a limit. */
-export const invalidActivityText = "Invalid activity query";

@@ -1,9 +1,9 @@
 /** Keeps writes away from servers that would silently drop their fields and values from after Consul 1.16. */
+import * as codes from "../../domain/errors/codes.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { featureLevels, findNonProconsulServer } from "../gossip/agent-tags.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";
-import { olderServerText } from "./error-text.ts";
 import { RpcError, type Rpc, type RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
 
@@ -44,7 +44,7 @@ export function refuseDroppedWrite<Q>(
   if (addition === undefined) return;
   if (findNonProconsulServer(pool.members(), datacenter, requiredLevel(addition)) === undefined) return;
   throw new RpcError(
-    `The ${additionText(addition)} ${olderServerText}: a server of ${datacenter} does not. Replace that server, or force-leave it if it is gone`,
+    `The ${additionText(addition)} ${codes.olderServer.text}: a server of ${datacenter} does not. Replace that server, or force-leave it if it is gone`,
   );
 }
 

@@ -1,4 +1,6 @@
 /** Agent cache types and their cache keys, as in Consul 1.16. */
+import type { ErrorCode } from "../../domain/errors/code.ts";
+import * as codes from "../../domain/errors/codes.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { connectCaRoots } from "./connect-ca-methods.ts";
 import { intentionMatch } from "./intention-methods.ts";
@@ -23,7 +25,7 @@ import {
 } from "./methods.ts";
 import { catalogGatewayServices } from "./operator-methods.ts";
 import { peeringList, trustBundleListByService, trustBundleRead } from "./peering-methods.ts";
-import { preparedQueryExecute, queryNotFoundText } from "./prepared-query-methods.ts";
+import { preparedQueryExecute } from "./prepared-query-methods.ts";
 import type { ServiceSpecificRequest } from "../structs/catalog.ts";
 
 /** Request options that the cache reads or sets. */
@@ -54,7 +56,7 @@ export interface CacheType<Q extends CacheableRequest, R> {
   /** Prepares a response for caching. Hides the stale consistency level, which callers did not request. */
   toCached(reply: R): R;
   /** Part of the error with which a server reports that the subject is deleted. `stale-if-error` does not cover it. */
-  readonly goneText?: string;
+  readonly goneCode?: ErrorCode;
 }
 
 /** Includes the `near` source node, which Consul omits from its key. */
@@ -162,7 +164,7 @@ export const preparedQueryCache = cacheType({
     Source.Node,
     Source.Node === "_ip" && Source.Ip,
   ],
-  goneText: queryNotFoundText,
+  goneCode: codes.queryNotFound,
   indexOf: () => 0,
   toCached: (reply) => ({ ...reply, ConsistencyLevel: "leader" }),
 });

@@ -46,7 +46,3 @@ export const connectCaSignIntermediate = write("ConnectCA.SignIntermediate", {
   access: { requires: "operator:write" },
   tenancy: "cluster",
 });
-
-/** Error messages of `ConnectCA.Sign` that agents match on, as in Consul. */
-export const caNotReadyText = "CA is uninitialized and unable to sign certificates yet";
-export const otherTrustDomainText = "SPIFFE ID in CSR from a different trust domain";

@@ -1,4 +1,5 @@
 /** RPCs of locks, queues, barriers and extended transactions. An older server lacks their names, and refuses them. */
+import * as codes from "../../domain/errors/codes.ts";
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import {
@@ -10,7 +11,6 @@ import {
   ProgressRequest,
 } from "../structs/coordination.ts";
 import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../structs/txn.ts";
-import { olderServerText } from "./error-text.ts";
 import { read, write } from "./method.ts";
 import { keyRead, sessionRead, txnAccess } from "../acl/row-checks.ts";
 import type { Checks } from "../acl/access.ts";
@@ -66,23 +66,15 @@ export const txnReadExtended = read("Txn.ReadExtended", {
 
 /** Follows "The" in the refusal while a server lacks these methods. */
 export const coordinationFeature = { noun: "coordination", name: "API" } as const;
-const subject = `The ${coordinationFeature.noun} ${coordinationFeature.name}`;
 
-export const invalidRequestText = "Invalid request";
-export const invalidSessionText = "invalid session";
-export const conflictingUseText = "Conflicting use of key";
-export const usedKeyText = "The idempotency key was already used";
-export const queueFullText = "Too many sessions at key";
-
-/** HTTP statuses of the refusals, by the start of their message. */
 export const coordinationRefusals = {
-  errors: {
-    [invalidRequestText]: 400,
-    [invalidSessionText]: 400,
-    [conflictingUseText]: 409,
-    [usedKeyText]: 422,
-    [queueFullText]: 429,
-    [subject]: 501,
-  },
-  unsupported: `${subject} ${olderServerText}: one does not`,
+  errors: [
+    codes.invalidRequest,
+    codes.invalidSession,
+    codes.conflictingUse,
+    codes.usedKey,
+    codes.queueFull,
+    codes.coordinationUnsupported,
+  ],
+  unsupported: `${codes.coordinationUnsupported.text} ${codes.olderServer.text}: one does not`,
 } as const;

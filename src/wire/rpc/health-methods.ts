@@ -23,6 +23,3 @@ export const healthSetFloor = write("Health.SetFloor", {
   access: { requires: "service:write", on: "Service", checks: serviceWrite },
   tenancy: "namespace",
 });
-
-/** Begins the error of Health.SetFloor. */
-export const invalidFloorText = "Invalid minimum healthy share";

@@ -53,8 +53,3 @@ export const kvsSetHistoryLimits = write("KVS.SetHistoryLimits", {
   tenancy: "cluster",
   ignoresNamespace: true,
 });
-
-/** Begins the error of KVS.Revert for a version that is not retained. */
-export const unknownVersionText = "Version not found";
-/** Begins the error of KVS.SetHistoryLimits. */
-export const invalidLimitsText = "Invalid key history limits";

@@ -45,9 +45,3 @@ export const leaseRevoke = write("Lease.Revoke", {
   },
   tenancy: "namespace",
 });
-
-/** These begin the errors of the methods. */
-export const invalidLeaseText = "Invalid lease";
-export const leaseConflictText = "Lease conflict";
-export const unknownLeaseText = "Unknown lease";
-export const leaseLimitText = "Too many leases";

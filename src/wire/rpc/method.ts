@@ -1,4 +1,5 @@
 /** An RPC method: its wire name, codecs, kind, permissions and place in namespaces. */
+import * as codes from "../../domain/errors/codes.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { RetainedReply } from "./dependency.ts";
 import type { Codec } from "../schema/codec.ts";
@@ -105,7 +106,7 @@ export class RpcError extends ProconsulError {
 export class PermissionDeniedError extends ProconsulError {
   readonly code = "permission-denied";
   constructor(detail?: string) {
-    super(detail === undefined ? "Permission denied" : `Permission denied: ${detail}`);
+    super(detail === undefined ? codes.permissionDenied.text : `${codes.permissionDenied.text}: ${detail}`);
   }
 
   /** Wraps a denial from another server. `text` is the full message, with the prefixes of all hops. */

@@ -42,6 +42,3 @@ export const preparedQueryExplain = read("PreparedQuery.Explain", {
   access: { checks: queryRead },
   tenancy: "cluster",
 });
-
-/** Error for an unknown query ID or name. Clients match on it. */
-export const queryNotFoundText = "Query not found";

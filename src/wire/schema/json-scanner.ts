@@ -4,7 +4,7 @@
  * Source: https://pkg.go.dev/encoding/json, messages measured. Go quotes only the first byte of a non-ASCII character;
  * this scanner names the whole character.
  */
-import { describeCharacter } from "../../lib/text/characters.ts";
+import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 
 export interface JsonScan {

@@ -114,5 +114,3 @@ export const ResumeReplicationRequest = struct("ResumeReplicationRequest", {
   ID: str,
   Token: str,
 });
-
-export const replicationPauseChangedText = "the ID does not match the paused objects: list them again";

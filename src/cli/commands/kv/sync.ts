@@ -1,4 +1,6 @@
 /** Makes a prefix equal to a folder. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { kvReadTree } from "../../../client/kv/kv.ts";
@@ -11,7 +13,6 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { diffValues } from "./diff.ts";
 import { isExcluded, readFolder } from "./sync-folder.ts";
-import { quotaExceededText } from "../../../domain/namespaces.ts";
 import { markedEncoding } from "../../../lib/text/text-file.ts";
 
 const flags = {
@@ -151,7 +152,7 @@ async function apply(client: HttpClient, steps: readonly SyncStep[]): Promise<vo
     if (!(error instanceof StatusError) || error.status >= 500)
       throw new CommandFailure(`Error! Either all changes were written or none: ${error.message}`);
     const advice =
-      error.status === 413 && !error.body.includes(quotaExceededText)
+      error.status === 413 && !hasCode(error.body, codes.quotaExceeded)
         ? `\nSync a smaller directory, or raise ${limitOf(error.body)} on the agent`
         : "";
     throw new CommandFailure(`Error! Nothing was written: ${error.body}${advice}`);
@@ -161,6 +162,6 @@ async function apply(client: HttpClient, steps: readonly SyncStep[]): Promise<vo
 }
 
 function limitOf(refusal: string): string {
-  if (refusal.includes("too many operations")) return "limits.txn_max_ops";
-  return refusal.startsWith("Value for key") ? "limits.kv_max_value_size" : "limits.txn_max_req_len";
+  if (hasCode(refusal, codes.tooManyOperations)) return "limits.txn_max_ops";
+  return hasCode(refusal, codes.valueTooLarge) ? "limits.kv_max_value_size" : "limits.txn_max_req_len";
 }

@@ -1,6 +1,7 @@
 /** Explains the state of the quorum, and answers whether a server may stop. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode, isDenial } from "../../../domain/errors/match.ts";
 import { diagnoseQuorum, mayStop, type Diagnosis } from "../../../client/operator/diagnose.ts";
-import { noLeaderText } from "../../../ports/consensus.ts";
 import { renderGoDuration } from "../../../lib/go/duration.ts";
 import { boolFlag, durationFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
@@ -12,9 +13,7 @@ import { withProgress } from "../../output/progress.ts";
 const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
 
 function explainFailure(reason: string): string {
-  const isToken = [noLeaderText, "Permission denied", "ACL not found", "No known Consul servers"].some(
-    (text) => reason.includes(text),
-  );
+  const isToken = isDenial(reason) || hasCode(reason, codes.noLeader, codes.noServers);
   const hint = isToken
     ? "\nThe token needs agent permissions on this node. Without a leader, use the agent's acl.tokens.agent_recovery."
     : reason.includes("404")

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
+import * as codes from "../../../domain/errors/codes.ts";
 import { MockAws } from "../../../../test/support/mocks/mock-aws.ts";
 import { VendorFixture } from "../../../../test/support/vendor-fixture.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { leafTools } from "../../../runtime/certificates/leaf-tools.ts";
-import { signRateText } from "../../../wire/rpc/error-text.ts";
 import { readRequest } from "../../../wire/x509/requests.ts";
 import { AwsProvider } from "./provider.ts";
 
@@ -101,7 +101,7 @@ test("throttling is retried with jittered exponential backoff, then reported as 
   expect(await sign()).toContain("BEGIN CERTIFICATE");
   world.aws.issueIntervalMs = minuteMs;
   world.calls.length = 0;
-  expect(await rejection(sign())).toThrow(signRateText);
+  expect(await rejection(sign())).toThrow(codes.signRate.text);
   const times = world.issueTimes();
   const delays = times.slice(1).map((atMs, retry) => (atMs - (times[retry] ?? 0)) / 2 ** retry);
   expect(new Set(delays).size).toBe(5);

@@ -2,6 +2,7 @@
  * The AWS Private CA provider. Uses the configured CA, or creates one and stores its ARN in the provider state. Source:
  * AWS Private CA's API reference, and Consul's provider_aws.go.
  */
+import * as codes from "../../../domain/errors/codes.ts";
 import {
   CaSettingsError,
   CaSettingsReader,
@@ -13,7 +14,6 @@ import { messageOf } from "../../../lib/errors.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { stringMember } from "../../../lib/text/json-path.ts";
-import { signRateText } from "../../../wire/rpc/error-text.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
@@ -179,7 +179,7 @@ export class AwsProvider implements CaProvider {
     } catch (error) {
       // The only limit here is the request rate. Agents retry on this message.
       if (error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException"))
-        throw new CaError(signRateText, { cause: error });
+        throw new CaError(codes.signRate.text, { cause: error });
       throw error;
     }
   }

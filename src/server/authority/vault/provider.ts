@@ -2,10 +2,10 @@
  * The Vault CA provider: a root in one PKI mount, and an intermediate that signs leaf certificates in another. Missing
  * mounts are created. Source: Vault's API documentation of the PKI secrets engine, and Consul's provider.
  */
+import * as codes from "../../../domain/errors/codes.ts";
 import { renderGoDurationMs } from "../../../lib/go/duration.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { stringMember } from "../../../lib/text/json-path.ts";
-import { signRateText } from "../../../wire/rpc/error-text.ts";
 import { readCertificate } from "../../../wire/x509/issue.ts";
 import type { KeyTools } from "../../../wire/x509/keys.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
@@ -182,7 +182,7 @@ export class VaultProvider implements CaProvider {
     } catch (error) {
       // A Vault rate limit quota. Agents retry on this message.
       if (error instanceof VaultError && error.status === 429)
-        throw new CaError(signRateText, { cause: error });
+        throw new CaError(codes.signRate.text, { cause: error });
       throw error;
     }
   }

@@ -1,4 +1,5 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { kvsCommand } from "../../../fsm/kv-commands.ts";
 import { kvHistoryCommand } from "../../../fsm/kv-history-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
@@ -107,7 +108,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   kvPreApply(server, caller, { verb: "set", entry: DirEntry.make({ Key }) });
   const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
   if (wanted === undefined)
-    throw new RpcError(`${methods.unknownVersionText}: key ${quoteGoBytes(Key)} has no version ${Version}`);
+    throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
@@ -130,7 +131,7 @@ async function purge(
 
 async function setLimits(server: ServerContext, { Limits }: KeyHistoryLimitsRequest): Promise<boolean> {
   const problem = historyLimitsProblem(Limits);
-  if (problem !== undefined) throw new RpcError(`${methods.invalidLimitsText}: ${problem}`);
+  if (problem !== undefined) throw new RpcError(`${codes.invalidLimits.text}: ${problem}`);
   const Entry = SystemMetadataEntry.make({ Key: historyLimitsKey, Value: KeyHistoryLimits.json(Limits) });
   await propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
   return true;

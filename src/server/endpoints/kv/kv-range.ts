@@ -1,4 +1,5 @@
 /** `KVS.Range`: one page of a range of keys, in either order, at the latest or an earlier index. It never blocks. */
+import * as codes from "../../../domain/errors/codes.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { rangeBytesMax, rangeRowsMax } from "../../../domain/kv-limits.ts";
 import { SlicedResult, type SlicedWork } from "../../../lib/async/sliced-work.ts";
@@ -14,7 +15,7 @@ import {
 import type { Scope } from "../../../state/store/scope.ts";
 import { featureLevels } from "../../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import { kvsRange, notReachedText, outOfReachText, rangeSubject } from "../../../wire/rpc/range-methods.ts";
+import { kvsRange } from "../../../wire/rpc/range-methods.ts";
 import type { DirEntry, KeyRangePage, KeyRangeRequest } from "../../../wire/structs/kv.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { readMeta } from "../../blocking.ts";
@@ -36,7 +37,7 @@ async function readRange(
   caller: Caller,
 ): Promise<KeyRangePage> {
   const { scope } = caller;
-  requireProconsulServers(server, rangeSubject, featureLevels.ranges);
+  requireProconsulServers(server, codes.rangesUnsupported.text, featureLevels.ranges);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const index = request.At === 0 ? latestRevision(scope) : request.At;
   checkIndex(server, scope, index);
@@ -50,9 +51,9 @@ async function readRange(
 
 function checkIndex({ consensus }: ServerContext, scope: Scope, index: number): void {
   if (index > Math.max(latestRevision(scope), consensus.status().appliedIndex))
-    throw new RpcError(`${notReachedText}: this server has not applied index ${index}`);
+    throw new RpcError(`${codes.notReached.text}: this server has not applied index ${index}`);
   const problem = revisionProblem(scope, index);
-  if (problem !== undefined) throw new RpcError(`${outOfReachText}: ${problem}`);
+  if (problem !== undefined) throw new RpcError(`${codes.outOfReach.text}: ${problem}`);
 }
 
 function rangeOf({ Key, Rows, Start, End, Reverse: isDescending }: KeyRangeRequest): KeyRange {
@@ -99,7 +100,9 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
     if (names.length >= limit || bytes >= rangeBytesMax) break;
     // The name of a deleted key is part of its history, and is gone with it.
     if (entry === undefined && !(isNames && isLive))
-      throw new RpcError(`${outOfReachText}: the history lacks ${quoteGoBytes(Key)} at index ${index}`);
+      throw new RpcError(
+        `${codes.outOfReach.text}: the history lacks ${quoteGoBytes(Key)} at index ${index}`,
+      );
     const row = rowExtent(request, Key);
     cursor.skip(row);
     names.push(row.start);

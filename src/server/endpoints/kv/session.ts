@@ -1,5 +1,6 @@
 /** The `Session.*` endpoints. Source: Consul's session_endpoint.go. */
-import { foldNamespace, invalidNamespaceText, quotaExceededText } from "../../../domain/namespaces.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 import { sessionCommand } from "../../../fsm/session-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { DecodeError } from "../../../lib/errors.ts";
@@ -75,7 +76,7 @@ function requireRoomForDelays({ lockDelays }: ServerContext, { scope }: Caller):
   const bytesMax = deletedNamesBytesMax(scope);
   if ((lockDelays.bytesIn?.(scope.namespace) ?? 0) > bytesMax)
     throw new RpcError(
-      `${quotaExceededText}: "${scope.namespace}" may have ${bytesMax} bytes of keys in a lock delay`,
+      `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${bytesMax} bytes of keys in a lock delay`,
     );
 }
 
@@ -102,7 +103,7 @@ function checkedOperation(
         )
       )
         throw new RpcError(
-          `${invalidNamespaceText}: a session can depend only on the service checks of its own namespace`,
+          `${codes.invalidNamespace.text}: a session can depend only on the service checks of its own namespace`,
         );
       return true;
     default:
@@ -125,7 +126,7 @@ function checkedTtlMs(server: ServerContext, ttl: string): number {
   const { sessionTtlMinMs } = server.settings;
   if (ns !== 0n && (ms < sessionTtlMinMs || ms > ttlMsMax)) {
     const bounds = `${renderGoDurationMs(sessionTtlMinMs)}=${renderGoDurationMs(ttlMsMax)}`;
-    throw new RpcError(`Invalid Session TTL '${ns}', must be between [${bounds}]`);
+    throw new RpcError(`${codes.invalidSessionTtl.text} '${ns}', must be between [${bounds}]`);
   }
   return ms;
 }

@@ -1,5 +1,6 @@
 /** Binds each operation of a transaction to the permissions, state and rate of its namespace. */
-import { foldNamespace, invalidNamespaceText, namespaceText } from "../../../domain/namespaces.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { foldNamespace, namespaceText } from "../../../domain/namespaces.ts";
 import { assert } from "../../../lib/assert.ts";
 import { isTxnWrite } from "../../../state/txn/txn.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -27,7 +28,7 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
   const { enter, scope } = given.caller;
   if (enter === undefined) {
     if (namesNamespaces(request))
-      throw new RpcError(`${invalidNamespaceText}: this method takes none in its operations`);
+      throw new RpcError(`${codes.invalidNamespace.text}: this method takes none in its operations`);
     return bindToOne(given, request);
   }
   const Ops = (request.Ops ?? []).map((op) => ({
@@ -36,7 +37,9 @@ export function bindTxn<Request extends TxnOperations>(given: Tenant, request: R
   }));
   const names = [...new Set(Ops.map(({ Namespace }) => Namespace))];
   if (names.length > namespacesMax)
-    throw new RpcError(`${invalidNamespaceText}: a transaction may use at most ${namespacesMax} namespaces`);
+    throw new RpcError(
+      `${codes.invalidNamespace.text}: a transaction may use at most ${namespacesMax} namespaces`,
+    );
   const first = Ops.find(isTxnWrite) ?? Ops[0];
   if (first === undefined || names.length === 1)
     return bindToOne(enter(foldNamespace(names[0] ?? scope.namespace)), withoutNamespaces(request));

@@ -1,4 +1,5 @@
 /** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { defaultNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import {
   configEntriesIndex,
@@ -8,7 +9,6 @@ import {
   readWrittenEntry,
 } from "../../../state/mesh/config-entries.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { ServiceDefaults } from "../../../wire/structs/config/defaults.ts";
 import {
@@ -65,7 +65,8 @@ function refuseIf(problem: string | undefined): void {
 
 /** Normalizes an entry and validates its name. Intentions require the service mesh. Throws `RpcError`. */
 function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Caller): ConfigEntry {
-  if (given.Kind === "service-intentions" && authority === undefined) throw new RpcError(connectOffText);
+  if (given.Kind === "service-intentions" && authority === undefined)
+    throw new RpcError(codes.connectOff.text);
   const entry = normalizeEntry({ ...given, Namespace: namespaceOf(given) || scope.namespace });
   refuseIf(nameProblem(entry));
   return entry;

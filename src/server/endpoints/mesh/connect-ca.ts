@@ -1,8 +1,8 @@
 /** The `ConnectCA.*` endpoints. Source: Consul's ConnectCA service. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
 import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import * as methods from "../../../wire/rpc/connect-ca-methods.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CaRoot } from "../../../wire/structs/connect-ca.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
@@ -13,7 +13,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { awaitCa } from "../../authority/await-ca.ts";
 
 function authorityOf({ authority }: ServerContext): CaService {
-  if (authority === undefined) throw new RpcError(connectOffText);
+  if (authority === undefined) throw new RpcError(codes.connectOff.text);
   return authority;
 }
 
@@ -26,7 +26,7 @@ interface TrustedRoots {
 function trustedRoots(scope: Scope): ReadResult<TrustedRoots> {
   const config = readCaConfig(scope);
   const { index, roots } = readCaRoots(scope);
-  if (config === undefined || config.ClusterID === "") throw new RpcError("CA has not finished initializing");
+  if (config === undefined || config.ClusterID === "") throw new RpcError(codes.caInitializing.text);
   return {
     index: Math.max(index, config.ModifyIndex),
     value: {
@@ -55,7 +55,7 @@ const configurationGet = endpoint({
   handle: async (server, _request, caller) => {
     if (readCaConfig(caller.scope) === undefined) await awaitCa(server, caller);
     const config = readCaConfig(caller.scope);
-    if (config === undefined) throw new RpcError("CA has not finished initializing");
+    if (config === undefined) throw new RpcError(codes.caInitializing.text);
     return config;
   },
 });

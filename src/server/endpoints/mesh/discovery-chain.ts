@@ -1,9 +1,9 @@
 /** `DiscoveryChain.Get`. Source: Consul's discovery_chain_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { qualify } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, entriesOf } from "../../../state/mesh/config-entries.ts";
 import { virtualIpsIndex } from "../../../state/mesh/virtual-ips.ts";
 import { discoveryChainGet } from "../../../wire/rpc/discovery-chain-methods.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { CompiledDiscoveryChain } from "../../../wire/structs/discovery-chain.ts";
 import { blockingRead, type ReadResult } from "../../blocking.ts";
@@ -24,7 +24,7 @@ const get = endpoint({
   handle: async (server, request, caller) => {
     const { EvaluateInDatacenter } = request;
     const service = qualify(caller.scope.namespace, request.Name);
-    if (server.authority === undefined) throw new RpcError(connectOffText);
+    if (server.authority === undefined) throw new RpcError(codes.connectOff.text);
     enforce(caller.authorizer, qualifiedServiceRead, service);
     if (service === "") throw new RpcError("Must provide service name");
     const wanted = {

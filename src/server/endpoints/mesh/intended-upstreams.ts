@@ -1,10 +1,10 @@
 /** `Internal.IntentionUpstreams*`: the upstreams that intentions allow. Source: Consul's internal_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { qualify, splitQualified } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../../state/mesh/config-entries.ts";
 import { servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
 import { virtualIps } from "../../../state/mesh/virtual-ips.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import {
   internalIntentionUpstreams,
   internalIntentionUpstreamsDestination,
@@ -32,7 +32,7 @@ async function upstreams(
 ): Promise<IndexedServiceList> {
   const { access, authority } = server;
   const name = qualify(caller.scope.namespace, request.ServiceName);
-  if (authority === undefined) throw new RpcError(connectOffText);
+  if (authority === undefined) throw new RpcError(codes.connectOff.text);
   if (name === "") throw new RpcError("Must provide a service name");
   const isAllowedByDefault = allowsUnmatched(server.settings, access);
   const key = `upstreams ${JSON.stringify([name, toDestinations])}`;

@@ -1,10 +1,10 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
 import { readConfigEntry, readWrittenEntry } from "../../../state/mesh/config-entries.ts";
 import { destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
 import { exactOfMs } from "../../../wire/schema/time.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
 import { SourceIntention, ServiceIntentions } from "../../../wire/structs/config/intentions.ts";
@@ -18,7 +18,7 @@ import { endpoint, type ServerContext, type ScopedContext } from "../../context.
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { stampOf } from "../../change-stamp.ts";
-import { namespaceOf, quotaExceededText } from "../../../domain/namespaces.ts";
+import { namespaceOf } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { permits } from "../../../acl/declared-checks.ts";
@@ -45,7 +45,7 @@ export const intentionApply = endpoint({
   method: methods.intentionApply,
   handle: async (server, request, { authorizer, scope, signal }) => {
     const { authority, primary, settings } = server;
-    if (authority === undefined) throw new RpcError(connectOffText);
+    if (authority === undefined) throw new RpcError(codes.connectOff.text);
     const given = withNamespaces(request.Intention ?? Intention.zero, scope);
     if (given.SourcePeer !== "")
       throw new RpcError("SourcePeer field is not supported on this endpoint. Use config entries instead");
@@ -203,6 +203,6 @@ function checkGrowth(entry: ServiceIntentions, before: ServiceIntentions | undef
   const bytes = encodeMsgpack(ServiceIntentions, entry).length;
   if (bytes > entryBytesMax && bytes > encodeMsgpack(ServiceIntentions, before).length)
     throw new RpcError(
-      `${quotaExceededText}: the intentions of one destination may have ${entryBytesMax} bytes`,
+      `${codes.quotaExceeded.text}: the intentions of one destination may have ${entryBytesMax} bytes`,
     );
 }

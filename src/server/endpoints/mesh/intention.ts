@@ -1,13 +1,13 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
-import { foldNamespace, quotaExceededText } from "../../../domain/namespaces.ts";
+import { foldNamespace } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
 import { configEntriesIndex, ownEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { decide } from "../../../mesh/intentions/decide.ts";
 import { anyService, destinationOf, intentionsOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
 import { asMultiError } from "../../../wire/structs/config/rules/problems.ts";
@@ -37,7 +37,7 @@ import { enforce, permits } from "../../../acl/declared-checks.ts";
 import { intentionRead, qualifiedServiceRead } from "../../../wire/acl/row-checks.ts";
 
 function requireMesh({ authority }: ServerContext): void {
-  if (authority === undefined) throw new RpcError(connectOffText);
+  if (authority === undefined) throw new RpcError(codes.connectOff.text);
 }
 
 /** Read permission on the destination is enough, and so is that on a source in the same namespace. */
@@ -94,7 +94,7 @@ const get = endpoint({
         found === undefined ||
         (found.DestinationNS !== "*" && isStranger(caller.authorizer, foldNamespace(found.DestinationNS)))
       )
-        throw new RpcError("Intention not found");
+        throw new RpcError(codes.intentionNotFound.text);
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
       return { index: configEntriesIndex(scope), value: found };
     });
@@ -145,7 +145,7 @@ const match = endpoint({
     );
     if (names.length > tenantNamesMax && caller.authorizer.tokenNamespace !== "")
       throw new RpcError(
-        `${quotaExceededText}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
+        `${codes.quotaExceeded.text}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
       );
     for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
     const read = withStableIndex(

@@ -1,6 +1,6 @@
 /** Common wrapper of the cluster peering endpoints. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { GrpcError } from "../../../wire/grpc/grpc-error.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { endpoint, type AnyEndpoint, type Caller, type Endpoint, type ServerContext } from "../../context.ts";
 import type { PeeringDeps } from "../../peering/deps.ts";
 
@@ -45,7 +45,8 @@ export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
 /** Throws `GrpcError` if peering is disabled, or the service mesh whose certificates it needs. */
 function depsOf({ peering, authority }: ServerContext): PeeringDeps {
   if (peering !== undefined) return peering;
-  const text = authority === undefined ? connectOffText : "peering must be enabled to use this endpoint";
+  const text =
+    authority === undefined ? codes.connectOff.text : "peering must be enabled to use this endpoint";
   throw new GrpcError("failedPrecondition", text);
 }
 

@@ -1,4 +1,6 @@
 /** Endpoints that create and delete peerings. Source: Consul's agent/rpc/peering/service.go. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { peeringWrite } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
@@ -16,9 +18,6 @@ import { checkDirection, checkNewPeer, readToken } from "./peering-rules.ts";
 import { awaitCa } from "../../authority/await-ca.ts";
 import { enforce } from "../../../acl/declared-checks.ts";
 import { peerWrite } from "../../../wire/acl/row-checks.ts";
-
-/** The error when another server created the same peering concurrently. */
-const takenNameText = "A peering already exists with the name";
 
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
@@ -72,7 +71,7 @@ async function writeAccepting(
       }),
     );
     if (problem === undefined) return { id: peering.ID, secret };
-    if (isRetry || !problem.text.includes(takenNameText))
+    if (isRetry || !hasCode(problem.text, codes.peeringNameTaken))
       throw new RpcError(`failed to write peering: ${problem.text}`);
   }
 }

@@ -1,4 +1,5 @@
 /** Parses, bounds and authorizes stream topics. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { requirePermission, type Authorizer } from "../../../acl/authorizer.ts";
 import { displayText, type ByteString } from "../../../lib/bytes/byte-string.ts";
 import type { Topic } from "../../../state/events/change-events.ts";
@@ -26,8 +27,9 @@ export interface NamedTopic {
 
 /** Drops repeated topics. Throws `RpcError` with a user-facing message. */
 export function parseTopics(texts: readonly ByteString[]): readonly NamedTopic[] {
-  if (texts.length === 0) throw new RpcError("Missing topic");
-  if (texts.length > topicsMax) throw new RpcError(`Too many topics: at most ${topicsMax} in one stream`);
+  if (texts.length === 0) throw new RpcError(codes.missingTopic.text);
+  if (texts.length > topicsMax)
+    throw new RpcError(`${codes.tooManyTopics.text}: at most ${topicsMax} in one stream`);
   const topics = [...new Set(texts)].map((text) => ({ text, topic: parseTopic(text) }));
   if (topics.length > overlapMax) refuseOverlap(topics);
   return topics;
@@ -45,7 +47,7 @@ function refuseOverlap(topics: readonly NamedTopic[]): void {
     }
     if (count > overlapMax)
       throw new RpcError(
-        `Too many topics cover the rows of ${quoteJson(displayText(text))}: at most ${overlapMax} in one stream`,
+        `${codes.tooManyTopics.text} cover the rows of ${quoteJson(displayText(text))}: at most ${overlapMax} in one stream`,
       );
   }
 }
@@ -108,7 +110,7 @@ function parseTopic(text: ByteString): Topic {
       ...(scope && { [scope]: displayText(name as ByteString) }),
     };
   throw new RpcError(
-    `Unknown topic ${quoteJson(displayText(text))}: want kv:PREFIX, folder:PREFIX, key:NAME, health:SERVICE, ` +
+    `${codes.unknownTopic.text} ${quoteJson(displayText(text))}: want kv:PREFIX, folder:PREFIX, key:NAME, health:SERVICE, ` +
       `checks:${checkStates.join("|")}, transitions[:service/NAME|:node/NAME], ${words.join(", ")} or events`,
   );
 }

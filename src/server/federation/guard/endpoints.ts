@@ -1,4 +1,5 @@
 /** Endpoints of the replication guard: the primary's identity, and a secondary's held objects. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { NoLeaderError } from "../../../ports/consensus.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import {
@@ -6,7 +7,7 @@ import {
   operatorReplicationPause,
   operatorResumeReplication,
 } from "../../../wire/rpc/operator-methods.ts";
-import { ReplicationPause, replicationPauseChangedText } from "../../../wire/structs/operator.ts";
+import { ReplicationPause } from "../../../wire/structs/operator.ts";
 import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { historyIdOf, originOf } from "../../leader/history-id.ts";
 import { guardedKinds } from "./provenance.ts";
@@ -31,7 +32,7 @@ const status = endpoint({
 const resume = endpoint({
   method: operatorResumeReplication,
   handle: async ({ replicationGuard, roundRequests }, { ID }) => {
-    if (replicationGuard === undefined && ID !== "") throw new RpcError(replicationPauseChangedText);
+    if (replicationGuard === undefined && ID !== "") throw new RpcError(codes.replicationPauseChanged.text);
     await replicationGuard?.release(ID);
     for (const kind of guardedKinds) void roundRequests?.[kind].request();
     return true;

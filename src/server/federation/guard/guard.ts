@@ -5,17 +5,17 @@
  * stops being foreign when the primary lists it too, or when an operator releases it. Until then replication holds it
  * unchanged. Everything else replicates meanwhile, so a revocation at the primary never waits for the operator.
  */
+import * as codes from "../../../domain/errors/codes.ts";
+import { isUnknownMethod } from "../../../domain/errors/match.ts";
 import type { Proposer } from "../../../fsm/propose.ts";
 import { Semaphore } from "../../../lib/async/semaphore.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { isUnknownMethod } from "../../../wire/rpc/error-text.ts";
 import { RpcError, type Rpc } from "../../../wire/rpc/method.ts";
 import { operatorHistoryOrigin } from "../../../wire/rpc/operator-methods.ts";
 import { DCSpecificRequest } from "../../../wire/structs/common.ts";
-import { replicationPauseChangedText, type ReplicationPause } from "../../../wire/structs/operator.ts";
+import type { ReplicationPause } from "../../../wire/structs/operator.ts";
 import { fetchBootstrapId, isRebuilt, type PrimaryIdentity } from "./identity.ts";
 import {
   fingerprintOf,
@@ -132,7 +132,7 @@ export class ReplicationGuard {
     const { consensus, log } = this.#deps;
     return this.#writing.run(async () => {
       const { ID, Count } = this.status();
-      if (ID !== id) throw new RpcError(replicationPauseChangedText);
+      if (ID !== id) throw new RpcError(codes.replicationPauseChanged.text);
       if (Count === 0) return;
       for (const [kind, held] of this.#held) {
         const record = this.#record(kind);
@@ -165,7 +165,7 @@ export class ReplicationGuard {
     try {
       return await primary.call(operatorHistoryOrigin, DCSpecificRequest.make({ Datacenter, Token }), signal);
     } catch (error) {
-      if (!isUnknownMethod(messageOf(error))) throw error;
+      if (!isUnknownMethod(error)) throw error;
       this.#unsupportedUntilMs = clock.monotonicMs() + unsupportedMs;
       return "";
     }

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
+import * as codes from "../../../domain/errors/codes.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { aclTokenRead } from "../../../wire/rpc/acl-methods.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import { RpcError, type Rpc } from "../../../wire/rpc/method.ts";
 import { fetchBootstrapId, isRebuilt } from "./identity.ts";
 
@@ -17,7 +17,7 @@ function fetchWithoutAcls(caError?: string): Promise<string> {
 }
 
 test("the trust domain identifies a primary without ACLs, and a failed call identifies nothing", async () => {
-  expect([await fetchWithoutAcls(), await fetchWithoutAcls(connectOffText)]).toEqual(["a.consul", ""]);
+  expect([await fetchWithoutAcls(), await fetchWithoutAcls(codes.connectOff.text)]).toEqual(["a.consul", ""]);
   expect(await rejection(fetchWithoutAcls("No cluster leader"))).toThrow("No cluster leader");
 });
 

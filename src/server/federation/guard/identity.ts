@@ -1,9 +1,9 @@
 /** Tells a primary datacenter from one that was built anew under its name. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { anonymousSecret } from "../../../acl/access.ts";
-import { messageOf } from "../../../lib/errors.ts";
 import { aclTokenRead } from "../../../wire/rpc/acl-methods.ts";
 import { connectCaRoots } from "../../../wire/rpc/connect-ca-methods.ts";
-import { connectOffText } from "../../../wire/rpc/error-text.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
 import { AclTokenGetRequest } from "../../../wire/structs/acl-requests.ts";
 import { DCSpecificRequest } from "../../../wire/structs/common.ts";
@@ -21,12 +21,7 @@ export function isRebuilt(known: PrimaryIdentity, current: PrimaryIdentity): boo
   return known.bootstrapId !== "" && known.bootstrapId !== current.bootstrapId;
 }
 
-const absenceTexts = [
-  "ACL support disabled",
-  "ACL not found",
-  "CA has not finished initializing",
-  connectOffText,
-];
+const absenceCodes = [codes.aclDisabled, codes.aclNotFound, codes.caInitializing, codes.connectOff];
 
 /**
  * Returns a value that a cluster's first leader chooses, and that upgrades and snapshots keep: the creation time of the
@@ -45,5 +40,5 @@ export async function fetchBootstrapId(
 }
 
 function ignoreAbsence(error: unknown): undefined {
-  if (!absenceTexts.some((text) => messageOf(error).includes(text))) throw error;
+  if (!hasCode(error, ...absenceCodes)) throw error;
 }

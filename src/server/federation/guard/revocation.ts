@@ -1,7 +1,7 @@
 /** Revokes a global token that the primary datacenter never had, and whose deletion it therefore cannot replicate. */
-import { unknownToken } from "../../../acl/access.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { aclWrites, proposeAcl } from "../../../fsm/acl-writes.ts";
-import { messageOf } from "../../../lib/errors.ts";
 import type { ServerContext } from "../../context.ts";
 import { unlessRefused } from "../../refused.ts";
 
@@ -16,6 +16,6 @@ export async function revokeForeignToken(
   // Updates the list of held objects.
   void roundRequests?.tokens.request();
   await forward().catch((error: unknown) => {
-    if (!messageOf(error).endsWith(unknownToken().message)) throw error;
+    if (!hasCode(error, codes.aclNotFound)) throw error;
   });
 }

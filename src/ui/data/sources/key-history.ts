@@ -1,4 +1,6 @@
 /** Sources for key history. Purging emits no change, so callers force a read by changing `turn`. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { ClientUseError, StatusError } from "../../../client/http/errors.ts";
 import type { Reading } from "../../../client/http/http-client.ts";
 import { problemOf } from "../../../client/http/problem.ts";
@@ -24,7 +26,7 @@ async function orUnsupported<Row>(reading: Promise<KvHistoryReading<Row>>): Prom
     // A Consul agent ignores `?deleted`, and so rejects the root folder as an empty key.
     const isIgnored =
       error instanceof ClientUseError ||
-      (error instanceof StatusError && error.body.startsWith("Missing key name"));
+      (error instanceof StatusError && hasCode(error.body, codes.missingKey));
     if (!isIgnored && problemOf(error)?.kind !== "absent") throw error;
     return { value: { found: [], recording: "unsupported", next: undefined }, index: "0" };
   }

@@ -1,0 +1,99 @@
+/**
+ * Recognizes errors by their text, which is all that Consul's RPC and HTTP API carry. No other file may do that.
+ *
+ * Each function takes a thrown value or a message. Quoted text is ignored, since it comes from a user: a key named
+ * "Permission denied" does not make its error a denial.
+ */
+import { makingCallPrefix, type ErrorCode } from "./code.ts";
+import * as codes from "./codes.ts";
+import { messageOf } from "../../lib/errors.ts";
+
+/** Skipping stray escapes keeps the search linear. An apostrophe opens no quote. */
+const quoted = /\\.|"[^"\\]*(?:\\.[^"\\]*)*"|\B'[^']*'/gu;
+/** Go wraps a cause after a colon, gRPC after `desc =`, a list of errors after `*`, and a client in parentheses. */
+const causeStart = "(?:^|[:=*] |[(\n])";
+
+function withoutQuoted(text: string): string {
+  return text.replace(quoted, '""');
+}
+
+/** No text in the table has a metacharacter. */
+function patternOf({ text }: ErrorCode): string {
+  return withoutQuoted(text).replaceAll("%s", "[^ ]+");
+}
+
+/** Tests whether an error, or a cause that its message wraps, has one of the codes. */
+export function hasCode(error: unknown, ...wanted: readonly ErrorCode[]): boolean {
+  if (error === undefined) return false;
+  const text = withoutQuoted(messageOf(error));
+  return wanted.some((code) =>
+    new RegExp((code.at ? "" : causeStart) + patternOf(code) + (code.at === "end" ? "$" : ""), "u").test(
+      text,
+    ),
+  );
+}
+
+/** Returns the message without the prefixes of its hops. */
+export function originalText(error: unknown): string {
+  return messageOf(error).replace(new RegExp(`^(?:${makingCallPrefix})+`, "u"), "");
+}
+
+/** Returns the first of `wanted` that the error itself has. Ignores wrapped causes. */
+export function leadingCode<Code extends ErrorCode>(
+  error: unknown,
+  wanted: readonly Code[],
+): Code | undefined {
+  const text = withoutQuoted(originalText(error));
+  return wanted.find((code) => new RegExp(`^${patternOf(code)}`, "u").test(text));
+}
+
+/** Tests whether a message is the code's text, without hops or details. */
+export function isBareCode(message: string, code: ErrorCode): boolean {
+  return message === code.text;
+}
+
+/** Matches the error of a token that lacks a permission or is unknown. */
+export function isDenial(error: unknown): boolean {
+  return hasCode(error, codes.permissionDenied, codes.aclNotFound);
+}
+
+/** Matches the error of a server that lacks an RPC method, such as Consul or an older release. */
+export function isUnknownMethod(error: unknown): boolean {
+  return hasCode(error, codes.unknownMethod, codes.unknownRpcService);
+}
+
+/** Matches the error of a write to a namespace that is missing or being deleted. */
+export function isNamespaceGone(error: unknown): boolean {
+  return hasCode(error, codes.missingNamespace, codes.deletedNamespace);
+}
+
+/** Matches the error of a write that a namespace has no room for. */
+export function isNamespaceFull(error: unknown): boolean {
+  return hasCode(error, codes.quotaExceeded) && !hasCode(error, codes.namespaceRateExceeded);
+}
+
+/** Tests whether a failed write may have been applied. Errs toward true, since Go's network errors have many texts. */
+export function isIndefinite(error: unknown): boolean {
+  return /leader|timed out|timeout|deadline|EOF|connection|i\/o|shut ?down/iu.test(
+    withoutQuoted(messageOf(error)),
+  );
+}
+
+/** Returns the servers' `session_ttl_min` from their refusal of a TTL. */
+export function parseSessionTtlMin(error: unknown): string | undefined {
+  return hasCode(error, codes.invalidSessionTtl)
+    ? / between \[([^=]+)=/u.exec(messageOf(error))?.[1]
+    : undefined;
+}
+
+type Groups = Readonly<Record<string, string>> | undefined;
+
+/** Returns the `right` and the quoted `name` that a denial asks for. */
+export function parseMissingPermission(message: string): Groups {
+  return /lacks permission '(?<right>\w+:\w+)'(?: on (?<name>"(?:[^"\\]|\\.)*"))?/u.exec(message)?.groups;
+}
+
+/** Returns the `method` and `path` that the client appends to a bare denial. */
+export function parseDeniedRequest(message: string): Groups {
+  return /Permission denied \((?<method>[A-Z]+) (?<path>\/v1\/\S+)\)/u.exec(message)?.groups;
+}
