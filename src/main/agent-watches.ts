@@ -2,6 +2,7 @@
  * An agent's watches. They call its HTTP handler in-process, so they need no certificate and do not depend on the
  * listen address.
  */
+import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { HttpClient } from "../client/http/http-client.ts";
 import type { ClientSettings } from "../client/http/settings.ts";
@@ -42,6 +43,7 @@ function localSettings({ token, datacenter }: Watch): ClientSettings {
     endpoint: { kind: "tcp", secure: false, authority: "localhost", host: "127.0.0.1", port: 0 },
     pathPrefix: "",
     token,
+    renderFailure: renderExchangeFailure,
     basicAuth: undefined,
     tls: {
       authorities: undefined,

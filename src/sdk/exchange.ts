@@ -1,4 +1,5 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
+import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
 import { RequestTimeout } from "../client/http/request-timeout.ts";
@@ -139,6 +140,7 @@ export class Exchange {
       datacenter: options.datacenter ?? defaults.datacenter,
       namespace: options.namespace ?? defaults.namespace,
       partition: defaults.partition,
+      renderFailure: renderExchangeFailure,
       basicAuth: undefined,
       // The links handle TLS.
       tls: {

@@ -114,6 +114,7 @@ describe("settings", () => {
     );
     expect(settings).toMatchObject({
       endpoint: { kind: "tcp", secure: true, authority: "a:1" },
+      renderFailure: renderExchangeFailure,
       basicAuth: { user: "me", password: "p:w" },
       namespace: "ns",
       tls: { authorities: [pem("CA")], verify: false, serverName: "server.dc1" },
@@ -188,6 +189,7 @@ const settings: ClientSettings = {
   endpoint: { kind: "tcp", secure: true, authority: "a:1", host: "a", port: 1 },
   pathPrefix: "/p",
   token: "t",
+  renderFailure: renderExchangeFailure,
   basicAuth: { user: "me", password: "pw" },
   tls: {
     authorities: undefined,

@@ -14,7 +14,6 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import type { ApiPath } from "../../wire/api/table.ts";
 import { StatusError, TransportError } from "./errors.ts";
 import type { ClientSettings } from "./settings.ts";
-import { renderExchangeFailure } from "./transport-text.ts";
 import type { HttpEndpoint, HttpReply, HttpTransport } from "./transport.ts";
 import { escapePath, renderQuery, type QueryParameters } from "./url.ts";
 
@@ -221,7 +220,7 @@ export class HttpClient {
     } catch (cause) {
       if (!(cause instanceof NetworkError)) throw cause;
       const verb = request.method[0] + request.method.slice(1).toLowerCase();
-      const reason = renderExchangeFailure(this.#settings.endpoint, cause);
+      const reason = this.#settings.renderFailure(this.#settings.endpoint, cause);
       throw new TransportError(`${verb} ${JSON.stringify(this.#url(target))}: ${reason}`, { cause });
     }
   }
@@ -237,7 +236,7 @@ export class HttpClient {
       }
     } catch (cause) {
       if (!(cause instanceof NetworkError)) throw cause;
-      throw new TransportError(renderExchangeFailure(this.#settings.endpoint, cause), { cause });
+      throw new TransportError(this.#settings.renderFailure(this.#settings.endpoint, cause), { cause });
     }
   }
 

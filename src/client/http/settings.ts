@@ -4,6 +4,7 @@
  * Token precedence: token file flag, token flag, token file variable, token variable. Source: Consul's `api` package
  * and CLI documentation.
  */
+import { renderExchangeFailure } from "./transport-text.ts";
 import type { Environment } from "../../lib/environment.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
@@ -38,6 +39,8 @@ export interface ClientSettings {
   readonly pathPrefix: string;
   /** "" sends no token. */
   readonly token: string;
+  /** Words a network error. It is injected, so that browsers, which hide the cause, do not load Go's texts. */
+  readonly renderFailure: typeof renderExchangeFailure;
   readonly basicAuth: { readonly user: string; readonly password: string } | undefined;
   readonly tls: TlsMaterial;
   readonly datacenter: string | undefined;
@@ -157,6 +160,7 @@ export async function resolveClientSettings(
   return {
     ...parseAddress(address, secure),
     token: await readToken(options, sources),
+    renderFailure: renderExchangeFailure,
     basicAuth: parseBasicAuth(env["CONSUL_HTTP_AUTH"]),
     tls: await readTls(options, sources),
     datacenter: given(options.datacenter),

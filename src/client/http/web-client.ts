@@ -20,6 +20,7 @@ export function openWebClient({ address, token, datacenter, namespace }: WebClie
     pathPrefix,
     token,
     datacenter,
+    renderFailure: (_, { message }) => message,
     basicAuth: undefined,
     tls: {
       authorities: undefined,

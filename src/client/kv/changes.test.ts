@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { renderExchangeFailure } from "../http/transport-text.ts";
 import { kvChange, type KvChange, type KvStep } from "./changes.ts";
 import { HttpClient } from "../http/http-client.ts";
 import type { ClientSettings } from "../http/settings.ts";
@@ -8,6 +9,7 @@ const settings: ClientSettings = {
   endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
   pathPrefix: "",
   token: "",
+  renderFailure: renderExchangeFailure,
   basicAuth: undefined,
   tls: {
     authorities: undefined,

@@ -1,4 +1,5 @@
 /** An agent for tests: keys, sessions and blocking queries in memory, and faults on demand. */
+import { renderExchangeFailure } from "../http/transport-text.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { FakeStream } from "./fake-stream.ts";
@@ -26,6 +27,7 @@ const settings: ClientSettings = {
   endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
   pathPrefix: "",
   token: "",
+  renderFailure: renderExchangeFailure,
   basicAuth: undefined,
   tls: {
     authorities: undefined,

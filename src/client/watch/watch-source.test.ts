@@ -1,3 +1,4 @@
+import { renderExchangeFailure } from "../http/transport-text.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
@@ -36,6 +37,7 @@ function clientOf(response: (target: string) => Answer): HttpClient {
       endpoint: { kind: "tcp", secure: false, authority: "a:1", host: "a", port: 1 },
       pathPrefix: "",
       token: "",
+      renderFailure: renderExchangeFailure,
       basicAuth: undefined,
       tls: {
         authorities: undefined,
