@@ -14,12 +14,13 @@ import { Refusal } from "../state/store/refusal.ts";
 import { encodedCommand, commandType, type AnyCommand } from "./command.ts";
 import { caRoots, caConfigKey, caConfigs, caProviderStates } from "../state/mesh/ca.ts";
 import { upsertEncoded } from "../state/store/encoded-rows.ts";
+import { LastIndex } from "../state/store/last-index.ts";
 
 const caWrite = { type: commandType.ca, codec: CaRequest } as const;
 const leafWrite = { type: commandType.caLeaf, codec: CaLeafRequest, isOptional: true } as const;
 /** Serial number counter, stored in the index table. */
-const serialIndex = "connect-ca-builtin-serial";
-const leafIndex = "connect-ca-leaf-certs";
+const serialIndex = new LastIndex("connect-ca-builtin-serial", "cluster");
+const leafIndex = new LastIndex("connect-ca-leaf-certs", "cluster");
 
 /** Proposes a CA command and resolves to the result of `applyCa`. Rejects like `Consensus.propose`. */
 export function proposeCa(

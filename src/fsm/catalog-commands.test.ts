@@ -19,6 +19,7 @@ import { nodes, services, checks } from "../state/catalog/tables.ts";
 import { getSystemMetadata, systemMetadata } from "../state/cluster/system-metadata.ts";
 import { stateMachine } from "./state-machine.ts";
 import { Refusal } from "../state/store/refusal.ts";
+import { LastIndex } from "../state/store/last-index.ts";
 
 const parts: readonly SnapshotPart[] = [
   catalogPart,
@@ -45,7 +46,7 @@ describe("a snapshot written by Consul", () => {
       const reader = new MsgpackReader(Buffer.from(hex, "hex"), 1);
       if (type === commandType.index) {
         const { Key, Value } = IndexEntry.decode(reader);
-        store.setIndex(Key, Value);
+        store.setIndex(new LastIndex(Key, "scope"), Value);
       }
       const restore = restores.get(type);
       if (restore === undefined) continue;

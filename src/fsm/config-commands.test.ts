@@ -26,6 +26,8 @@ import { caCommands } from "./ca-commands.ts";
 import { federationCommand } from "./federation-commands.ts";
 import { recordsOf } from "./testing/kit.ts";
 import { Refusal } from "../state/store/refusal.ts";
+import { caRoots } from "../state/mesh/ca.ts";
+import { aclTokens } from "../state/acl/tables.ts";
 
 interface Vector {
   readonly index?: number;
@@ -79,8 +81,8 @@ describe("the log of a Consul server", () => {
   });
 
   test("yields the table indexes", () => {
-    expect(store.maxIndex("connect-ca-roots")).toBeGreaterThan(0);
-    expect(store.maxIndex("acl-tokens")).toBe(59);
+    expect(store.maxIndex(caRoots.index)).toBeGreaterThan(0);
+    expect(store.maxIndex(aclTokens.table.index)).toBe(59);
     expect(fsm.gaps.size).toBe(0);
   });
 });
@@ -115,7 +117,7 @@ test("the migration of legacy intentions is recorded as in Consul", () => {
   fsm.apply(4, intention("delete-all", one));
   expect(legacyIntentions.all(store)).toEqual([]);
   expect(getSystemMetadata(store, "intention-format")).toBe("config-entry");
-  expect(store.maxIndex("connect-intentions")).toBe(4);
+  expect(store.maxIndex(legacyIntentions.index)).toBe(4);
   expect(fsm.gaps.size).toBe(0);
 });
 
@@ -126,7 +128,7 @@ describe("an intention mutation from a Consul leader", () => {
     const names = { Destination: { Name: "db" }, Source: { Name: "web" } };
     const Mutation = { ID: "", ...names, Value: null, ...given };
     const body = encodeMsgpack(IntentionRequest, IntentionRequest.make({ Op, Mutation }));
-    return fsm.apply(store.maxIndex("config-entries") + 1, Uint8Array.of(12, ...body));
+    return fsm.apply(store.maxIndex(configEntries.index) + 1, Uint8Array.of(12, ...body));
   };
   const source = (given: Partial<SourceIntention>): { readonly Value: SourceIntention } => ({
     Value: SourceIntention.make({ Name: "web", Action: "allow", ...given }),
@@ -190,7 +192,7 @@ test("an entry that conflicts with the others is rejected when it is applied", (
   expect(apply("upsert", intentions)).toBe(true);
   const inUse = "cannot delete jwt provider config entry referenced by an intention";
   expect((apply("delete", provider) as Refusal).text).toStartWith(inUse);
-  expect(store.maxIndex("config-entries")).toBe(3);
+  expect(store.maxIndex(configEntries.index)).toBe(3);
   expect([apply("delete", intentions), apply("delete", provider)]).toEqual([true, true]);
 });
 

@@ -11,7 +11,7 @@ import { Fsm } from "./fsm.ts";
 import { kvsCommand, tombstoneCommand } from "./kv-commands.ts";
 import { sessionCommand } from "./session-commands.ts";
 import { kvs } from "../state/kv/tables.ts";
-import { tombstones } from "../state/kv/tombstones.ts";
+import { tombstones, tombstonesIndex } from "../state/kv/tombstones.ts";
 import { stateMachine } from "./state-machine.ts";
 import { sessions } from "../state/sessions/table.ts";
 
@@ -78,7 +78,7 @@ test("a snapshot restores every row and index", () => {
   const restored = machine();
   restored.fsm.restore(state);
   expect(rows(restored.store)).toEqual(rows(store));
-  for (const table of ["kvs", "tombstones", "sessions"]) {
+  for (const table of [kvs.index, tombstonesIndex, sessions.index]) {
     expect(restored.store.maxIndex(table)).toBe(store.maxIndex(table));
   }
 });
@@ -90,10 +90,10 @@ test("after restoring a snapshot with a higher index, indexes continue from it",
   young.apply(3, kv("set", { Key: "gone" }));
   young.restore(Buffer.concat([...fsm.snapshot()]));
   young.apply(5, kv("set", { Key: "next" }));
-  expect(store.maxIndex("kvs")).toBe(5000);
-  expect(itsStore.maxIndex("kvs")).toBe(5001);
+  expect(store.maxIndex(kvs.index)).toBe(5000);
+  expect(itsStore.maxIndex(kvs.index)).toBe(5001);
   young.apply(6000, kv("set", { Key: "caught up" }));
-  expect(itsStore.maxIndex("kvs")).toBe(6000);
+  expect(itsStore.maxIndex(kvs.index)).toBe(6000);
 });
 
 test("reaping removes only old tombstones", () => {

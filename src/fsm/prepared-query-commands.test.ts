@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { preparedQueryList } from "../state/queries/prepared-queries.ts";
+import { preparedQueryList, preparedQueries } from "../state/queries/prepared-queries.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { StateStore } from "../state/store/store.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
@@ -62,7 +62,7 @@ test("queries survive a snapshot, and templates still render", () => {
   again.restore(Uint8Array.from(Buffer.concat([...fsm.snapshot()])));
   const rows = preparedQueryList(store);
   expect(rows).toEqual([{ ...query, CreateIndex: 5, ModifyIndex: 5 }]);
-  expect(store.maxIndex("prepared-queries")).toBe(5);
+  expect(store.maxIndex(preparedQueries.index)).toBe(5);
   expect(again.apply(6, request({ Op: "delete", Query: query }))).toBeUndefined();
   expect(preparedQueryList(store)).toEqual([]);
 });

@@ -1,11 +1,12 @@
 /** Reads the minimum healthy share of a service from the state store. */
-import { extinctionIndex, serviceIndexName, catalogTopics } from "../state/catalog/tables.ts";
+import { extinctionIndex, indexOfService, catalogTopics } from "../state/catalog/tables.ts";
 import { foldName } from "../state/store/fold-name.ts";
 import { floorIndex, floorPercent, proxiesMaintenance } from "../state/catalog/health-floors.ts";
 import { checkServiceNodes } from "../state/catalog/health.ts";
 import type { CheckServiceNode } from "../wire/structs/catalog.ts";
 import { instanceId, type FloorRule } from "../wire/summaries/healthy.ts";
 import type { Scope } from "../state/store/scope.ts";
+import { lowerName } from "../domain/lower-name.ts";
 
 type Instances = readonly CheckServiceNode[];
 
@@ -28,7 +29,7 @@ export function floorRuleIndex(scope: Scope, service: string): number {
   const index = floorIndex(scope, service);
   return index === 0
     ? 0
-    : Math.max(index, scope.maxIndex(serviceIndexName(service)) || scope.maxIndex(extinctionIndex));
+    : Math.max(index, scope.maxIndex(indexOfService(service)) || scope.maxIndex(extinctionIndex));
 }
 
 /** Returns all instances of a service with its rule; `undefined` if it has no share. */
@@ -37,7 +38,7 @@ export function flooredService(
   service: string,
 ): { readonly instances: Instances; readonly rule: FloorRule } | undefined {
   if (floorPercent(scope, service) === 0) return undefined;
-  return scope.cached(`floor ${foldName(service)}`, (recording) => {
+  return scope.cached("floor", lowerName(service), (recording, service) => {
     const instances = checkServiceNodes(recording, { service, connect: false, tags: undefined });
     const rule = floorRuleOf(recording, { service, instances });
     return rule && { instances, rule };

@@ -5,7 +5,7 @@ import { defaultNamespace } from "../../domain/namespaces.ts";
 import { openNamespaceAcls, removeNamespaceTokens } from "../../state/acl/namespace-acls.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
-import { kvHistoryLog } from "../../state/kv/tables.ts";
+import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { freeNamespaceVirtualIps, removeNamespaceEntries } from "../../state/mesh/namespace-mesh.ts";
 import { recordNamespaceDeletion } from "../../state/namespaces/deletions.ts";
 import { forgetTenant } from "../../state/namespaces/node-tenants.ts";
@@ -15,6 +15,8 @@ import type { Scope } from "../../state/store/scope.ts";
 import { namespaceRecordType } from "../../wire/namespaces/envelope.ts";
 import { NamespaceCommand, type Namespace } from "../../wire/namespaces/structs.ts";
 import { type Command, notUnderstood } from "../command.ts";
+import { sessions } from "../../state/sessions/table.ts";
+import { servicesIndex, checksIndex } from "../../state/catalog/tables.ts";
 
 /** Returns the stored row of an `upsert`. */
 export const namespaceCommand: Command<
@@ -57,7 +59,8 @@ function upsert(
     openNamespace(created);
     openNamespaceAcls(created, index, Policy);
     // Query indexes stay above those of an earlier namespace of this name.
-    for (const table of ["kvs", "sessions", "services", "checks"]) created.setIndex(table, index);
+    for (const table of [kvs.index, sessions.index, servicesIndex, checksIndex])
+      created.setIndex(table, index);
   }
   return row;
 }

@@ -10,6 +10,7 @@ import { receipts } from "../../state/txn/receipts.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { kvDeletionLog } from "../../state/kv/revision-logs.ts";
 import { healthHistoryLog } from "../../state/catalog/health-history.ts";
+import { tombstonesIndex } from "../../state/kv/tombstones.ts";
 
 /** Opens the namespace `team` with the sessions `x` and `y`. */
 async function teamWith(Quota: object): Promise<World> {
@@ -102,7 +103,7 @@ test("the index of a listing rises when its tombstones exceed the quota", async 
       ["set", "delete"].map((Verb) => ({ KV: { Verb, Key } })),
     );
     const { headers } = await world.send("GET kv/dir/?keys&ns=team");
-    expect(Number(headers["X-Consul-Index"])).toBe(world.store.in("team").maxIndex("tombstones"));
+    expect(Number(headers["X-Consul-Index"])).toBe(world.store.in("team").maxIndex(tombstonesIndex));
   }
 });
 

@@ -20,7 +20,14 @@ import { tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { tokenAuthorizer, pinnedLookup, type PolicyLookup } from "../../acl/token-authorizer.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { namespaceDefaults } from "../../state/acl/namespace-acls.ts";
-import { aclPolicies, aclRoles, aclTokens, findTokenBySecret, grantsTopic } from "../../state/acl/tables.ts";
+import {
+  aclPolicies,
+  aclRoles,
+  aclTokens,
+  findTokenBySecret,
+  grantsTopic,
+  bootstrapIndex,
+} from "../../state/acl/tables.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NoLeaderError } from "../../ports/consensus.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
@@ -191,7 +198,7 @@ export class LocalAccess implements Access {
     // The first leader writes the anonymous token last. Until then callers wait, as they do without a leader.
     if (primary === undefined && aclTokens.get(store, anonymousId) === undefined) throw new NoLeaderError();
     if (this.#deps.hasCaughtUp?.() === false) throw new NoLeaderError();
-    const isBootstrapped = store.maxIndex("acl-token-bootstrap") > 0;
+    const isBootstrapped = store.maxIndex(bootstrapIndex) > 0;
     throw isBootstrapped ? unknownToken() : PermissionDeniedError.relayed(notBootstrapped);
   }
 }

@@ -43,7 +43,9 @@ const read = endpoint({
     const { value: Role, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const named = RoleID === "" ? aclRoles.named(scope, RoleName) : undefined;
       const value =
-        RoleID === "" ? named && withRoleLinkNames(scope.coveredBy(), named) : byId(scope, RoleID);
+        RoleID === ""
+          ? named && withRoleLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), named)
+          : byId(scope, RoleID);
       return { index: indexWithLinks(scope, "roles"), value: value ?? null };
     });
     return { Role, ...meta };
@@ -61,7 +63,9 @@ const list = endpoint({
       const wanted = aclRoles.all(scope).filter(({ Policies }) => Policy === "" || hasLink(Policies, Policy));
       return {
         index: indexWithLinks(scope, "roles"),
-        value: wanted.map((role) => withRoleLinkNames(scope.coveredBy(), role)),
+        value: wanted.map((role) =>
+          withRoleLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), role),
+        ),
       };
     });
     return { Roles, ...meta };

@@ -63,12 +63,15 @@ const read = endpoint({
       // Knowing the secret is enough to read the token.
       const found = isByAccessor
         ? byAccessor(requested, request.TokenID)
-        : findTokenBySecret(requested.coveredBy(), request.TokenID);
+        : findTokenBySecret(
+            requested.unwatched("the token is watched by its accessor below"),
+            request.TokenID,
+          );
       if (found === undefined) throw aclNotFound("token does not exist");
       if (isExpired(found, clock.wallMs())) throw aclNotFound("token has expired");
       const scope = requested.in(namespaceOf(found));
       if (!isByAccessor) aclTokens.get(scope, found.AccessorID);
-      const shown = withTokenLinkNames(scope.coveredBy(), found);
+      const shown = withTokenLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), found);
       // Consul's agents resolve a token by its secret, and without expanding it.
       const result = isByAccessor || request.Expanded ? shown : withStandInLinks(shown);
       const Token = isByAccessor ? redacted(shown, caller.authorizer) : result;
@@ -122,7 +125,12 @@ const batchRead = endpoint({
       const found = (request.AccessorIDs ?? []).flatMap((id) => byAccessor(scope, id) ?? []);
       const isReader = permits(authorizer, aclRead, "");
       const Tokens = isReader
-        ? found.map((one) => redacted(withTokenLinkNames(scope.coveredBy(), one), authorizer))
+        ? found.map((one) =>
+            redacted(
+              withTokenLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), one),
+              authorizer,
+            ),
+          )
         : [];
       const Redacted = Tokens.some(({ SecretID }) => SecretID === hiddenSecret);
       const Removed = !isReader && found.length > 0;

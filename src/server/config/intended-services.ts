@@ -41,19 +41,19 @@ export function intendedServices(
 /** Returns all candidates for the other side. Cached, since the list is shared by all services. */
 function candidates(scope: Scope, { side, toDestinations }: IntentionSubject): readonly string[] {
   if (side === "destination")
-    return scope.cluster.cached("callers", (recording) =>
+    return scope.cluster.cached("callers", null, (recording) =>
       // An ingress gateway can be a downstream but never an upstream.
       distinct(namesEverywhere(recording, (one) => namesOfKinds(one, ["", "ingress-gateway"]))),
     );
   if (toDestinations === true)
-    return scope.cluster.cached("destinations", (recording) =>
+    return scope.cluster.cached("destinations", null, (recording) =>
       distinct(
         readEntriesOf(recording, "service-defaults").flatMap(({ Destination, Name }) =>
           Destination === null ? [] : [Name],
         ),
       ),
     );
-  return scope.cluster.cached("called", (recording) =>
+  return scope.cluster.cached("called", null, (recording) =>
     // Virtual services have no instances but may route to services that do.
     distinct([
       ...namesEverywhere(recording, (one) => namesOfKinds(one, [""])),

@@ -9,7 +9,7 @@ import {
 } from "../../state/mesh/config-entries.ts";
 import { byPrecedence } from "../../mesh/intentions/decide.ts";
 import { anyService, destinationOf, intentionsOf, sourceName } from "../../mesh/intentions/of-entry.ts";
-import { extinctionIndex, serviceIndexName, services, hasInstances } from "../../state/catalog/tables.ts";
+import { extinctionIndex, indexOfService, services, hasInstances } from "../../state/catalog/tables.ts";
 import { locate, scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -24,14 +24,14 @@ function expander(scope: Scope): typeof intentionsOf {
 
 /** Returns all intentions by precedence. */
 export function allIntentions(scope: Scope): readonly Intention[] {
-  return scope.cluster.cached("intentions", (recording) =>
+  return scope.cluster.cached("intentions", null, (recording) =>
     readEntriesOf(recording, "service-intentions").flatMap(expander(recording)).sort(byPrecedence),
   );
 }
 
 /** Returns the intentions whose destination is in the scope's namespace, by precedence. */
 export function ownIntentions(scope: Scope): readonly Intention[] {
-  return scope.cached("own intentions", (recording) =>
+  return scope.cached("own intentions", null, (recording) =>
     ownEntryRows(recording, "service-intentions")
       .flatMap(({ qualified }) =>
         qualified?.Kind === "service-intentions" ? expander(recording)(qualified) : [],
@@ -53,7 +53,7 @@ export function withNamespaces<
 
 /** Indexes all intentions by source name. */
 function intentionsBySource(scope: Scope): ReadonlyMap<string, readonly Intention[]> {
-  return scope.cluster.cached("intentions by source", (recording) => {
+  return scope.cluster.cached("intentions by source", null, (recording) => {
     const bySource = new Map<string, Intention[]>();
     for (const one of readEntriesOf(recording, "service-intentions").flatMap(expander(recording))) {
       getOrCreate(bySource, sourceName(one), () => []).push(one);
@@ -110,14 +110,14 @@ export function matchIntentions(
 export function matchIndex(scope: Scope, side: IntentionSide): number {
   const destinations = side === "source" ? [...externalDestinations(scope)] : [];
   const ofInstances = destinations.map((name) =>
-    scopeOfName(scope, name).maxIndex(serviceIndexName(localName(name)), extinctionIndex),
+    scopeOfName(scope, name).maxIndex(indexOfService(localName(name)), extinctionIndex),
   );
   return ofInstances.reduce((a, b) => Math.max(a, b), configEntriesIndex(scope));
 }
 
 /** Returns the lowercase names of external destinations. */
 function externalDestinations(scope: Scope): ReadonlySet<string> {
-  return scope.cluster.cached("places outside", (recording) => {
+  return scope.cluster.cached("places outside", null, (recording) => {
     const defaults = readEntriesOf(recording, "service-defaults");
     const destinations = defaults.filter(({ Destination }) => Destination !== null);
     return new Set(destinations.map(({ Name }) => Name.toLowerCase()));

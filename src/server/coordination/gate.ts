@@ -16,6 +16,6 @@ export function requireReplay(
   subject: { readonly noun: string; readonly name: string },
 ): void {
   // Listing the members costs too much for each write. While the log has one, no older server becomes a peer.
-  if (appliedFeatures.read(scope.coveredBy()).has(feature)) return;
+  if (appliedFeatures.read(scope.unwatched("a write does not block")).has(feature)) return;
   consensus.admitField?.({ ...subject, since: "proconsul", level: replayLevels[feature] });
 }

@@ -40,7 +40,7 @@ export class IdempotencyGate {
       TimeMs: this.#nowMs(leader),
     };
     const name = `${leader.scope.namespace}/${head.ID}`;
-    const stored = receipts.get(leader.scope.coveredBy(), head.ID);
+    const stored = receipts.get(leader.scope.unwatched("a write does not block"), head.ID);
     const receipt = stored === undefined || isExpired(stored, head.TimeMs) ? undefined : stored;
     const earlier = this.#inFlight.get(name) ?? receipt;
     if (earlier === undefined) {
@@ -61,7 +61,7 @@ export class IdempotencyGate {
     const epoch = `${consensus.status().term} ${cluster.changes.epoch}`;
     const monotonicMs = Math.floor(clock.monotonicMs());
     if (epoch !== this.#epoch) {
-      const scopes = namespaceScopes(cluster.coveredBy());
+      const scopes = namespaceScopes(cluster.unwatched("a write does not block"));
       this.#offsetMs = scopes.reduce((lastMs, one) => Math.max(lastMs, lastReceiptMs(one)), 0) - monotonicMs;
       this.#epoch = epoch;
     }

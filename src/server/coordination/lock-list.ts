@@ -13,7 +13,7 @@ import {
   occupiesSlot,
 } from "../../state/coordination/contenders.ts";
 import { AcquisitionTimes } from "../../state/kv/acquisition-times.ts";
-import { kvHistoryTable } from "../../state/kv/history.ts";
+import { kvHistoryIndex } from "../../state/kv/history.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { sessionGet } from "../../state/sessions/session.ts";
@@ -55,7 +55,7 @@ export async function listLocks(
 }
 
 const lastIndex = (scope: Scope): number =>
-  Math.max(kvMaxIndex(scope), contenders.lastIndex(scope), scope.maxIndex(kvHistoryTable));
+  Math.max(kvMaxIndex(scope), contenders.lastIndex(scope), scope.maxIndex(kvHistoryIndex));
 
 function readKey(scope: Scope, { Key, Session }: LockListRequest): ReadResult<Page> {
   // A holder that monitors its lock depends on its own row only.
@@ -84,7 +84,7 @@ function readPrefix(
   const times = new AcquisitionTimes(scope);
   let parties = 0;
   for (const key of remaining) {
-    const rows = rowsOf(scope.coveredBy(), key, times);
+    const rows = rowsOf(scope.unwatched("the scans above cover each listed lock"), key, times);
     parties += rows.length;
     if (locks.push([key, rows]) >= Math.min(Limit, listedLocksMax) || parties >= partiesMax) break;
   }

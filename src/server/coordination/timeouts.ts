@@ -55,7 +55,7 @@ export function contenderTimeouts(context: RootContext, log: Log): LeaderRoutine
 /** Depends on each lock delay, and on the first waiter. */
 function timedRows(scope: Scope): readonly Contender[] {
   const waiters = ["waiting", "paused"].flatMap((state) =>
-    contenders.list(scope.coveredBy(), "byState", state),
+    contenders.list(scope.unwatched("waiters are swept periodically"), "byState", state),
   );
   if (waiters.length === 0) scope.dependOn(contenders.indexTopic("byState", "waiting"));
   return [...contenders.list(scope, "byState", "delaying"), ...waiters];

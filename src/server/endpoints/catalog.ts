@@ -16,8 +16,7 @@ import {
   metaMatcher,
 } from "../../state/catalog/reads.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
-import { extinctionIndex } from "../../state/catalog/tables.ts";
-import { sortedKeys } from "../../wire/schema/json-text.ts";
+import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
@@ -36,6 +35,7 @@ import { nodeServiceEndpoints } from "./node-services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
@@ -51,9 +51,9 @@ const nodes = endpoint({
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): readonly Node[] =>
-      scope.partition.cached(`nodes ${metaKey(wanted)}`, (scope) => listNodes(scope, wanted));
+      scope.partition.cached("nodes", wanted, listNodes);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("nodes"),
+      index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
@@ -76,8 +76,8 @@ const services = endpoint({
     const filter = rowFilter({ server, caller }, request, ServiceNode);
     const index = (scope: Scope): number =>
       wanted === null && filter === undefined
-        ? scope.maxIndex("services")
-        : scope.maxIndex("services", "nodes");
+        ? scope.maxIndex(servicesIndex)
+        : scope.maxIndex(servicesIndex, nodesIndex);
     const aclFilter = new AclFilter(caller, request.PeerName);
     const isSelecting = Object.keys(wanted ?? {}).length > 0;
     if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
@@ -98,8 +98,9 @@ const services = endpoint({
       const at = index(scope);
       return scope
         .cached(
-          `services ${metaKey(wanted)}`,
-          (scope) => new SlicedResult(server.clock, collectServices(scope, wanted)),
+          "services",
+          wanted,
+          (scope, wanted) => new SlicedResult(server.clock, collectServices(scope, wanted)),
         )
         .with((found) => ({ index: at, value: found }));
     });
@@ -177,10 +178,9 @@ function foundNodes(instances: readonly Instance[]): FoundNodes {
 
 function nodesOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<FoundNodes> {
   const query = instanceQuery(request);
-  const key = `service-nodes ${queryKey(request)}`;
-  const { all, value } = scope.cached(key, (scope) => {
+  const { all, value } = scope.cached("service nodes", query, (scope, query) => {
     const found = findInstances(scope, { ...query, health: false });
-    const matches = metaMatcher(request.NodeMetaFilters);
+    const matches = metaMatcher(query.meta);
     const selected = found.filter(({ node }) => matches(node.Meta));
     return { all: found, value: foundNodes(selected) };
   });
@@ -199,7 +199,7 @@ function nodesAtAddress(
   { ServiceAddress: address }: ServiceSpecificRequest,
 ): ReadResult<FoundNodes> {
   const value = foundNodes(instancesAtAddress(scope, address));
-  return { index: scope.maxIndex("services", "nodes", extinctionIndex), value };
+  return { index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex), value };
 }
 
 /** Builds the instance query of a request. Agents before 1.3 send a single tag in `ServiceTag`. */
@@ -207,27 +207,19 @@ export function instanceQuery(request: ServiceSpecificRequest): {
   readonly service: string;
   readonly connect: boolean;
   readonly tags: readonly string[] | undefined;
+  readonly meta: MetaFilters;
 } {
   const given = request.ServiceTag === "" ? (request.ServiceTags ?? []) : [request.ServiceTag];
   // Without duplicates, each row is compared with at most as many tags as it has.
   const tags = given.length > 1 ? [...new Set(given.map((tag) => tag.toLowerCase()))] : given;
   return {
-    service: request.ServiceName,
+    // All spellings share one cached result.
+    service: lowerName(request.ServiceName),
     connect: request.Connect,
     // Connect queries ignore tags, which would be those of the proxy.
     tags: request.TagFilter && !request.Connect ? tags : undefined,
+    meta: request.NodeMetaFilters,
   };
-}
-
-/** Returns the cache key of a service instance query. */
-export function queryKey(request: ServiceSpecificRequest): string {
-  const { service, connect, tags } = instanceQuery(request);
-  return `${JSON.stringify([service.toLowerCase(), connect, tags ?? null])} ${metaKey(request.NodeMetaFilters)}`;
-}
-
-/** Returns the cache key of a node metadata filter. */
-export function metaKey(wanted: Readonly<Record<string, string>> | null): string {
-  return wanted === null ? "" : JSON.stringify(sortedKeys(wanted).map((key) => [key, wanted[key]]));
 }
 
 const gatewayServices = endpoint({

@@ -26,7 +26,7 @@ const nodes = endpoint({
   method: methods.coordinateNodes,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("coordinates"),
+      index: scope.maxIndex(coordinates.index),
       value: coordinates.all(scope),
     }));
     const aclFilter = new AclFilter(caller);
@@ -39,7 +39,7 @@ const node = endpoint({
   method: methods.coordinateNode,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("coordinates"),
+      index: scope.maxIndex(coordinates.index),
       value: nodeCoordinates(scope, request.Node),
     }));
     // The stored name may be in another letter case.

@@ -25,8 +25,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, visibleNodes } from "./visible-rows.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
-
-const tables = ["nodes", "services", "checks"] as const;
+import { catalogIndexes } from "../../state/catalog/tables.ts";
 
 const infoOfNode = endpoint({
   method: internalNodeInfo,
@@ -36,7 +35,7 @@ const infoOfNode = endpoint({
   handle: async (server, request, caller) => {
     if (request.Node === "") throw new RpcError("Must provide node");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex(...tables),
+      index: scope.maxIndex(...catalogIndexes),
       value: nodeDump(scope, request.Node),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
@@ -57,13 +56,14 @@ const allNodes = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const imported = importedRows(scope, {
         peer: request.PeerName,
-        key: "node-dump",
+        method: "node-dump",
+        args: undefined,
         read: nodeDump,
       });
       if (request.PeerName !== "") return { index: imported.index, value: { local: [], imported } };
-      const index = Math.max(scope.maxIndex(...tables), imported.index);
+      const index = Math.max(scope.maxIndex(...catalogIndexes), imported.index);
       return scope
-        .cached("local node-dump", (scope) => new SlicedResult(server.clock, dumpNodes(scope)))
+        .cached("local node-dump", null, (scope) => new SlicedResult(server.clock, dumpNodes(scope)))
         .with((local) => ({ index, value: { local, imported } }));
     });
     const local = new AclFilter(caller);
@@ -126,40 +126,42 @@ function servicesRead(
   clock: Clock,
 ): ReadResult<FoundServices> | Promise<ReadResult<FoundServices>> {
   const kind = UseServiceKind ? ServiceKind : undefined;
-  const key = `service-dump ${JSON.stringify(kind)}`;
-  const imported = importedRows(scope, {
-    peer,
-    key,
-    read: (recording) => serviceDump(recording, { kind }),
-  });
+  const imported = importedRows(scope, { peer, method: "service-dump", args: { kind }, read: serviceDump });
   if (peer !== "")
     return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
   const { index, value: gateways } = scope.isHidden ? { index: 0, value: [] } : ownGatewayServices(scope);
-  const highest = Math.max(scope.maxIndex(...tables), index, imported.index);
+  const highest = Math.max(scope.maxIndex(...catalogIndexes), index, imported.index);
   return scope
-    .cached(`local ${key}`, (recording) => new SlicedResult(clock, dumpServices(recording, { kind })))
+    .cached(
+      "local service-dump",
+      { kind },
+      (recording, args) => new SlicedResult(clock, dumpServices(recording, args)),
+    )
     .with((instances) => ({ index: highest, value: { instances, imported: imported.value, gateways } }));
 }
 
-interface ImportedRead<T> {
+interface ImportedRead<Args, T> {
   /** "" for all. */
   readonly peer: string;
-  /** Query cache key. */
-  readonly key: string;
-  read(scope: Scope): readonly T[];
+  readonly method: string;
+  readonly args: Args;
+  read(scope: Scope, args: Args): readonly T[];
 }
 
 /** Concatenates the rows imported from peers. Returns the same array while they are unchanged. */
-function importedRows<T>(scope: Scope, { peer, key, read }: ImportedRead<T>): ReadResult<readonly T[]> {
+function importedRows<Args, T>(
+  scope: Scope,
+  { peer, method, args, read }: ImportedRead<Args, T>,
+): ReadResult<readonly T[]> {
   if (peer !== "") {
     const imported = scope.peer(peer);
-    return { index: imported.maxIndex(...tables), value: imported.cached(key, read) };
+    return { index: imported.maxIndex(...catalogIndexes), value: imported.cached(method, args, read) };
   }
   const peerings = listPeerings(scope);
-  const value = scope.cached(`imported ${key}`, (recording) =>
-    listPeerings(recording).value.flatMap(({ Name }) => read(recording.peer(Name))),
+  const value = scope.cached("all peers", { method, args }, (recording) =>
+    listPeerings(recording).value.flatMap(({ Name }) => read(recording.peer(Name), args)),
   );
-  const indexes = peerings.value.map(({ Name }) => scope.peer(Name).maxIndex(...tables));
+  const indexes = peerings.value.map(({ Name }) => scope.peer(Name).maxIndex(...catalogIndexes));
   return { index: Math.max(peerings.index, ...indexes), value };
 }
 

@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
-import { instancesOf } from "../../state/catalog/tables.ts";
+import { instancesOf, catalogIndexes } from "../../state/catalog/tables.ts";
 import {
   floorOwner,
   floorOwnerKey,
@@ -35,7 +35,7 @@ const list = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
       return {
-        index: Math.max(floorsIndex(scope), scope.maxIndex("nodes", "services", "checks")),
+        index: Math.max(floorsIndex(scope), scope.maxIndex(...catalogIndexes)),
         value: names.flatMap((name) => flooredService(scope, name) ?? []),
       };
     });

@@ -22,11 +22,10 @@ async function read(
   caller: Caller,
 ): Promise<HealthHistory> {
   const query = { service: request.Service, node: request.Node };
-  const key = `transitions ${JSON.stringify([foldName(query.service), foldName(query.node)])}`;
   const passesFilter = rowFilter({ server, caller }, request, HealthTransition);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
     index: transitionsIndex(scope, query),
-    value: scope.cached(key, (scope) => {
+    value: scope.cached("transitions", query, (scope, query) => {
       return { newestFirst: transitionsOf(scope, query).reverse(), IsRecording: isRecordingHealth(scope) };
     }),
   }));

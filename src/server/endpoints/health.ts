@@ -13,7 +13,7 @@ import {
 import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { stableAcrossNamespaces } from "../steady-read.ts";
-import { instanceQuery, metaKey, queryKey, withoutSelectors } from "./catalog.ts";
+import { instanceQuery, withoutSelectors } from "./catalog.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "./filter.ts";
@@ -26,10 +26,11 @@ import { applyFloor, type FloorRule } from "../../wire/summaries/healthy.ts";
 import { floorRuleIndex, floorRuleOf } from "../health-floor.ts";
 import { healthFloorEndpoints } from "./health-floors.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
-import { hasInstances, nodeChecks } from "../../state/catalog/tables.ts";
+import { hasInstances, nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
+import type { Earlier } from "../../state/store/read-cache.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -38,13 +39,8 @@ const checksOfState = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const state = request.State;
-    return readChecks(
-      server,
-      { request, caller },
-      {
-        key: `state ${JSON.stringify(state)}`,
-        list: (scope, meta) => checksInState(scope, { state, meta }),
-      },
+    return readChecks(server, { request, caller }, (scope, meta) =>
+      scope.cached("checks in state", { state, meta }, checksInState),
     );
   },
 });
@@ -57,10 +53,8 @@ const checksOfNode = endpoint({
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, HealthCheck);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("checks"),
-      value: scope.cached(`node-checks ${request.Node.toLowerCase()}`, (scope) =>
-        nodeChecks(scope, request.Node),
-      ),
+      index: scope.maxIndex(checksIndex),
+      value: scope.cached("node checks", request.Node, nodeChecks),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
     return { HealthChecks: aclFilter.rows(value, mayReadCheck, { filter }), ...aclFilter.markFiltered(meta) };
@@ -74,13 +68,8 @@ const checksOfService = endpoint({
     // Consul rejects a tag filter here instead of ignoring it.
     if (request.TagFilter) throw new RpcError("Tag filtering is not supported");
     const service = request.ServiceName;
-    return readChecks(
-      server,
-      { request, caller },
-      {
-        key: `checks ${JSON.stringify(service.toLowerCase())}`,
-        list: (scope, meta) => serviceChecks(scope, { service, meta }),
-      },
+    return readChecks(server, { request, caller }, (scope, meta) =>
+      scope.cached("service checks", { service, meta }, serviceChecks),
     );
   },
 });
@@ -168,14 +157,7 @@ function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadRes
     return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
   }
   const isLocal = request.PeerName === "";
-  const found = scope.incremental<CachedInstances>(`health ${queryKey(request)}`, (scope, earlier) => {
-    const all = checkServiceNodes(scope, query, earlier && { ...earlier, value: earlier.value.all });
-    const matches = metaMatcher(request.NodeMetaFilters);
-    const nodes =
-      request.NodeMetaFilters === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
-    const rule = isLocal ? floorRuleOf(scope, { service: query.service, instances: nodes }) : undefined;
-    return { selection: { nodes, rule }, all };
-  });
+  const found = scope.incremental("health", query, selectInstances);
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
   const proxies = query.connect
     ? found.all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }]))
@@ -187,6 +169,19 @@ function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadRes
   };
 }
 
+function selectInstances(
+  scope: Scope,
+  query: ReturnType<typeof instanceQuery>,
+  earlier?: Earlier<CachedInstances>,
+): CachedInstances {
+  const all = checkServiceNodes(scope, query, earlier && { ...earlier, value: earlier.value.all });
+  const matches = metaMatcher(query.meta);
+  const nodes = query.meta === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
+  const rule =
+    scope.peerName === "" ? floorRuleOf(scope, { service: query.service, instances: nodes }) : undefined;
+  return { selection: { nodes, rule }, all };
+}
+
 interface ChecksRequest extends ReadOptions {
   readonly PeerName: string;
   readonly Source: NearSource;
@@ -194,23 +189,18 @@ interface ChecksRequest extends ReadOptions {
   readonly NodeMetaFilters: MetaFilters;
 }
 
-interface CheckList {
-  /** Identifies the list in the query cache, apart from the node metadata. */
-  readonly key: string;
-  list(scope: Scope, meta: MetaFilters): readonly HealthCheck[];
-}
-
 /** Returns the checks visible to the caller, in the requested order. */
 async function readChecks(
   server: ServerContext,
   { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
-  { key, list }: CheckList,
+  read: (scope: Scope, meta: MetaFilters) => readonly HealthCheck[],
 ): Promise<IndexedHealthChecks> {
   const filter = rowFilter({ server, caller }, request, HealthCheck);
-  const read = (scope: Scope, wanted: MetaFilters): readonly HealthCheck[] =>
-    scope.cached(`${key} ${metaKey(wanted)}`, (scope) => list(scope, wanted));
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-    index: request.NodeMetaFilters === null ? scope.maxIndex("checks") : scope.maxIndex("checks", "nodes"),
+    index:
+      request.NodeMetaFilters === null
+        ? scope.maxIndex(checksIndex)
+        : scope.maxIndex(checksIndex, nodesIndex),
     value: read(scope, request.NodeMetaFilters),
   }));
   const aclFilter = new AclFilter(caller, request.PeerName);

@@ -17,6 +17,7 @@ import { rowFilter } from "./filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
+import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
@@ -96,7 +97,7 @@ function visibleServices(
 function servicesRead(request: NodeRequest): (scope: Scope) => ReadResult<NodeServices | null> {
   if (request.Node === "") throw new RpcError("Must provide node");
   const read = (scope: Scope): ReadResult<NodeServices | null> => ({
-    index: scope.maxIndex("nodes", "services"),
+    index: scope.maxIndex(nodesIndex, servicesIndex),
     value: nodeServices(scope, request.Node),
   });
   return withCentralConfig(request.MergeCentralConfig, read, mergedServices);

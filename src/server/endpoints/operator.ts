@@ -20,7 +20,8 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { nodes, services } from "../../state/catalog/tables.ts";
+import { nodes, services, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
+import { LastIndex } from "../../state/store/last-index.ts";
 
 const raftConfiguration = endpoint({
   method: methods.raftConfiguration,
@@ -125,7 +126,7 @@ const usage = endpoint({
   handle: async (server, request, caller) => {
     const { settings } = server;
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("nodes", "services"),
+      index: scope.maxIndex(nodesIndex, servicesIndex),
       value: countUsage(scope),
     }));
     return { Usage: { [settings.datacenter]: value }, ...meta };

@@ -17,6 +17,7 @@ import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { applyFloor, isHealthy, keptBy } from "../../wire/summaries/healthy.ts";
 import { floorRuleOf } from "../health-floor.ts";
+import { lowerName } from "../../domain/lower-name.ts";
 
 /** A query's instances and response metadata. */
 export type QueryResult = Pick<
@@ -88,11 +89,11 @@ function instances(
 ): Found {
   const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
   const connect = wanted.Connect || Connect;
-  const key = `query ${connect} ${wanted.Service.toLowerCase()}`;
-  const all = rows.incremental<readonly CheckServiceNode[]>(key, (recording, earlier) =>
-    checkServiceNodes(recording, { service: wanted.Service, connect, tags: undefined }, earlier).map(
-      withoutEmpty,
-    ),
+  const lookup = { service: lowerName(wanted.Service), connect, tags: undefined };
+  const all = rows.incremental<typeof lookup, readonly CheckServiceNode[]>(
+    "prepared query",
+    lookup,
+    (recording, args, earlier) => checkServiceNodes(recording, args, earlier).map(withoutEmpty),
   );
   const selected = aclFilter.rows(
     all,

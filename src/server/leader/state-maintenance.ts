@@ -5,7 +5,7 @@
 import { registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Log } from "../../lib/log.ts";
-import { tombstoneAddedTopic } from "../../state/kv/tombstones.ts";
+import { tombstoneAddedTopic, tombstonesIndex } from "../../state/kv/tombstones.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
@@ -111,7 +111,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
 function tombstoneHints({ context: { store }, gc }: StateMaintenanceDeps): Routine {
   let watching: Disposable | undefined;
   const start = (): void => {
-    gc.hint(store.maxIndex("tombstones"));
+    gc.hint(store.maxIndex(tombstonesIndex));
     const set = new WatchSet();
     store.recording(set).dependOn(tombstoneAddedTopic);
     watching = store.watches.watch(set, start);

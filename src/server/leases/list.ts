@@ -17,8 +17,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
     handle: async (server, request, caller) => {
       const { consensus, clock } = server;
       if (request.RequireConsistent) await consensus.verifyLeader();
-      // A reply without dependencies is not retained. This one must not be, since a renewal commits nothing.
-      const scope = caller.scope.coveredBy();
+      const scope = caller.scope.unwatched("a renewal commits nothing, so the reply must not be retained");
       const search = request.Search.toLowerCase();
       const filter = (lease: HealthCheck): boolean =>
         `${leaseOf(lease).ID} ${lease.ServiceName}`.toLowerCase().includes(search);

@@ -34,9 +34,10 @@ export function apiGatewayHosts(scope: Scope, name: string): readonly string[] |
 
 /** Returns one row per gateway, service and port, unsorted. */
 export function apiGatewayServices(scope: Scope): readonly GatewayService[] {
-  return scope.cached("api-gateway-services", (recording) =>
-    // A listing watches all config entries.
-    readEntriesOf(recording, "api-gateway").flatMap((gateway) => rowsOf(recording.coveredBy(), gateway)),
+  return scope.cached("api-gateway-services", null, (recording) =>
+    readEntriesOf(recording, "api-gateway").flatMap((gateway) =>
+      rowsOf(recording.unwatched("the listing watches all config entries"), gateway),
+    ),
   );
 }
 

@@ -33,14 +33,12 @@ export function discoveryChain(
   scope: Scope,
   request: Omit<ChainRequest, "trustDomain">,
 ): CompiledDiscoveryChain {
-  const { service, datacenter, overrides } = request;
   try {
-    const key = JSON.stringify([service, datacenter, overrides]);
-    return scope.cached(key, (recording) => {
+    return scope.cached("discovery chain", request, (recording, request) => {
       const trustDomain = trustDomainIn(recording);
       const compiled = compileChain(entriesOf(recording), { ...request, trustDomain });
       const chain = withPeerLocalities(compiled, recording);
-      const addresses = virtualIpsOf(recording, service);
+      const addresses = virtualIpsOf(recording, request.service);
       if (addresses === undefined) return chain;
       return { ...chain, AutoVirtualIPs: [addresses.assigned], ManualVirtualIPs: addresses.manualIps };
     });

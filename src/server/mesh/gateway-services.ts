@@ -19,7 +19,7 @@ import {
 } from "../../state/mesh/config-entries.ts";
 import { protocolOf } from "../../mesh/chain/entries.ts";
 import { listServices, meshServices } from "../../state/catalog/reads.ts";
-import { hasInstances, isInMesh, catalogTopics } from "../../state/catalog/tables.ts";
+import { hasInstances, isInMesh, catalogTopics, servicesIndex } from "../../state/catalog/tables.ts";
 import { indexOfNames, locate, scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { IngressGateway, TerminatingGateway } from "../../wire/structs/config/gateways.ts";
@@ -65,7 +65,7 @@ const rowKey = (service: string, { Port }: GatewayService): string => `${Port}/$
  * it waits despite unrelated changes.
  */
 export function allGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
-  return scope.cluster.cached("gateway-services", (recording) => {
+  return scope.cluster.cached("gateway-services", null, (recording) => {
     const gateways = [
       ...readEntriesOf(recording, "ingress-gateway"),
       ...readEntriesOf(recording, "terminating-gateway"),
@@ -76,7 +76,7 @@ export function allGatewayServices(scope: Scope): ReadResult<readonly GatewaySer
       (entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny),
     );
     const linked = byCatalog.flatMap(namedServices).map(({ Service }) => joinName(Service));
-    const index = Math.max(configEntriesIndex(scope), indexOfNames(scope, linked, ["services"]));
+    const index = Math.max(configEntriesIndex(scope), indexOfNames(scope, linked, [servicesIndex]));
     return { index, value: value.toSorted(byGatewayAndService) };
   });
 }
@@ -100,7 +100,7 @@ export function tenantGatewayIndex(scope: Scope, gateway: string): number | unde
   if (scope.namespace === "" || served.some(({ Service }) => namespaceOf(Service) !== scope.namespace))
     return undefined;
   if (served.length === 0) return ownEntriesIndex(scope);
-  return Math.max(ownEntriesIndex(scope), scope.maxIndex("services"), globalEntryChange.read(scope).index);
+  return Math.max(ownEntriesIndex(scope), scope.maxIndex(servicesIndex), globalEntryChange.read(scope).index);
 }
 
 function hasNoGateway(scope: Scope): boolean {
@@ -214,8 +214,7 @@ interface Wanted {
 
 /** Returns the matching gateway instances with their checks. The index works as in `allGatewayServices`. */
 export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
-  const key = `gateways ${JSON.stringify([wanted.kind, foldName(wanted.service)])}`;
-  return scope.cached(key, (recording) => {
+  return scope.cached("gateways of service", wanted, (recording, wanted) => {
     const gateways = gatewayNamesOf(recording, wanted);
     const value = gateways
       .flatMap((service) => instancesNamed(recording, service))

@@ -60,7 +60,7 @@ function upstreamsOf({ Proxy, Namespace }: NodeService): readonly string[] {
 
 /** Maps lowercase upstream names to their downstream services and ingress gateways. */
 function linksIn(scope: Scope): ReadonlyMap<string, ReadonlySet<string>> {
-  return scope.cluster.cached("mesh links", (recording) => {
+  return scope.cluster.cached("mesh links", null, (recording) => {
     const links = new Map<string, Set<string>>();
     const add = (upstream: string, user: string): void => {
       const known = links.get(foldName(upstream)) ?? new Set();

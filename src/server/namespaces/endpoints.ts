@@ -45,6 +45,10 @@ import { concatLists } from "./wildcard.ts";
 import { newChecksError } from "./row-limits.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
+import { kvs } from "../../state/kv/tables.ts";
+import { contenders } from "../../state/coordination/contenders.ts";
+import { sessions } from "../../state/sessions/table.ts";
+import { servicesIndex, checksIndex } from "../../state/catalog/tables.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -149,13 +153,17 @@ function readNamespaces(
     const namespace = foldNamespace(row.Name);
     const bound = authorizer.in(namespace);
     if (!bound.mayNamespace("read")) return [];
-    if (row.ACLs !== null) index = Math.max(index, indexWithLinks(scope.coveredBy(), "roles"));
+    if (row.ACLs !== null)
+      index = Math.max(
+        index,
+        indexWithLinks(scope.unwatched("only changed content wakes the reader"), "roles"),
+      );
     if (!WithUsage || !mayCount(bound)) return row;
     const tenant = scope.in(namespace);
     const withObjects = bound.may("operator:read") || bound.may("acl:read");
     index = Math.max(
       index,
-      tenant.maxIndex("kvs", "contenders", "sessions", "services", "checks"),
+      tenant.maxIndex(kvs.index, contenders.index, sessions.index, servicesIndex, checksIndex),
       withObjects ? objectsIndex(tenant) : 0,
     );
     return { ...row, Usage: { ...usageOf(tenant), Objects: withObjects ? countObjects(tenant) : null } };
@@ -201,8 +209,8 @@ const services = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex("services"),
-      value: scope.cached("namespaced services", (scope) =>
+      index: scope.maxIndex(servicesIndex),
+      value: scope.cached("namespaced services", null, (scope) =>
         Object.entries(listServices(scope, null)).map(([Name, Tags]) => ({
           Namespace: namespaceText(scope.namespace),
           Name,

@@ -6,9 +6,10 @@ import type { Scope } from "../store/scope.ts";
 import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
 import { topicAt } from "../store/watch.ts";
+import { LastIndex } from "../store/last-index.ts";
 
-/** Name of the last index that records the ACL bootstrap. */
-export const bootstrapIndex = "acl-token-bootstrap";
+/** Index of the ACL bootstrap. */
+export const bootstrapIndex = new LastIndex("acl-token-bootstrap", "cluster");
 
 type TextField<T> = { [K in keyof T & string]: T[K] extends string ? K : never }[keyof T & string];
 

@@ -6,7 +6,7 @@ import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
 import { authorOf } from "../acl/author.ts";
 import { healthHistoryLog, transitionsIndex } from "../catalog/health-history.ts";
-import { kvHistoryTable, noStamp, readKeyHistory } from "../kv/history.ts";
+import { kvHistoryIndex, noStamp, readKeyHistory } from "../kv/history.ts";
 import { kvMaxIndex } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
@@ -44,7 +44,7 @@ const sharedKinds: ReadonlySet<string> = new Set(["node", "leader"]);
 export function activityOf(recording: Scope, range: ActivityRange): SlicedItems<Activity> {
   const { kinds, visible } = range;
   watchActivity(recording, kinds);
-  const scope = recording.coveredBy();
+  const scope = recording.unwatched("watchActivity covers the requested kinds");
   const author = authorReader(scope);
   const entriesOf = (owner: Scope, wanted: readonly string[]): SlicedItems<Activity> =>
     scanLog(activityLog.read(owner).clone(), {
@@ -78,9 +78,9 @@ export function watchActivity(scope: Scope, kinds: readonly string[]): void {
 export function activityIndex(scope: Scope): number {
   return Math.max(
     activityLog.read(scope).last?.Index ?? 0,
-    scope.partition.maxIndex(sharedActivityIndex),
+    scope.maxIndex(sharedActivityIndex),
     transitionsIndex(scope, { service: "", node: "" }),
-    scope.maxIndex(kvHistoryTable),
+    scope.maxIndex(kvHistoryIndex),
     kvMaxIndex(scope),
   );
 }

@@ -2,6 +2,7 @@
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import { Cell } from "../store/cell.ts";
 import { HistoryLog } from "../store/history-log.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 /** The FSM applies this limit, so a change to it needs a new feature level. */
 export const activityBytesMax = 2 * 1024 * 1024;
@@ -49,4 +50,4 @@ class ActivityLog extends HistoryLog<ActivityEntry> {
 export const activityLog = new Cell("activity", "scope", () => new ActivityLog());
 
 /** Last index of the entries that all namespaces list. Raised only while a second namespace exists. */
-export const sharedActivityIndex = "shared-activity";
+export const sharedActivityIndex = new LastIndex("shared-activity", "partition");

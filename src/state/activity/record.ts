@@ -9,9 +9,10 @@ import type { ChangeStamp } from "../../wire/structs/kv.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
+import { LastIndex } from "../store/last-index.ts";
 
-/** Name of the index of the leaders' announcements, which change no table. */
-const announcementIndex = "activity";
+/** Index of the leaders' announcements, which change no table. */
+const announcementIndex = new LastIndex("activity", "cluster");
 
 /** Fields that servers maintain. The leader also toggles `EnableTagOverride`, to force a write. */
 const unreportedFields: ReadonlySet<string> = new Set([

@@ -9,6 +9,7 @@ import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { deleteCheck, ensureCheck } from "./checks.ts";
 import { deleteService, ensureService } from "./services.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 const name = fc.constantFrom("a", "b", "B");
 const service = fc.constantFrom("", "a", "b");
@@ -64,5 +65,5 @@ test("the index of a service kind has the lower-case name that a restore gives i
   const store = new StateStore();
   ensureNode(store, 1, Node.make({ Node: "n" }));
   ensureService(store, 2, "n", NodeService.make({ ID: "s", Service: "s", Kind: "Odd" }));
-  expect(store.maxIndex("service_kind.odd")).toBe(2);
+  expect(store.maxIndex(new LastIndex("service_kind.odd", "scope"))).toBe(2);
 });

@@ -11,6 +11,7 @@ import {
   rowKey,
   scopeOfCheck,
   getOwnCheck,
+  servicesIndex,
 } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isSameCheck } from "./same-rows.ts";
@@ -64,7 +65,7 @@ export function deleteCheck(addressed: Scope, index: number, node: string, check
   if (existing === undefined) return;
   const scope = scopeOfCheck(addressed, existing);
   // Consul also raises the services index when a node-level check is removed.
-  if (existing.ServiceID === "") scope.raiseIndex("services", index);
+  if (existing.ServiceID === "") scope.raiseIndex(servicesIndex, index);
   checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
   invalidateSessions(scope, index, existing);
 }

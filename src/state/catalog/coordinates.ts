@@ -27,7 +27,7 @@ export function updateCoordinates(scope: Scope, index: number, updates: readonly
     if (isValidCoordinate(update) && getNode(scope, update.Node) !== undefined)
       coordinates.put(scope, index, update);
   }
-  scope.raiseIndex(coordinates.spec.name, index);
+  scope.raiseIndex(coordinates.index, index);
 }
 
 export function deleteCoordinates(scope: Scope, index: number, node: string): void {

@@ -16,7 +16,7 @@ import {
 } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
 
-const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks];
+const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks] as const;
 
 type ServiceKind = { readonly kind: string | undefined };
 
@@ -42,8 +42,8 @@ export function serviceDump(scope: Scope, wanted: ServiceKind): CheckServiceNode
 
 /** Like `serviceDump`, in steps. Writes between them do not affect the result. */
 export function dumpServices(scope: Scope, { kind }: ServiceKind): SlicedWork<CheckServiceNode[]> {
-  const topics = kind === undefined || kind === "" ? allTopics : [catalogTopics.kind(kind)];
-  return collectByNode(scope.coveredBy(...topics), (rows, found) => {
+  const covered = kind ? scope.coveredBy(catalogTopics.kind(kind)) : scope.coveredBy(...allTopics);
+  return collectByNode(covered, (rows, found) => {
     const wanted = kind === undefined ? rows.services : rows.services.filter(({ Kind }) => Kind === kind);
     if (wanted.length === 0) return;
     const byId = new Map(wanted.map(({ ID }) => [foldName(ID), [] as HealthCheck[]]));

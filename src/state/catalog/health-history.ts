@@ -100,7 +100,7 @@ function truncated(output: string): string {
 
 /** Returns the retained transitions that match, oldest first. */
 export function transitionsOf(scope: Scope, query: TransitionQuery): HealthTransition[] {
-  const history = healthHistoryLog.read(scope.coveredBy());
+  const history = healthHistoryLog.read(scope.unwatched("topicsOf covers the matching transitions"));
   for (const covering of topicsOf(scope, query)) scope.dependOn(covering);
   return history.retained(history.filter(matcherOf(scope, query)));
 }
@@ -123,7 +123,7 @@ export function transitionsIndex(scope: Scope, { service }: TransitionQuery): nu
   return Math.max(
     started ?? systemMetadata.lastIndex(scope),
     service === "" ? 0 : services.lastIndex(scope),
-    healthHistoryLog.read(scope.coveredBy()).last?.Index ?? 0,
+    healthHistoryLog.read(scope.unwatched("only changed content wakes the reader")).last?.Index ?? 0,
   );
 }
 

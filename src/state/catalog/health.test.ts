@@ -14,9 +14,7 @@ import { deleteService, ensureService } from "./services.ts";
 const query = { service: "web", connect: false, tags: undefined };
 
 function readIncrementally(scope: Scope): readonly CheckServiceNode[] {
-  return scope.incremental<readonly CheckServiceNode[]>("web", (recording, earlier) =>
-    checkServiceNodes(recording, query, earlier),
-  );
+  return scope.incremental<typeof query, readonly CheckServiceNode[]>("health", query, checkServiceNodes);
 }
 
 function registerAll(scope: Scope): void {

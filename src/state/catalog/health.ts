@@ -30,8 +30,7 @@ export function checkServiceNodes(
   earlier?: Earlier<readonly CheckServiceNode[]>,
 ): CheckServiceNode[] {
   const reuse = earlier && unchangedInstances(earlier);
-  // `findServiceRows` records the topics that cover the nodes and checks.
-  const joined = scope.coveredBy();
+  const joined = scope.unwatched("findServiceRows covers the nodes and checks");
   const found: CheckServiceNode[] = [];
   let last:
     | { readonly name: string; readonly node: Node | undefined; readonly checks: readonly HealthCheck[] }

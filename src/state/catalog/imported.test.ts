@@ -5,6 +5,7 @@ import { deleteNode, register } from "./nodes.ts";
 import { listNodes, listServices } from "./reads.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
+import { servicesIndex } from "./tables.ts";
 
 /** Registers a service on a node that has the same name in every cluster. */
 function put(
@@ -33,7 +34,7 @@ test("each peer has its own catalog, even if node names collide", () => {
     ["cache"],
   ]);
   const east = store.peer("east");
-  expect([store.maxIndex("services"), east.maxIndex("services")]).toEqual([1, 2]);
+  expect([store.maxIndex(servicesIndex), east.maxIndex(servicesIndex)]).toEqual([1, 2]);
   expect(listNodes(east, null)).toMatchObject([{ Node: "n1", PeerName: "East" }]);
 
   deleteNode(store.peer("east"), 4, "N1");

@@ -5,7 +5,14 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import { deleteNode, ensureNode, register } from "./nodes.ts";
 import { findInstances, instancesIndex, listNodes, listServices, nodeServices } from "./reads.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./health.ts";
-import { nodes as nodeTable } from "./tables.ts";
+import {
+  nodes as nodeTable,
+  nodesIndex,
+  servicesIndex,
+  checksIndex,
+  indexOfService,
+  extinctionIndex,
+} from "./tables.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { deleteCheck, ensureCheck } from "./checks.ts";
@@ -45,7 +52,7 @@ describe("nodes", () => {
     expect(ensureNode(store, 5, node("a"))).toBeUndefined();
     ensureNode(store, 6, node("a"));
     expect(getNode(store, "A")).toMatchObject({ CreateIndex: 5, ModifyIndex: 5 });
-    expect(store.maxIndex("nodes")).toBe(5);
+    expect(store.maxIndex(nodesIndex)).toBe(5);
     ensureNode(store, 7, node("a", { Address: "10.0.0.2" }));
     expect(getNode(store, "a")).toMatchObject({ CreateIndex: 5, ModifyIndex: 7 });
   });
@@ -126,11 +133,11 @@ describe("services and checks", () => {
     ensureService(store, 2, "a", service("web"));
     ensureService(store, 3, "a", service("web2", { Service: "web" }));
     deleteService(store, 4, "a", "web");
-    expect(store.maxIndex("service.web", "service_last_extinction")).toBe(4);
-    expect(store.maxIndex("service_last_extinction")).toBe(0);
+    expect(store.maxIndex(indexOfService("web"), extinctionIndex)).toBe(4);
+    expect(store.maxIndex(extinctionIndex)).toBe(0);
     deleteNode(store, 5, "a");
-    expect(store.maxIndex("service.web")).toBe(0);
-    expect(store.maxIndex("service_last_extinction")).toBe(5);
+    expect(store.maxIndex(indexOfService("web"))).toBe(0);
+    expect(store.maxIndex(extinctionIndex)).toBe(5);
   });
 
   test("metadata has limits", () => {
@@ -243,13 +250,13 @@ const reads: Readonly<
 > = {
   nodes: (store, watch) => ({
     value: listNodes(store.recording(watch), null),
-    index: store.maxIndex("nodes"),
+    index: store.maxIndex(nodesIndex),
   }),
   services: (store, watch) => ({
     value: Object.entries(listServices(store.recording(watch), null))
       .map(([name, tags]) => `${name} ${[...tags].sort().join()}`)
       .sort(),
-    index: store.maxIndex("services"),
+    index: store.maxIndex(servicesIndex),
   }),
   service: (store, watch) => {
     const found = findInstances(store.recording(watch), { ...query, health: false });
@@ -262,19 +269,19 @@ const reads: Readonly<
   },
   node: (store, watch) => ({
     value: nodeServices(store.recording(watch), "n1"),
-    index: store.maxIndex("nodes", "services"),
+    index: store.maxIndex(nodesIndex, servicesIndex),
   }),
   "node checks": (store, watch) => ({
     value: nodeChecks(store.recording(watch), "n1"),
-    index: store.maxIndex("checks"),
+    index: store.maxIndex(checksIndex),
   }),
   "service checks": (store, watch) => ({
     value: serviceChecks(store.recording(watch), { service: "web", meta: null }),
-    index: store.maxIndex("checks"),
+    index: store.maxIndex(checksIndex),
   }),
   critical: (store, watch) => ({
     value: checksInState(store.recording(watch), { state: "critical", meta: null }),
-    index: store.maxIndex("checks"),
+    index: store.maxIndex(checksIndex),
   }),
 };
 

@@ -10,9 +10,9 @@ import {
   connectTarget,
   extinctionIndex,
   instancesOf,
-  meshDepartureIndexName,
+  meshDepartureIndex,
   meshExtinctionIndex,
-  serviceIndexName,
+  indexOfService,
   nodes,
   services,
   servicesOfNode,
@@ -21,11 +21,15 @@ import {
   catalogTopics,
   type ServiceRow,
   getNode,
+  nodesIndex,
+  servicesIndex,
+  catalogIndexes,
 } from "./tables.ts";
 import { gatewaysFor } from "../mesh/gateway-links.ts";
 import { foldName } from "../store/fold-name.ts";
 import { gatewayLinksIndex } from "../mesh/virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
+import type { LastIndex } from "../store/last-index.ts";
 
 /** Node metadata filter: every pair must match. `null` matches everything. */
 export type MetaFilters = Readonly<Record<string, string>> | null;
@@ -123,7 +127,10 @@ export interface Instance {
 
 /** Returns the matching instances in node order. With `health`, it also depends on their checks. */
 export function findInstances(scope: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
-  return withNodes(nodes.scan(scope.coveredBy()), findServiceRows(scope, query));
+  return withNodes(
+    nodes.scan(scope.unwatched("findServiceRows covers the nodes")),
+    findServiceRows(scope, query),
+  );
 }
 
 /** Like `findInstances` and with the same dependencies, but does not look up the nodes. */
@@ -164,12 +171,11 @@ export function instancesIndex(
   found: readonly { readonly row: NodeService }[],
   query: { readonly service: string; readonly connect: boolean; readonly health: boolean },
 ): number {
-  const tables = query.health ? ["nodes", "services", "checks"] : ["nodes", "services"];
-  // The lookup itself has recorded the rows that it depends on.
-  if (!query.connect && hasInstances(scope.coveredBy(), query.service))
-    return scope.maxIndex(serviceIndexName(query.service)) || scope.maxIndex(...tables);
-  const names = query.connect ? connectIndexNames(scope, found, query.service) : [extinctionIndex];
-  const own = scope.maxIndex(...names) || scope.maxIndex(...tables);
+  const tables = query.health ? catalogIndexes : [nodesIndex, servicesIndex];
+  if (!query.connect && hasInstances(scope.unwatched("the lookup watches its rows"), query.service))
+    return scope.maxIndex(indexOfService(query.service)) || scope.maxIndex(...tables);
+  const covering = query.connect ? connectIndexes(scope, found, query.service) : [extinctionIndex];
+  const own = scope.maxIndex(...covering) || scope.maxIndex(...tables);
   if (!query.connect || !scope.hasNamespaces) return own;
   const inOtherNamespaces = gatewaysFor(scope, query.service).filter(
     (name) => namespacePart(name) !== scope.namespace,
@@ -177,25 +183,25 @@ export function instancesIndex(
   return Math.max(
     own,
     ...inOtherNamespaces.map((name) =>
-      scopeOfName(scope, name).maxIndex(serviceIndexName(localName(name)), extinctionIndex),
+      scopeOfName(scope, name).maxIndex(indexOfService(localName(name)), extinctionIndex),
     ),
   );
 }
 
-/** Names the indexes that cover both the rows of a Connect lookup and those that it has lost. */
-function connectIndexNames(
+/** Returns the indexes that cover both the rows of a Connect lookup and those that it has lost. */
+function connectIndexes(
   scope: Scope,
   found: readonly { readonly row: NodeService }[],
   service: string,
-): ReadonlySet<string> {
-  const names = new Set(found.map(({ row }) => serviceIndexName(row.Service)));
-  const hasProxy = isInMesh(scope.coveredBy(), service);
-  names.add(hasProxy ? meshDepartureIndexName(service) : meshExtinctionIndex);
+): readonly LastIndex[] {
+  const indexes = Array.from(new Set(found.map(({ row }) => row.Service)), indexOfService);
+  const hasProxy = isInMesh(scope.unwatched("the lookup watches its rows"), service);
+  indexes.push(hasProxy ? meshDepartureIndex(service) : meshExtinctionIndex);
   const isBehindGateways = scope.maxIndex(gatewayLinksIndex) > 0;
-  if (isBehindGateways || !hasProxy) names.add(extinctionIndex);
+  if (isBehindGateways || !hasProxy) indexes.push(extinctionIndex);
   // A wildcard gateway applies or not depending on the service's own instances.
-  if (isBehindGateways) names.add(gatewayLinksIndex).add(serviceIndexName(service));
-  return names;
+  if (isBehindGateways) indexes.push(gatewayLinksIndex, indexOfService(service));
+  return indexes;
 }
 
 /** Finds instances by service address, falling back to the node address. */
@@ -221,7 +227,7 @@ export function deferInstances(scope: Scope): {
 } {
   const all = nodes.scan(scope).clone();
   return {
-    rows: scope.cached("service rows", (recording) => services.all(recording)),
+    rows: scope.cached("service rows", null, (recording) => services.all(recording)),
     join: (rows) => withNodes(all, rows),
   };
 }
@@ -238,8 +244,8 @@ export function nodeServices(scope: Scope, nameOrId: string): NodeServices | nul
 export function findNode(scope: Scope, nameOrId: string): Node | undefined {
   const byName = getNode(scope, nameOrId);
   if (byName !== undefined || nameOrId.length < idPrefixMin) return byName;
-  // Any node may get a matching ID. A name that cannot be part of a UUID is not worth that dependency.
-  const source = /^[\da-f-]+$/iu.test(nameOrId) ? scope : scope.coveredBy();
+  // Any node may get a matching ID.
+  const source = /^[\da-f-]+$/iu.test(nameOrId) ? scope : scope.unwatched("no UUID begins with this name");
   const [only, second] = nodes.scanIndex(source, "byId").withPrefix(foldName(nameOrId));
   return only === undefined || second !== undefined ? undefined : getNode(scope, only[1].Node);
 }

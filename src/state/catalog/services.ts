@@ -65,7 +65,7 @@ export function deleteService(scope: Scope, index: number, node: string, service
   if (existing === undefined) return;
   for (const check of checksOfService(scope, node, existing.ID))
     deleteCheck(scope, index, node, check.CheckID);
-  scope.raiseIndex(checks.spec.name, index);
+  scope.raiseIndex(checks.index, index);
   services.delete(scope, index, rowKey(node, existing.ID));
 
   releaseVirtualIps(scope, index, existing);

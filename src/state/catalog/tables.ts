@@ -18,23 +18,25 @@ import { keySeparator, Table, type Change } from "../store/table.ts";
 import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
 import { countInstance } from "./service-counts.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 export const missingCheckIdText = "index error: object is missing a value for this index";
 
 /** Index of the last time a service lost its last instance. */
-export const extinctionIndex = "service_last_extinction";
+export const extinctionIndex = new LastIndex("service_last_extinction", "scope");
 /** Index of the last time a service lost its last proxy or native instance. */
-export const meshExtinctionIndex = "service_last_mesh_extinction";
-/** Names a service's own index. */
-export const serviceIndexName = (service: string): string => `service.${lowerName(service)}`;
-/** Names the index at which a service lost a proxy or native instance, and kept others. */
-export const meshDepartureIndexName = (service: string): string =>
-  `service_mesh_departure.${lowerName(service)}`;
+export const meshExtinctionIndex = new LastIndex("service_last_mesh_extinction", "scope");
+/** Returns a service's own index. */
+export const indexOfService = (service: string): LastIndex =>
+  new LastIndex(`service.${lowerName(service)}`, "scope");
+/** Returns the index at which a service lost a proxy or native instance, and kept others. */
+export const meshDepartureIndex = (service: string): LastIndex =>
+  new LastIndex(`service_mesh_departure.${lowerName(service)}`, "scope");
 
 /** Topics of joins and summaries. */
 export const catalogTopics = {
   /** The nodes' own checks, which the default namespace stores for all. */
-  nodeChecks: topicAt("partition", nodeChecksIndex),
+  nodeChecks: topicAt("partition", nodeChecksIndex.name),
   /** The list of service names, with their tags and kinds. */
   serviceNames: topic("service-names"),
   /** The list of the services that have a proxy or native instance. */
@@ -108,6 +110,7 @@ export const services: Table<ServiceRow, "byName" | "byTarget" | "byAddress"> = 
 export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
   name: "checks",
   level: "scope",
+  sharedIndex: nodeChecksIndex,
   key: ({ Node, CheckID }) => rowKey(Node, CheckID),
   hasOwners: true,
   groups: {
@@ -120,6 +123,11 @@ export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
     if (after !== undefined) touchOwners(scope, index, after);
   },
 });
+
+export const nodesIndex = nodes.index;
+export const servicesIndex = services.index;
+export const checksIndex = checks.index;
+export const catalogIndexes: readonly LastIndex[] = [nodesIndex, servicesIndex, checksIndex];
 
 /**
  * Key of a service or a check: `folded node NUL folded ID`, then `NUL ID` if the ID is spelled otherwise. The legacy
@@ -252,10 +260,13 @@ export function checksOfService(scope: Scope, node: string, serviceId: string): 
 
 /** Raises the indexes of an instance's service and kind. */
 function touchService(scope: Scope, index: number, { Service, Kind }: NodeService): void {
-  scope.raiseIndex(serviceIndexName(Service), index);
+  scope.raiseIndex(indexOfService(Service), index);
   // Only Consul reads this index. It is never removed, so a tenant could add any number.
   if (scope.namespace === "")
-    scope.raiseIndex(`service_kind.${Kind === "" ? "typical" : lowerName(Kind)}`, index);
+    scope.raiseIndex(
+      new LastIndex(`service_kind.${Kind === "" ? "typical" : lowerName(Kind)}`, "scope"),
+      index,
+    );
   if (Kind !== "") scope.fire(catalogTopics.kind(Kind));
 }
 
@@ -291,7 +302,7 @@ function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
     touchService(scope, index, before.row);
     // A service without instances has no index of its own. Its queries use the extinction index, which is no lower.
     if (!hasInstances(scope, before.row.Service, isOther)) {
-      scope.deleteIndex(serviceIndexName(before.row.Service));
+      scope.deleteIndex(indexOfService(before.row.Service));
       scope.setIndex(extinctionIndex, index);
     }
   }
@@ -306,8 +317,8 @@ function onServiceChange(scope: Scope, change: Change<ServiceRow>): void {
   }
   if (was === undefined) return;
   // The indexes of the remaining rows do not cover a Connect lookup that loses a row.
-  if (isInMesh(scope, was)) return scope.raiseIndex(meshDepartureIndexName(was), index);
-  scope.deleteIndex(meshDepartureIndexName(was));
+  if (isInMesh(scope, was)) return scope.raiseIndex(meshDepartureIndex(was), index);
+  scope.deleteIndex(meshDepartureIndex(was));
   scope.raiseIndex(meshExtinctionIndex, index);
 }
 

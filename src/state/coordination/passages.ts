@@ -59,7 +59,7 @@ export function forgetPassage(scope: Scope, arrival: Arrival): void {
   passages.write(scope).delete(idOf(scope, arrival));
 }
 
-/** Returns the index at which the waiter passed. Adds no dependency, since its contender changes in the same write. */
+/** Returns the index at which the waiter passed. */
 export function passageIndex(scope: Scope, arrival: Arrival): number | undefined {
-  return passages.read(scope.coveredBy()).get(idOf(scope, arrival));
+  return passages.read(scope.unwatched("the contender changes in the same write")).get(idOf(scope, arrival));
 }

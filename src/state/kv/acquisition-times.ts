@@ -15,7 +15,10 @@ export class AcquisitionTimes {
   readonly #changes = new Map<number, ReadonlyMap<string, readonly KeyChange[]>>();
 
   constructor(scope: Scope) {
-    this.#logs = [readKeyHistory(scope), kvMetadataLog.read(scope.coveredBy())];
+    this.#logs = [
+      readKeyHistory(scope),
+      kvMetadataLog.read(scope.unwatched("the key changes in the same write")),
+    ];
   }
 
   /** Follows a held key's writes back. Returns 0 at a gap, which may hide a release. */

@@ -9,10 +9,11 @@ import { topic } from "../store/watch.ts";
 import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
 import { kvs, kvHistoryLog } from "./tables.ts";
 import { pruneLockDelays } from "../sessions/lock-delays.ts";
+import { LastIndex } from "../store/last-index.ts";
 
-/** Name of the index of the changes to the history that no KV write accompanies. */
-export const kvHistoryTable = "kv-history";
-export const kvHistoryTopic = topic(kvHistoryTable);
+/** Index of the changes to the history that no KV write accompanies. */
+export const kvHistoryIndex = new LastIndex("kv-history", "scope");
+export const kvHistoryTopic = topic(kvHistoryIndex.name);
 /** Fires when a change without a time is recorded. */
 export const undatedChangesTopic = topic("kv-history-undated");
 
@@ -158,6 +159,6 @@ function isUndated({ Stamp }: KeyChange): boolean {
 }
 
 function markChanged(scope: Scope, index: number): void {
-  scope.setIndex(kvHistoryTable, index);
+  scope.setIndex(kvHistoryIndex, index);
   scope.fire(kvHistoryTopic);
 }

@@ -10,7 +10,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
-import { addTombstone, deletionFloor, deletionIndex } from "./tombstones.ts";
+import { addTombstone, deletionFloor, deletionIndex, tombstonesIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
 import { keySeparator } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
@@ -51,7 +51,7 @@ export function kvListIndex(scope: Scope, { index }: Pick<KvListing, "index">): 
 
 /** The last index at which any key changed. */
 export function kvMaxIndex(scope: Scope): number {
-  return scope.maxIndex("kvs", "tombstones");
+  return scope.maxIndex(kvs.index, tombstonesIndex);
 }
 
 /** Sets an entry, keeping the lock holder. Returns the stored entry. */

@@ -10,15 +10,17 @@ import { Cell } from "../store/cell.ts";
 import { topic } from "../store/watch.ts";
 import { kvs } from "./tables.ts";
 import { deletedNamesBytesMax } from "../namespaces/table.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 /** Maps deleted keys and prefixes to the index of the deletion. */
 export const tombstones = new Cell("tombstones", "scope", () => new PeakMap());
+export const tombstonesIndex = new LastIndex("tombstones", "scope");
 /** Fires when a deletion leaves a tombstone. A reap does not fire it, or each would schedule the next. */
 export const tombstoneAddedTopic = topic("tombstone-added");
-/** Name of the floor's index. */
-export const deletionFloor = "kvs-deletion-floor";
+/** Lowest index of any listing. */
+export const deletionFloor = new LastIndex("kvs-deletion-floor", "scope");
 /** Fires when the floor rises. That changes the index of every listing, but no listing's content. */
-export const deletionFloorTopic = topic(deletionFloor);
+export const deletionFloorTopic = topic(deletionFloor.name);
 
 /** A reap shortens at most this many tombstones, which takes a few milliseconds. With more, it raises the floor. */
 const shortenedMax = 2048;
@@ -49,7 +51,7 @@ export function addTombstone(scope: Scope, index: number, key: string): void {
   // Consul cannot restore a tombstone with an empty key.
   if (key === "") return raiseFloor(scope, index);
   setTombstone(scope, key, index);
-  scope.setIndex("tombstones", index);
+  scope.setIndex(tombstonesIndex, index);
   scope.fire(tombstoneAddedTopic);
   if (scope.isDefault || tally.read(scope).bytes <= deletedNamesBytesMax(scope)) return;
   tombstones.write(scope).dropThrough(Infinity);
@@ -59,14 +61,15 @@ export function addTombstone(scope: Scope, index: number, key: string): void {
 
 export function tombstoneRestore(scope: Scope, key: string, deletedAt: number): void {
   setTombstone(scope, key, deletedAt);
-  scope.setIndex("tombstones", Math.max(deletedAt, scope.maxIndex("tombstones")));
+  scope.setIndex(tombstonesIndex, Math.max(deletedAt, scope.maxIndex(tombstonesIndex)));
 }
 
 /** Returns the index of the last deletion that affected the listing of a prefix, without the floor; 0 if unknown. */
 export function deletionIndex(scope: Scope, prefix: string): number {
   const rows = kvs.scan(scope, prefix);
-  // A tombstone that matters here comes with a deletion below the prefix.
-  const deletions = tombstones.read(scope.coveredBy());
+  const deletions = tombstones.read(
+    scope.unwatched("a relevant tombstone comes with a deletion below the prefix"),
+  );
   let index = deletions.peak(prefix);
   if (index === 0 || rows.withPrefix(prefix).next().done !== true) return index;
   // The last keys may have been deleted with a parent folder. Keys that exist are newer than any such deletion.

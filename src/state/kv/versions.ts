@@ -5,7 +5,7 @@
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/structs/kv-history.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
-import { kvHistoryTable, noStamp, readKeyHistory } from "./history.ts";
+import { kvHistoryIndex, noStamp, readKeyHistory } from "./history.ts";
 import { byteLimitedRules, listedVersionsMax } from "./history-log.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
@@ -20,7 +20,7 @@ export function kvVersions(
   const changes = changesOf(scope, (other) => other === key).get(key) ?? [];
   const countMax = Math.max(1, listedVersionsMax(readKeyHistory(scope).limits.ruleOf(key)));
   const value = versionsOf(entry, changes).slice(0, countMax);
-  return { index: Math.max(index, scope.maxIndex(kvHistoryTable)), value };
+  return { index: Math.max(index, scope.maxIndex(kvHistoryIndex)), value };
 }
 
 export interface DeletedKeysQuery {
@@ -63,7 +63,7 @@ export function kvDeletedKeys(
     .slice(0, limit)
     .flatMap((key) => deletedKeyOf(byKey.get(key) ?? []) ?? []);
   const value = { keys, total, hasMore: page.length > limit };
-  return { index: Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryTable)), value };
+  return { index: Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryIndex)), value };
 }
 
 /** Returns the newest entry of a deleted key that was ever visible, as it was when it was deleted. */

@@ -20,10 +20,11 @@ import { Table } from "../store/table.ts";
 import { gatewayKind, storeConfigLink, type ConfigLink } from "./virtual-ips.ts";
 import { recordConfigChange } from "../activity/record.ts";
 import { globalEntryChange } from "./global-entries.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
-const namespaceIndex = "namespace-config-entries";
+const namespaceIndex = new LastIndex("namespace-config-entries", "scope");
 
 export const configEntries = new Table<StoredConfigEntry, "byTarget" | "byNamespace" | "byKind">({
   name: "config-entries",
@@ -131,7 +132,7 @@ export function entryRows(scope: Scope, kind: string): readonly StoredConfigEntr
   if (kind === "") return configEntries.all(scope);
   return configEntries
     .all(scope, configKey(kind, ""))
-    .concat(configEntries.list(scope.coveredBy(), "byKind", kind));
+    .concat(configEntries.list(scope.unwatched("the scan above watches the whole table"), "byKind", kind));
 }
 
 /** Like `entryRows`, for the scope's namespace. Outside the default one it depends on that namespace alone. */

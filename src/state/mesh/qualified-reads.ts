@@ -2,6 +2,7 @@
 import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { namespaces, namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
+import { servicesIndex, catalogIndexes } from "../catalog/tables.ts";
 
 /** Returns the scope of a qualified name, within the same peer. */
 export function scopeOfName(scope: Scope, qualified: string): Scope {
@@ -23,17 +24,13 @@ export function namesEverywhere(scope: Scope, list: (scope: Scope) => Iterable<s
 /** Returns the query index of `namesEverywhere` over services. */
 export function servicesIndexEverywhere(scope: Scope): number {
   return namespaceScopes(scope).reduce(
-    (max, one) => Math.max(max, one.maxIndex("services")),
+    (max, one) => Math.max(max, one.maxIndex(servicesIndex)),
     namespaces.lastIndex(scope),
   );
 }
 
 /** Returns the last index of some tables in the namespaces of the names. */
-export function indexOfNames(
-  scope: Scope,
-  names: readonly string[],
-  tables: readonly string[] = ["nodes", "services", "checks"],
-): number {
+export function indexOfNames(scope: Scope, names: readonly string[], tables = catalogIndexes): number {
   return [...new Set(names.map(namespacePart))].reduce(
     (max, one) => Math.max(max, scope.in(one).maxIndex(...tables)),
     0,

@@ -30,6 +30,7 @@ import { keySeparator, Table } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata } from "../cluster/system-metadata.ts";
 import { locate } from "./qualified-reads.ts";
+import { LastIndex } from "../store/last-index.ts";
 
 const firstAddress = 240 * 2 ** 24;
 /** Offset at which the range is exhausted. */
@@ -47,11 +48,11 @@ export const namingKinds: readonly string[] = Object.keys({
 } satisfies Record<KindWith<{ holdsVirtualIp: true }>, true>);
 export const gatewayKind = "terminating-gateway";
 
-const importedIndex = "service-virtual-ips.imported";
-/** Index of the last change of a gateway's linked services, under Consul's table name. */
-export const gatewayLinksIndex = "gateway-services";
+const importedIndex = new LastIndex("service-virtual-ips.imported", "cluster");
+/** Index of the last change of a gateway's linked services, under Consul's table name. A peer's stays 0. */
+export const gatewayLinksIndex = new LastIndex("gateway-services", "partition");
 /** Fires at such a change. */
-export const gatewayLinksTopic = topicAt("cluster", gatewayLinksIndex);
+export const gatewayLinksTopic = topicAt("cluster", gatewayLinksIndex.name);
 
 /** All scopes share one pool. The owner of a row is its peer, or "". */
 export const virtualIps = new Table<ServiceVirtualIp>({
@@ -189,7 +190,7 @@ export function importedWithVirtualIp(scope: Scope): {
     .flatMap(({ Service: { Peer, ServiceName } }) =>
       Peer === "" ? [] : [{ peer: Peer, name: joinName(ServiceName) }],
     );
-  return { index: scope.cluster.maxIndex(importedIndex), services };
+  return { index: scope.maxIndex(importedIndex), services };
 }
 
 /** Returns an error if the service needs a virtual IP and the range is exhausted. */

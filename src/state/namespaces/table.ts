@@ -9,8 +9,8 @@ import { namespacesIndex } from "../store/shared-rows.ts";
 import { Table } from "../store/table.ts";
 
 export const namespaces = new Table<Namespace, "deleted">({
-  name: namespacesIndex,
-  level: "cluster",
+  name: namespacesIndex.name,
+  level: namespacesIndex.level,
   key: ({ Name }) => Name,
   groups: { deleted: ({ DeletedAt }) => (DeletedAt === 0 ? undefined : "") },
   record: { type: namespaceRecordType, codec: Namespace, indexOf: ({ ModifyIndex }) => ModifyIndex },

@@ -27,6 +27,23 @@ export interface CachedRead<T> {
   compute(dependencies: WatchSet, earlier: Earlier<T> | undefined): T;
 }
 
+/** Derives a key that differs for all different arguments. The order of an object's members does not matter. */
+export function readKey(method: string, args: unknown): string {
+  return `${method}\0${argumentKey(args)}`;
+}
+
+function argumentKey(value: unknown): string {
+  if (typeof value === "string") return `${value.length}"${value}`;
+  assert(typeof value !== "function", "the arguments of a cached read are data");
+  if (typeof value !== "object" || value === null) return String(value);
+  if (Array.isArray(value)) return `[${value.map(argumentKey).join(",")}]`;
+  assert(!(Symbol.iterator in value), "the collections among the arguments are arrays");
+  let key = "{";
+  for (const name of Object.keys(value).sort())
+    key += `${argumentKey(name)}${argumentKey(Reflect.get(value, name))},`;
+  return `${key}}`;
+}
+
 interface Entry {
   readonly value: unknown;
   readonly dependencies: WatchSet;

@@ -5,18 +5,19 @@
  * of the level `cluster`, such as config entries and virtual IPs, look the same from every scope.
  *
  * A recording scope adds everything that is read through it to a `WatchSet`. A read therefore cannot miss a wake-up,
- * unless it claims with `coveredBy` that other topics cover it.
+ * unless it claims with `coveredBy` that other topics cover it, or gives `unwatched` a reason.
  */
 import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { ChangeLog, RowChange, Commit } from "./change-log.ts";
-import type { Earlier } from "./read-cache.ts";
-import { commitsIn, nodeChecksIndex, namespacesIndex, privateIndex } from "./shared-rows.ts";
+import { type Earlier, readKey } from "./read-cache.ts";
+import { commitsIn, namespacesIndex } from "./shared-rows.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage } from "./storage.ts";
 import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic, namespaceMark } from "./watch.ts";
+import type { LastIndex } from "./last-index.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */
 const lastIndexes = slot("scope", () => new OrderedMap<number>());
@@ -120,13 +121,17 @@ export class Scope implements ScopeName {
 
   /**
    * Records the topics, and returns this scope without recording. The caller asserts that one of them fires whenever a
-   * read through the result would change. This keeps the dependencies of a large join small. Without topics, it asserts
-   * that such a change need not wake the reader.
+   * read through the result would change. This keeps the dependencies of a large join small.
    */
-  coveredBy(...topics: readonly WatchTopic[]): Scope {
+  coveredBy(...topics: readonly [WatchTopic, ...WatchTopic[]]): Scope {
     if (this.#watch === undefined) return this;
     for (const topic of topics) this.dependOn(topic);
     return new Scope(this.#storage, this);
+  }
+
+  /** Returns this scope without recording. The reason says why a change need not wake the reader. */
+  unwatched(_reason: string): Scope {
+    return this.#watch === undefined ? this : new Scope(this.#storage, this);
   }
 
   get isRecording(): boolean {
@@ -153,16 +158,23 @@ export class Scope implements ScopeName {
   }
 
   /**
-   * Returns the retained result of a read, or computes it. `key` must cover all arguments of `read`. The read's
-   * dependencies are recorded on a hit too.
+   * Returns the retained result of a read, or computes it. `method` names the read, which takes all that varies from
+   * `args`. The read's dependencies are recorded on a hit too.
    */
-  cached<T>(key: string, read: (scope: Scope) => T): T {
-    return this.#retain(key, read, { isIncremental: false });
+  cached<const Args, T>(method: string, args: Args, read: (scope: Scope, args: Args) => T): T {
+    return this.#retain(readKey(method, args), (scope) => read(scope, args), { isIncremental: false });
   }
 
   /** Like `cached`, and passes `read` its outdated result if the change log covers this scope. */
-  incremental<T>(key: string, read: (scope: Scope, earlier?: Earlier<T>) => T): T {
-    return this.#retain(key, read, { isIncremental: this.peerName === "" });
+  incremental<const Args, T>(
+    method: string,
+    args: Args,
+    read: (scope: Scope, args: Args, earlier?: Earlier<T>) => T,
+  ): T {
+    const isIncremental = this.peerName === "";
+    return this.#retain<T>(readKey(method, args), (scope, earlier) => read(scope, args, earlier), {
+      isIncremental,
+    });
   }
 
   #retain<T>(
@@ -205,24 +217,24 @@ export class Scope implements ScopeName {
     return { start: (key, ...delay) => lockDelays.start(qualifiedId(this.namespace, key), ...delay) };
   }
 
-  /** Returns the highest of the named last indexes; 0 if none was written. An index wakes no blocking query. */
-  maxIndex(...names: readonly string[]): number {
-    const indexes = this.#storage.read(this.#localId, lastIndexes);
+  /** Returns the highest of the last indexes; 0 if none was written. An index wakes no blocking query. */
+  maxIndex(...indexes: readonly LastIndex[]): number {
     let max = 0;
-    for (const name of names) {
-      this.#watch?.index(this.#prefix + name);
-      const own = indexes.get(this.#peerPrefix + name);
-      max = Math.max(max, own ?? 0, this.isDefault ? 0 : this.#sharedIndex(name, own));
-    }
+    for (const one of indexes) max = Math.max(max, this.owning(one.level).#readIndex(one));
     return max;
   }
 
-  /** Returns the index of the shared rows that a namespace's read of `name` includes. */
-  #sharedIndex(name: string, own: number | undefined): number {
+  #readIndex({ name, shared }: LastIndex): number {
+    this.#watch?.index(this.#prefix + name);
+    const own = this.#storedIndex(name);
+    if (this.isDefault) return own;
     // Keeps the index from going back when a namespace is removed.
-    const floor = this.#storage.namespaces.has(this.#localId) ? 0 : this.cluster.maxIndex(namespacesIndex);
-    if (name === "checks") return Math.max(floor, this.partition.maxIndex(nodeChecksIndex));
-    return own !== undefined || privateIndex.test(name) ? floor : this.partition.maxIndex(name);
+    const floor = this.#storage.namespaces.has(this.#localId) ? 0 : this.maxIndex(namespacesIndex);
+    return Math.max(own, floor, shared === undefined ? 0 : this.maxIndex(shared));
+  }
+
+  #storedIndex(name: string): number {
+    return this.#storage.read(this.#localId, lastIndexes).get(this.#peerPrefix + name) ?? 0;
   }
 
   /** Lists the last indexes of the namespace, with those of its peers, by name. */
@@ -230,24 +242,24 @@ export class Scope implements ScopeName {
     return this.#storage.read(this.#localId, lastIndexes).entries();
   }
 
-  setIndex(name: string, index: number): void {
-    this.#storage.write(this.#localId, lastIndexes).set(this.#peerPrefix + name, index);
-    this.#storage.pending?.indexes.push(this.#prefix + name);
+  setIndex({ name, level }: LastIndex, index: number): void {
+    const owner = this.owning(level);
+    this.#storage.write(owner.#localId, lastIndexes).set(owner.#peerPrefix + name, index);
+    this.#storage.pending?.indexes.push(owner.#prefix + name);
     if (index > this.#storage.index) this.#storage.index = index;
   }
 
   /** Never lowers an index, since a snapshot restores rows in key order. */
-  raiseIndex(name: string, index: number): void {
+  raiseIndex(last: LastIndex, index: number): void {
     // The first write of a command needs no lookup.
-    const isHigher =
-      index > this.#storage.index ||
-      index > (this.#storage.read(this.#localId, lastIndexes).get(this.#peerPrefix + name) ?? 0);
-    if (isHigher) this.setIndex(name, index);
+    if (index > this.#storage.index || index > this.owning(last.level).#storedIndex(last.name))
+      this.setIndex(last, index);
   }
 
-  deleteIndex(name: string): void {
-    this.#storage.write(this.#localId, lastIndexes).delete(this.#peerPrefix + name);
-    this.#storage.pending?.indexes.push(this.#prefix + name);
+  deleteIndex({ name, level }: LastIndex): void {
+    const owner = this.owning(level);
+    this.#storage.write(owner.#localId, lastIndexes).delete(owner.#peerPrefix + name);
+    this.#storage.pending?.indexes.push(owner.#prefix + name);
   }
 
   /** Returns a slot's data without recording. Only `Table` and `Cell` call it, on the owning scope. */

@@ -1,13 +1,11 @@
 /** The rows and indexes of the default namespace that every namespace sees: nodes, and their own checks. */
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Commit, RowChange } from "./change-log.ts";
+import { LastIndex } from "./last-index.ts";
 
 /** Last index of the nodes' own checks. Raised only while a second namespace exists. */
-export const nodeChecksIndex = "node-checks";
-export const namespacesIndex = "namespaces";
-
-/** Last indexes that are never read from the default namespace, where they would reveal its activity. */
-export const privateIndex = /^(?:kvs?\b|tombstones$|sessions$|contenders$|services$|checks$|service[._])/u;
+export const nodeChecksIndex = new LastIndex("node-checks", "partition");
+export const namespacesIndex = new LastIndex("namespaces", "cluster");
 
 /** Ends the key of a node's check in a namespace's changes, where a service's check may have the same ID. */
 export const sharedCheckSuffix = "\u0000\ud800";

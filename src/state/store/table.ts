@@ -21,6 +21,7 @@ import type { RowChange } from "./change-log.ts";
 import type { Scope } from "./scope.ts";
 import { slot, type Level, type Slot } from "./slot.ts";
 import { topic, type WatchTopic, topicAt } from "./watch.ts";
+import { LastIndex } from "./last-index.ts";
 
 /** Separates the parts of a compound key. Folded names never contain it. */
 export const keySeparator = "\u0000";
@@ -46,6 +47,8 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly unique?: Readonly<Record<Unique, (row: Row) => string | undefined>>;
   /** Consul keeps no last index for this table, and snapshots must not have one. */
   readonly hasNoLastIndex?: true;
+  /** See `LastIndex.shared`. */
+  readonly sharedIndex?: LastIndex;
   /** Readers depend on keys and key prefixes instead of topics. Only for the table that logs `kvs` changes. */
   readonly isWatchedByPrefix?: true;
   /** Size of a row, for `Table.bytes`. An amendment must not change it. */
@@ -94,6 +97,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   readonly spec: TableSpec<Row, Group, Unique>;
   /** Fires when any row changes. */
   readonly topic: WatchTopic;
+  readonly index: LastIndex;
   readonly #secondary: ReadonlyMap<string, Secondary<Row>>;
   readonly #secondaryList: readonly Secondary<Row>[];
   readonly #slot: Slot<TableData<Row>>;
@@ -101,6 +105,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   constructor(spec: TableSpec<Row, Group, Unique>) {
     this.spec = spec;
     this.topic = topicAt(spec.level, spec.name);
+    this.index = new LastIndex(spec.name, spec.level, spec.sharedIndex);
     const declared = Object.entries<Secondary<Row>["valuesOf"]>({ ...spec.groups, ...spec.unique });
     this.#secondary = new Map(
       declared.map(([name, valuesOf], position) => [
@@ -139,7 +144,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   /** Returns the log index of the last write. */
   lastIndex(scope: Scope): number {
-    return scope.owning(this.spec.level).maxIndex(this.spec.name);
+    return scope.maxIndex(this.index);
   }
 
   get(scope: Scope, key: string): Row | undefined {
@@ -257,7 +262,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   /** Raises the last index and fires the table's topic without a changed row, where Consul does. */
   touch(scope: Scope, index: number): void {
     const owner = scope.owning(this.spec.level);
-    if (this.spec.hasNoLastIndex !== true) owner.raiseIndex(this.spec.name, index);
+    if (this.spec.hasNoLastIndex !== true) owner.raiseIndex(this.index, index);
     if (this.spec.isWatchedByPrefix !== true) owner.fire(this.topic);
   }
 

@@ -8,7 +8,7 @@ import type { ByteString } from "../../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../../lib/go/quote.ts";
 import { authorOf } from "../../../state/acl/author.ts";
 import { historyLimitsKey, historyLimitsProblem } from "../../../state/kv/history-limits.ts";
-import { kvHistoryTable, readKeyHistory } from "../../../state/kv/history.ts";
+import { kvHistoryIndex, readKeyHistory } from "../../../state/kv/history.ts";
 import { kvDeletedKeys, kvVersions } from "../../../state/kv/versions.ts";
 import { kvGet } from "../../../state/kv/kv.ts";
 import { featureLevels } from "../../../wire/gossip/agent-tags.ts";
@@ -85,7 +85,9 @@ async function deleted(
     const isVisible = (key: string): boolean => {
       if (mayReadAll || (mayReadSome && permits(authorizer, keyRead, key))) return true;
       // Reports the first deleted key that is hidden, and looks up no others.
-      isFiltered ||= !kvs.has(scope.coveredBy(), key) && aclFilter.row(key, () => false) === undefined;
+      isFiltered ||=
+        !kvs.has(scope.unwatched("the listing watches the prefix"), key) &&
+        aclFilter.row(key, () => false) === undefined;
       return false;
     };
     return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
@@ -141,7 +143,7 @@ const readLimits = endpoint({
   method: methods.kvsHistoryLimits,
   handle: async (server, request, caller) => {
     const { value: Limits, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      return { index: scope.maxIndex(kvHistoryTable), value: readKeyHistory(scope).limits.toStruct() };
+      return { index: scope.maxIndex(kvHistoryIndex), value: readKeyHistory(scope).limits.toStruct() };
     });
     return { Limits, ...meta };
   },

@@ -115,7 +115,7 @@ function belowRead<T>(
   find: (scope: Scope) => SlicedResult<PrefixResult<T>>,
 ): Read<readonly T[]> {
   return (scope) => {
-    const tablesIndex = kvMaxIndex(scope.coveredBy());
+    const tablesIndex = kvMaxIndex(scope.unwatched("most results do not report this index"));
     const floor = scope.maxIndex(deletionFloor);
     // The walk may begin after this function has returned.
     scope.dependOnPrefix(prefix);
@@ -150,7 +150,7 @@ const listEntries = endpoint({
   handle: async (server, request, caller) => {
     const { Key } = request;
     const read = belowRead(Key, (scope) =>
-      scope.cached(`KVS.List\0${Key}`, (scope) => {
+      scope.cached(kvsList.name, Key, (scope, Key) => {
         scope.dependOnPrefix(Key);
         return new SlicedResult(server.clock, entriesBelow(scope, Key));
       }),
@@ -177,9 +177,9 @@ const listKeys = endpoint({
     let aclFilter = new AclFilter(caller);
     const read = belowRead(prefix, (scope) =>
       caller.authorizer.isUnlimited
-        ? scope.cached(`KVS.ListKeys\0${separator.length}\0${separator}${prefix}`, (scope) => {
-            scope.dependOnPrefix(prefix);
-            return new SlicedResult(clock, keysBelow(scope, request, undefined));
+        ? scope.cached(kvsListKeys.name, { Prefix: prefix, Seperator: separator }, (scope, args) => {
+            scope.dependOnPrefix(args.Prefix);
+            return new SlicedResult(clock, keysBelow(scope, args, undefined));
           })
         : new SlicedResult(clock, keysBelow(scope, request, (aclFilter = new AclFilter(caller)))),
     );

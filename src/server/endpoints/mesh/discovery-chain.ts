@@ -41,10 +41,16 @@ const get = endpoint({
       after: [wanted.datacenter, wanted.overrides],
     });
     const read = (scope: Scope): ReadResult<CompiledDiscoveryChain> => {
-      requireStoredRead(caller.authorizer, entriesOf(scope.coveredBy()), { service, kinds });
+      requireStoredRead(caller.authorizer, entriesOf(scope.unwatched("the chain watches its entries")), {
+        service,
+        kinds,
+      });
       return {
         value: discoveryChain(scope, wanted),
-        index: Math.max(configEntriesIndex(scope), virtualIpsIndex(scope.coveredBy(), service)),
+        index: Math.max(
+          configEntriesIndex(scope),
+          virtualIpsIndex(scope.unwatched("the chain watches its addresses"), service),
+        ),
       };
     };
     const steady = withStableIndex(read, (chain) => CompiledDiscoveryChain.json(chain));

@@ -9,7 +9,6 @@ import { endpoint, type AnyEndpoint } from "../../context.ts";
 import { gatewaysOfService, servicesOfGateway } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { instancesNamed, mayReadAnyInstance } from "../../mesh/instances.ts";
-import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { mayReadNamed, permits } from "../../../acl/declared-checks.ts";
 import { nodeRead } from "../../../wire/acl/row-checks.ts";
@@ -57,7 +56,7 @@ const gatewayServiceDump = endpoint({
 
 /** A service without instances has a row too. */
 function instancesBehind(scope: Scope, gateway: string): ReadResult<readonly ServiceInfo[]> {
-  return scope.cached(`behind gateway ${foldName(gateway)}`, (recording) => {
+  return scope.cached("behind gateway", gateway, (recording, gateway) => {
     const { index, value: rows } = servicesOfGateway(recording, gateway);
     const value = rows.flatMap((GatewayService): readonly ServiceInfo[] => {
       const found = instancesNamed(recording, joinName(GatewayService.Service));

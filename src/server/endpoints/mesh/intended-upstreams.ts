@@ -35,12 +35,11 @@ async function upstreams(
   if (authority === undefined) throw new RpcError(codes.connectOff.text);
   if (name === "") throw new RpcError("Must provide a service name");
   const isAllowedByDefault = allowsUnmatched(server.settings, access);
-  const key = `upstreams ${JSON.stringify([name, toDestinations])}`;
+  const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
   // Cached for all instances of a service. The index is that of the computation, so they block until the next change.
   const read = (scope: Scope): ReadResult<readonly string[]> =>
-    scope.cached(key, (scope) => {
-      const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
-      const unrecorded = scope.coveredBy();
+    scope.cached("upstreams", requested, (scope, requested) => {
+      const unrecorded = scope.unwatched("only changed content wakes the reader");
       return {
         value: intendedServices(scope, requested).map((one) => one.name),
         index: Math.max(

@@ -150,7 +150,7 @@ const match = endpoint({
     for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
     const read = withStableIndex(
       (scope) => ({
-        index: matchIndex(scope.coveredBy(), side),
+        index: matchIndex(scope.unwatched("only changed content wakes the reader"), side),
         value: names.map((name) =>
           matchIntentions(scope, { side, name }).filter(
             (one) =>

@@ -21,7 +21,7 @@ import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { isReplaced } from "../../../state/kv/history.ts";
 import { kvHistoryLog } from "../../../state/kv/tables.ts";
-import { kvHistoryTable } from "../../../state/kv/history.ts";
+import { kvHistoryIndex } from "../../../state/kv/history.ts";
 
 /** Rows filtered and characters rendered before yielding to the event loop. */
 const rowsInOneGo = 500;
@@ -124,7 +124,7 @@ export function incarnationOf(scope: Scope): string {
 /** Neither a purge of the key history nor the removal of a namespace appears in the change log. */
 function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
   return (
-    `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryTable)}/` +
+    `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryIndex)}/` +
     topics.map(({ text }) => `${text.length} ${text}`).join("")
   );
 }

@@ -70,12 +70,10 @@ export function exportedServices(
   scope: Scope,
   { peer, datacenter }: { readonly peer: string; readonly datacenter: string },
 ): ReadResult<readonly ExportedService[]> {
-  const key = `exported services ${JSON.stringify([foldName(peer), datacenter])}`;
-  return scope.cached(key, (recording) => {
+  return scope.cached("exported services", { peer, datacenter }, (recording, { peer, datacenter }) => {
     const hasMesh = readCaConfig(recording) !== undefined;
     const inMesh = hasMesh ? meshNames(recording) : new Set();
-    // `meshNames` depends on all config entries, which covers the chains.
-    const chains = recording.coveredBy();
+    const chains = recording.unwatched("meshNames watches all config entries");
     const value = [...exportedNames(recording, peer)]
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((name) => {
@@ -132,7 +130,7 @@ function allNames(scope: Scope, wildcard: string): readonly string[] {
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
 function meshNames(scope: Scope): ReadonlySet<string> {
-  return scope.cached("mesh names", (recording) => {
+  return scope.cached("mesh names", null, (recording) => {
     const byEntries = routingKinds.flatMap((kind) => readEntriesOf(recording, kind).map(({ Name }) => Name));
     const behindGateways = allGatewayServices(recording)
       .value.filter(({ GatewayKind }) => GatewayKind === "terminating-gateway")

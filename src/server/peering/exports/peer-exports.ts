@@ -177,7 +177,7 @@ function meshGateways(scope: Scope): {
   readonly gateways: readonly CheckServiceNode[];
   readonly trustDomain: string;
 } {
-  return scope.cached("exported mesh gateways", (recording) => ({
+  return scope.cached("exported mesh gateways", null, (recording) => ({
     gateways: serviceDump(recording, { kind: "mesh-gateway" }),
     trustDomain: trustDomainOf(readCaConfig(recording)?.ClusterID ?? ""),
   }));
