@@ -22,14 +22,13 @@ export function enforce<Subject>(authorizer: Authorizer, checks: Checks<Subject>
 
 function passes<Subject>(
   authorizer: Authorizer,
-  { permission, on, when, extent = "name" }: Check<Subject>,
+  { permission, on, when, extent }: Check<Subject>,
   subject: Subject,
 ): boolean {
   if (when?.(subject) === false) return true;
   const name = on?.(subject) ?? "";
+  if (extent === undefined) return authorizer.may(permission, name);
   switch (extent) {
-    case "name":
-      return authorizer.may(permission, name);
     case "qualified":
       return mayOn(authorizer, permission, name);
     case "prefix":

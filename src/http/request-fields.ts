@@ -4,7 +4,7 @@ import { displayText } from "../lib/bytes/byte-string.ts";
 import { parseDuration } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { parseGoBool } from "../lib/go/bool.ts";
-import type { Parameter } from "../wire/api/operation.ts";
+import type { Parameter, Parameters } from "../wire/api/operation.ts";
 import type { Fields, PathVariables, RpcBinding } from "../wire/api/rpc-binding.ts";
 import type { Entry } from "../wire/api/table.ts";
 import type { Codec, JsonValue } from "../wire/schema/codec.ts";
@@ -20,21 +20,29 @@ export function declaredFields(
   { request: inputs = {}, missing }: RpcBinding,
 ): (request: RoutedRequest) => Promise<Fields> {
   const variablesOf = variableParser(path);
+  const readers = Object.entries(inputs).map(([name, input]) => ({ name, read: inputReader(input, query) }));
+  const spreadsBody = codec !== undefined && !Object.values(inputs).includes("body");
   return async (request) => {
     const variables = variablesOf(request);
     if (missing !== undefined && Object.values(variables).includes("")) throw new HttpError(400, missing);
     const body =
       codec === undefined ? {} : decodeStrictly(codec as Codec<Fields>, parseJson(await request.body()));
-    const valueOf = (input: (typeof inputs)[string]): unknown => {
-      if (typeof input === "function") return input(variables);
-      if (input === "body") return body;
-      if (input.startsWith("{")) return variables[input.slice(1, -1)];
-      const name = input.slice(1);
-      return parameterValue(request.query, name, must(query[name], "an input names a declared parameter"));
-    };
-    const fields = Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, valueOf(input)]));
-    return Object.values(inputs).includes("body") ? fields : { ...body, ...fields };
+    const fields: Record<string, unknown> = spreadsBody ? { ...body } : {};
+    for (const { name, read } of readers) fields[name] = read(variables, request, body);
+    return fields;
   };
+}
+
+function inputReader(
+  input: string | ((path: PathVariables) => unknown),
+  parameters: Parameters,
+): (variables: PathVariables, request: RoutedRequest, body: Fields) => unknown {
+  if (typeof input === "function") return input;
+  if (input === "body") return (_variables, _request, body) => body;
+  const name = input.replaceAll(/[?{}]/gu, "");
+  if (input.startsWith("{")) return (variables) => variables[name];
+  const parameter = must(parameters[name], "an input names a declared parameter");
+  return (_variables, { query }) => parameterValue(query, name, parameter);
 }
 
 /** The last variable may contain slashes. If the path does not match, every variable is "". */
@@ -47,7 +55,9 @@ function variableParser(path: string): (request: RoutedRequest) => PathVariables
   const pattern = new RegExp(`^${source}$`, "su");
   return (request) => {
     const found = pattern.exec(pathSuffix(request));
-    return Object.fromEntries(names.map((name, at) => [name, found?.[at + 1] ?? ""]));
+    const variables: Record<string, string> = {};
+    names.forEach((name, at) => (variables[name] = found?.[at + 1] ?? ""));
+    return variables;
   };
 }
 

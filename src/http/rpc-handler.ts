@@ -21,10 +21,14 @@ export type Parser<Parsed> = (request: RoutedRequest, context: HttpContext) => P
 export function rpcHandler(entry: Entry, rpc: RpcBinding, parser?: Parser<Fields>): Route["handle"] {
   const parse = parser ?? declaredFields(entry, rpc);
   const selectors = Object.values(entry.operation.query ?? {}).flatMap((one) => listSelectors.get(one) ?? []);
+  let hasCommonFields: boolean | undefined;
   return async (request, context) => {
     const args = { ...rpc.method.request.zero };
     const common = commonFields(entry, request, context);
-    for (const name in common) if (name in args) args[name] = common[name];
+    // One copy is much faster than a store for each field.
+    hasCommonFields ??= Object.keys(common).every((name) => name in args);
+    if (hasCommonFields) Object.assign(args, common);
+    else for (const name in common) if (name in args) args[name] = common[name];
     for (const select of selectors) Object.assign(args, select(request, context));
     Object.assign(args, await parse(request, context));
     const result = await send(request, context, { rpc, args }).catch((error: unknown) => {

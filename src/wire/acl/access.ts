@@ -3,18 +3,18 @@ import type { FieldOf } from "../schema/codec.ts";
 import type { Permission } from "./permission.ts";
 
 /**
- * The names that a permission must cover: the given one, which may be `qualified` by a namespace; all with that
+ * The names that a permission must cover: the given one, `qualified` by a namespace; all with that
  * `prefix`; `some` name of the request's namespace; or some name `anywhere`.
  */
-export type Extent = "name" | "qualified" | "prefix" | "some" | "anywhere";
+export type Extent = "qualified" | "prefix" | "some" | "anywhere";
 
 /** A permission that a request, a row or a name needs. */
 export interface Check<Subject> {
   readonly permission: Permission;
   /** Returns the resource's name. Absent for unnamed resources, such as `operator`. */
   readonly on?: (subject: Subject) => string;
-  /** Default: `name`. */
-  readonly extent?: Extent;
+  /** Default: that one name. */
+  readonly extent?: Extent | undefined;
   /** Default: always. */
   readonly when?: (subject: Subject) => boolean;
 }

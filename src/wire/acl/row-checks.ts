@@ -3,7 +3,7 @@ import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { Checks, Extent, Access } from "./access.ts";
 import type { Permission } from "./permission.ts";
 
-function onName(permission: Permission, extent: Extent = "name"): Checks<string> {
+function onName(permission: Permission, extent?: Extent): Checks<string> {
   return [{ permission, on: (name) => name, extent }];
 }
 
