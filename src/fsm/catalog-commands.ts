@@ -29,7 +29,6 @@ import { deleteCheck } from "../state/catalog/checks.ts";
 import { deleteService } from "../state/catalog/services.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
-import { withActivity } from "../state/activity/record.ts";
 import { stampMember, type Stamped } from "../wire/structs/activity/records.ts";
 import { recordLogUse } from "../state/cluster/log-use.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
@@ -67,7 +66,9 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   apply: (store, index, logged) => {
     if (logged.IsMaintenance === true) recordLogUse(store, index, "quota-exemption");
     const request = admit(store, logged);
-    return withActivity(store, logged.Stamp, () => register(store.peer(request.PeerName), index, request));
+    return store.withStamp({ stamp: logged.Stamp ?? null }, () =>
+      register(store.peer(request.PeerName), index, request),
+    );
   },
 };
 /** Removes a service, a check or, if neither is named, the node. */
@@ -79,7 +80,7 @@ export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | un
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0)
       return new Refusal(codes.missingService.text);
-    withActivity(store, Stamp, () => {
+    store.withStamp({ stamp: Stamp ?? null }, () => {
       if (ServiceID !== "") deleteService(rows, index, node, ServiceID);
       else if (CheckID !== "") deleteCheck(rows, index, node, CheckID);
       else deleteNode(rows, index, node);

@@ -25,7 +25,6 @@ import { commandType, encodedCommand, lazyCommand, type AnyCommand } from "./com
 import { graphProblem } from "./config-graph.ts";
 import { entryChangeOf } from "./intention-changes.ts";
 import { encodeCommand, proposeEncoded, type CommandOrigin } from "./propose.ts";
-import { withActivity } from "../state/activity/record.ts";
 
 /**
  * Applies intention commands. Consul before 1.9 stored legacy intentions outside config entries, until a newer leader
@@ -80,7 +79,7 @@ function checkGraph(
 
 function applyConfigEntry(scope: Scope, index: number, body: Uint8Array): boolean | Refusal {
   const given = new StoredConfigEntry(body);
-  return withActivity(scope, given.stamp, () => applyOperation(scope, index, given));
+  return scope.withStamp({ stamp: given.stamp ?? null }, () => applyOperation(scope, index, given));
 }
 
 /** Returns false if a check-and-set does not match. */

@@ -1,7 +1,7 @@
 /** Raft commands 2 (KV) and 5 (tombstones), and their snapshot records. Source: protocol reference, FSM section 3. */
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { kvDelete, kvDeleteCas, kvDeleteTree, kvLock, kvSet, kvSetCas, kvUnlock } from "../state/kv/kv.ts";
-import { beginStamp, endStamp } from "../state/kv/history.ts";
+import { recordingKeys } from "../state/kv/history.ts";
 import { kvReap, tombstoneRestore, tombstones } from "../state/kv/tombstones.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
 import { Refusal } from "../state/store/refusal.ts";
@@ -13,9 +13,7 @@ import { commandType, restoreRecord, snapshotRecord, type Command, type Snapshot
 import { kvs } from "../state/kv/tables.ts";
 
 function applyStamped(store: StateStore, index: number, request: KVSRequest): number | false | Refusal {
-  beginStamp(store, index, request.Stamp);
-  const outcome = applyKv(store, index, request);
-  endStamp(store);
+  const outcome = recordingKeys(store, { index, stamp: request.Stamp }, () => applyKv(store, index, request));
   if (outcome !== true) return outcome;
   const { Idempotency } = request;
   if (Idempotency !== null)

@@ -1,5 +1,5 @@
 /** Log command 3. Source: protocol reference, FSM section 3. */
-import { beginStamp, endStamp } from "../state/kv/history.ts";
+import { recordingKeys } from "../state/kv/history.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { sessionCreate, sessionDestroy } from "../state/sessions/session.ts";
 import type { StateStore } from "../state/store/store.ts";
@@ -13,9 +13,9 @@ function apply(store: StateStore, index: number, request: SessionRequest): strin
       return made instanceof Refusal ? made : made.ID;
     }
     case "destroy":
-      beginStamp(store, index, request.Stamp);
-      sessionDestroy(store, index, request.Session.ID);
-      endStamp(store);
+      recordingKeys(store, { index, stamp: request.Stamp }, () =>
+        sessionDestroy(store, index, request.Session.ID),
+      );
       return undefined;
     default:
       return new Refusal(`Invalid Session operation '${request.Op}'`);

@@ -1,11 +1,10 @@
 /** Log commands 8 and 60: transactions. */
 import { recordReceipt } from "../state/txn/receipts.ts";
-import { beginStamp, endStamp } from "../state/kv/history.ts";
+import { recordingKeys } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
 import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
 import { recordLogUse } from "../state/cluster/log-use.ts";
-import { withActivity } from "../state/activity/record.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
 
 /** The response's errors identify the rejected operations. */
@@ -17,13 +16,13 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
     apply: (store, index, request) => {
       const { Ops, Stamp } = request;
       // The leader's own catalog transactions have no stamp.
-      if (Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null)) beginStamp(store, index, Stamp);
-      const { Results, Errors, Succeeded } = runBranch(store, request, (branch) =>
-        withActivity(store, Stamp, () => apply(store, index, branch)),
-      );
-      // A waiter recreates a deleted key, and the check of the quota must see that.
-      handOverLocks(store, index);
-      endStamp(store);
+      const keysOf = Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : [];
+      const { Results, Errors, Succeeded } = recordingKeys(store, { index, stamp: Stamp, keysOf }, () => {
+        const applied = runBranch(store, request, (branch) => apply(store, index, branch));
+        // A waiter recreates a deleted key, and the check of the quota must see that.
+        handOverLocks(store, index);
+        return applied;
+      });
       const response = { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
       recordReceipt(store, request, response);
       return response;

@@ -21,7 +21,7 @@ const bounds: Readonly<Record<Bound, string>> = {
   evicted: "activityLog passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
     peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata`,
-  constant: "modes globalEntryChange appliedFeatures attribution tally",
+  constant: "modes globalEntryChange appliedFeatures tally",
 };
 
 test("every table states its bound", () => {

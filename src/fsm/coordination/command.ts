@@ -9,7 +9,7 @@ import {
   progress,
 } from "../../state/coordination/waiters.ts";
 import { claimItem, finishItem } from "../../state/coordination/work-queue.ts";
-import { beginStamp, endStamp } from "../../state/kv/history.ts";
+import { recordingKeys } from "../../state/kv/history.ts";
 import { refuseUnknownSession } from "../../state/kv/kv.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -45,9 +45,6 @@ export const coordinationCommand: Command<CoordinationRequest, CoordinationReply
   isSparse: true,
   apply: (scope, index, request) => {
     recordLogUse(scope, index, "coordination");
-    beginStamp(scope, index, request.Stamp);
-    const outcome = apply(scope, index, request);
-    endStamp(scope);
-    return outcome;
+    return recordingKeys(scope, { index, stamp: request.Stamp }, () => apply(scope, index, request));
   },
 };

@@ -1,9 +1,8 @@
 /** Log command 59: a transaction whose operations name their namespaces. It has no envelope, and admits itself. */
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { withActivity } from "../../state/activity/record.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { handOverLocks } from "../../state/coordination/handover.ts";
-import { beginStamp, endStamp } from "../../state/kv/history.ts";
+import { recordingKeys } from "../../state/kv/history.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { recordReceipt } from "../../state/txn/receipts.ts";
@@ -38,15 +37,16 @@ function applyStamped(
   index: number,
   { Txn, ReceiptNamespace, stores }: CrossNamespaceTxn & { readonly stores: readonly StateStore[] },
 ): TxnResponse {
-  for (const store of stores) beginStamp(store, index, Txn.Stamp);
-  const outcome = runBranch(
-    (op) => namedScope(root, op),
-    Txn,
-    (branch) => withActivity(root, Txn.Stamp, () => txnApplyAcross(root, index, branch)),
-  );
-  // A waiter recreates a deleted key, and the check of the quota must see that.
-  handOverLocks(root, index);
-  for (const store of stores) endStamp(store);
+  const outcome = recordingKeys(root, { index, stamp: Txn.Stamp, keysOf: stores }, () => {
+    const applied = runBranch(
+      (op) => namedScope(root, op),
+      Txn,
+      (branch) => txnApplyAcross(root, index, branch),
+    );
+    // A waiter recreates a deleted key, and the check of the quota must see that.
+    handOverLocks(root, index);
+    return applied;
+  });
   const response = { ...outcome, Index: outcome.Errors === null ? index : 0 };
   recordReceipt(root.in(ReceiptNamespace), Txn, response);
   return response;

@@ -5,8 +5,6 @@ import { DecodeError } from "../../lib/errors.ts";
 import { ActivityEntry, type LeaderAnnouncement } from "../../wire/structs/activity/records.ts";
 import { isNamespacedKind } from "../../wire/structs/config/references.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
-import type { ChangeStamp } from "../../wire/structs/kv.ts";
-import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
 import { LastIndex } from "../store/last-index.ts";
@@ -23,32 +21,6 @@ const unreportedFields: ReadonlySet<string> = new Set([
   "EnableTagOverride",
 ]);
 
-class Attribution {
-  /** Stamp of the command that is being applied. */
-  stamp: ChangeStamp | undefined;
-
-  clone(): Attribution {
-    return Object.assign(new Attribution(), { stamp: this.stamp });
-  }
-}
-
-const attribution = new Cell("activity-stamp", "cluster", () => new Attribution());
-
-/** Applies a command. Without a stamp, as in the log of an older leader, its changes are not recorded. */
-export function withActivity<T>(scope: Scope, stamp: ChangeStamp | null | undefined, apply: () => T): T {
-  if (!stamp) return apply();
-  attribution.write(scope).stamp = stamp;
-  try {
-    return apply();
-  } finally {
-    attribution.write(scope).stamp = undefined;
-  }
-}
-
-export function activityStamp(scope: Scope): ChangeStamp | undefined {
-  return attribution.read(scope).stamp;
-}
-
 interface Change<Row> {
   readonly index: number;
   readonly before: Row | undefined;
@@ -63,9 +35,9 @@ export function recordRowChange<Row extends object>(
   { index: Index, before, after }: Change<Row>,
   subjectOf: (row: Row) => Subject,
 ): void {
-  const { stamp: Stamp } = attribution.read(scope);
+  const Stamp = scope.stamp;
   const row = after ?? before;
-  if (Stamp === undefined || row === undefined || scope.peerName !== "") return;
+  if (Stamp === null || row === undefined || scope.peerName !== "") return;
   const Fields = before && after ? changedFields(before, after) : null;
   if (Fields?.length === 0) return;
   const Operation = before === undefined ? "create" : after === undefined ? "delete" : "update";
@@ -78,7 +50,7 @@ export function recordRowChange<Row extends object>(
 
 export function recordConfigChange(scope: Scope, { index, before, after }: Change<StoredConfigEntry>): void {
   const row = after ?? before;
-  if (row === undefined || attribution.read(scope).stamp === undefined) return;
+  if (row === undefined || scope.stamp === null) return;
   // The mesh entry is stored without a name.
   const subject = {
     Kind: "config",

@@ -8,7 +8,6 @@ import { healthHistoryLimits, HealthHistoryLog } from "./health-history-log.ts";
 import { topic, type WatchTopic } from "../store/watch.ts";
 import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
-import { kvHistoryLog } from "../kv/tables.ts";
 import { systemMetadata, getSystemMetadata } from "../cluster/system-metadata.ts";
 
 /** System metadata key that turns recording on. */
@@ -80,7 +79,7 @@ function recordTransition(scope: Scope, Index: number, before: HealthCheck, afte
 
 /** A session check has no time of its own, but the command that destroys its session has a stamp. */
 function timeOf(scope: Scope, { LastTransition }: HealthCheck): number {
-  return LastTransition || (kvHistoryLog.read(scope).stamp?.Time ?? 0);
+  return LastTransition || (scope.keyStamp?.Time ?? 0);
 }
 
 function hasSameOwner(a: HealthCheck, b: HealthCheck): boolean {

@@ -10,7 +10,7 @@
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { Contender } from "../../wire/structs/coordination.ts";
-import { kvHistoryLog, ownedValue } from "../kv/tables.ts";
+import { ownedValue } from "../kv/tables.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
@@ -97,7 +97,7 @@ class ChangedLocks {
 export const changedLocks = new Cell("changed-locks", "cluster", () => new ChangedLocks());
 
 export function scheduleHandover(scope: Scope, key: ByteString): void {
-  changedLocks.write(scope).locks.push({ scope, key, timeMs: kvHistoryLog.read(scope).stamp?.Time ?? 0 });
+  changedLocks.write(scope).locks.push({ scope, key, timeMs: scope.keyStamp?.Time ?? 0 });
 }
 
 export function removeContender(scope: Scope, index: number, id: ContenderId): Contender | undefined {

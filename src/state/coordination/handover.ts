@@ -1,7 +1,7 @@
 /** Grants locks to their waiters, in order of arrival. */
 import type { Contender } from "../../wire/structs/coordination.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
-import { withStamp } from "../kv/history.ts";
+import { onBehalfOf } from "../kv/history.ts";
 import { kvAssign } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
@@ -49,7 +49,7 @@ function grant({ scope, timeMs: Time }: ChangedLock, index: number, waiter: Cont
   const { Key, Value, Flags, Session, AccessorID } = waiter;
   const LockIndex = (kvs.get(scope, Key)?.LockIndex ?? 0) + 1;
   const entry = DirEntry.make({ Key, Value, Flags, Session, LockIndex });
-  withStamp(scope, { Time, AccessorID, Cause: "" }, () => kvAssign(scope, index, entry));
+  onBehalfOf(scope, { Time, AccessorID, Cause: "" }, () => kvAssign(scope, index, entry));
   const holder = { ...waiter, State: "holding", Value: null, TimeoutMs: 0, Since: Time, ModifyIndex: index };
   contenders.put(scope, index, holder);
   return holder;

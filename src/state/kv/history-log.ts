@@ -35,15 +35,12 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   limits = defaultHistoryLimits;
   /** The leader's time in the latest stamp or trim; 0 while no history is recorded. */
   timeMs = 0;
-  /** Stamp of the command that is being applied. */
-  stamp: ChangeStamp | null = null;
 
   clone(): KvHistoryLog {
     const copy = new KvHistoryLog();
     this.shareWith(copy);
     copy.limits = this.limits;
     copy.timeMs = this.timeMs;
-    copy.stamp = this.stamp;
     return copy;
   }
 

@@ -22,13 +22,27 @@ const revisionLogShare = 1 / 4;
 
 export const noStamp: ChangeStamp = { Time: 0, AccessorID: "", Cause: "" };
 
+/** Applies a command that may write the keys of `keysOf`. */
+export function recordingKeys<T>(
+  scope: Scope,
+  {
+    index,
+    stamp,
+    keysOf = [scope],
+  }: { readonly index: number; readonly stamp: ChangeStamp | null; readonly keysOf?: readonly Scope[] },
+  run: () => T,
+): T {
+  for (const one of keysOf) advanceHistory(one, index, stamp);
+  return scope.withStamp({ stamp: stamp && kvHistoryLog.read(scope).shared(stamp), keysOf }, run);
+}
+
 /**
- * Attributes the following changes to `stamp`, until `endStamp`.
+ * Sets the history's clock to the time of a command.
  *
  * A KV write without a stamp comes from a cluster with a server that keeps no history, or from a log before format 3.
  * It discards the history, so that all servers are equal again when recording resumes.
  */
-export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | null): void {
+export function advanceHistory(scope: Scope, index: number, stamp: ChangeStamp | null): void {
   if (stamp) pruneLockDelays(scope, stamp.Time);
   const history = kvHistoryLog.write(scope);
   if (stamp === null && history.timeMs !== 0) {
@@ -36,41 +50,34 @@ export function beginStamp(scope: Scope, index: number, stamp: ChangeStamp | nul
     kvMetadataLog.write(scope).replace([]);
     markChanged(scope, index);
   }
-  history.stamp = stamp && history.shared(stamp);
   history.timeMs = stamp?.Time ?? 0;
 }
 
-export function endStamp(scope: Scope): void {
-  kvHistoryLog.write(scope).stamp = null;
-}
-
-/** Runs the deletion of a key whose session ended. Catalog commands have no stamp, so a later trim sets the time. */
+/** Runs the deletion of a key whose session ended. A catalog command dates no keys, so a later trim sets the time. */
 export function asSessionEnd(scope: Scope, run: () => void): void {
-  withStamp(scope, { ...(kvHistoryLog.read(scope).stamp ?? noStamp), Cause: "session" }, run);
+  onBehalfOf(scope, { ...(scope.keyStamp ?? noStamp), Cause: "session" }, run);
 }
 
 /** Attributes the changes of `run` to another stamp than the command's, if a history is recorded. */
-export function withStamp(scope: Scope, given: ChangeStamp, run: () => void): void {
-  const history = kvHistoryLog.write(scope);
-  const { stamp, timeMs } = history;
-  if (timeMs !== 0) history.stamp = given;
-  if (timeMs !== 0 && given.Time === 0) scope.fire(undatedChangesTopic);
-  run();
-  history.stamp = stamp;
+export function onBehalfOf(scope: Scope, stamp: ChangeStamp, run: () => void): void {
+  if (kvHistoryLog.read(scope).timeMs === 0) return run();
+  if (stamp.Time === 0) scope.fire(undatedChangesTopic);
+  scope.withStamp({ stamp, keysOf: [scope] }, run);
 }
 
 /** Records that a key was created or deleted, or got another value or other flags. */
 // oxlint-disable-next-line max-params -- hot path: an options object would be allocated for each write
 export function recordChange(scope: Scope, Index: number, Key: ByteString, Before: DirEntry | null): void {
   const history = kvHistoryLog.write(scope);
-  const { stamp: Stamp } = history;
+  const Stamp = scope.keyStamp;
   if (Stamp !== null && history.limits.ruleOf(Key).MaxVersions > 0)
     history.append({ Key, Index, Stamp, Before });
 }
 
 /** Records that only the lock or the TTL of an entry changed. */
 export function recordMetadataChange(scope: Scope, Index: number, Before: DirEntry): void {
-  const { stamp: Stamp, limits } = kvHistoryLog.read(scope);
+  const Stamp = scope.keyStamp;
+  const { limits } = kvHistoryLog.read(scope);
   if (Stamp === null || limits.ruleOf(Before.Key).MaxVersions === 0) return;
   const log = kvMetadataLog.write(scope);
   log.capacityBytes = limits.totalBytes * revisionLogShare;

@@ -2,8 +2,6 @@
 import { millisecondNs } from "../../lib/duration.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { LockDelayRecord } from "../../wire/structs/session.ts";
-import { activityStamp } from "../activity/record.ts";
-import { kvHistoryLog } from "../kv/tables.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 
@@ -21,7 +19,7 @@ const recorded = new Cell("lock-delays", "scope", () => new RecordedDelays());
 /** A command without a stamp, as from a Consul leader, starts a delay that snapshots lack. */
 export function startLockDelay(scope: Scope, Key: ByteString, delayNs: number): void {
   scope.lockDelays.start(Key, delayNs);
-  const Time = kvHistoryLog.read(scope).stamp?.Time || activityStamp(scope)?.Time;
+  const Time = scope.stamp?.Time;
   if (Time) recordLockDelay(scope, { Key, Time, DelayMs: Math.ceil(delayNs / millisecondNs) });
 }
 

@@ -15,9 +15,10 @@ import type { ChangeLog, RowChange, Commit } from "./change-log.ts";
 import { type Earlier, readKey } from "./read-cache.ts";
 import { commitsIn, namespacesIndex } from "./shared-rows.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
-import type { LockDelays, Storage } from "./storage.ts";
+import type { LockDelays, Storage, Attribution } from "./storage.ts";
 import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic, namespaceMark } from "./watch.ts";
 import type { LastIndex } from "./last-index.ts";
+import type { ChangeStamp } from "../../wire/structs/kv.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */
 const lastIndexes = slot("scope", () => new OrderedMap<number>());
@@ -271,6 +272,29 @@ export class Scope implements ScopeName {
   writeSlot<Data extends Cloneable>(of: Slot<Data>): Data {
     assert(this.#watch === undefined, "a read does not write");
     return this.#storage.write(this.#prefix, of);
+  }
+
+  /** Attributes the changes of `run`. An inner call overrides an outer one. */
+  withStamp<T>(attribution: Attribution, run: () => T): T {
+    const outer = this.#storage.attribution;
+    this.#storage.attribution = attribution;
+    try {
+      return run();
+    } finally {
+      this.#storage.attribution = outer;
+    }
+  }
+
+  get stamp(): ChangeStamp | null {
+    return this.#storage.attribution.stamp;
+  }
+
+  /** Like `stamp`, if it applies to the keys of this scope. */
+  get keyStamp(): ChangeStamp | null {
+    const { stamp, keysOf } = this.#storage.attribution;
+    return this.peerName === "" && keysOf?.some(({ namespace }) => namespace === this.namespace)
+      ? stamp
+      : null;
   }
 
   /** Fires a topic at the commit. */

@@ -4,6 +4,7 @@ import { PendingChanges, type ChangeLog } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry, namespaceMark } from "./watch.ts";
+import type { ChangeStamp } from "../../wire/structs/kv.ts";
 
 /** Lock delays: keys that cannot be locked for a while after an invalidation. Each server times them. */
 export interface LockDelays {
@@ -11,6 +12,14 @@ export interface LockDelays {
   start(key: string, delayNs: number, sinceMs?: number): void;
   /** Ends the delays of a deleted namespace. */
   forget?(namespace: string): void;
+}
+
+/** The time and author of the changes that are being applied. */
+export interface Attribution {
+  /** `null` records nothing, as in the log of an older leader. */
+  readonly stamp: ChangeStamp | null;
+  /** The namespaces whose key history gets the stamp too. A catalog or config entry command has none. */
+  readonly keysOf?: readonly { readonly namespace: string }[];
 }
 
 /** A slot's data as it was at the savepoint. */
@@ -36,6 +45,7 @@ export class Storage {
   index = 0;
   /** Absent while a snapshot is restored, which has no readers to wake. */
   pending: PendingChanges | undefined = new PendingChanges();
+  attribution: Attribution = { stamp: null };
   /** Maps the data written since the savepoint to its earlier state; `undefined` without a savepoint. */
   #saved: Map<Cloneable, Saved> | undefined;
   #savepointDepth = 0;
