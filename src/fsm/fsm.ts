@@ -49,7 +49,10 @@ export class Fsm implements StateMachine {
       this.#commands.set(command.type, command);
     }
     this.#parts = [...parts, indexPart];
-    for (const record of this.#parts.flatMap((part) => part.restore)) this.#restores.set(record.type, record);
+    for (const record of this.#parts.flatMap((part) => part.restore)) {
+      assert(!this.#restores.has(record.type), `record type ${record.type} has one reader`);
+      this.#restores.set(record.type, record);
+    }
   }
 
   /**

@@ -1,14 +1,12 @@
 /** Lists all log commands and snapshot parts. */
 import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../state/acl/tables.ts";
 import { autopilotConfigs } from "../state/cluster/autopilot.ts";
-import { kvs } from "../state/kv/tables.ts";
 import { caConfigs, caProviderStates, caRoots } from "../state/mesh/ca.ts";
 import { configEntries, legacyIntentions } from "../state/mesh/config-entries.ts";
 import { federationStates } from "../state/mesh/federation-states.ts";
 import { peerings, peeringSecrets, trustBundles } from "../state/mesh/peerings.ts";
 import { freeVirtualIps, virtualIps } from "../state/mesh/virtual-ips.ts";
 import { preparedQueries } from "../state/queries/prepared-queries.ts";
-import { sessions } from "../state/sessions/table.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { aclCommands } from "./acl-commands.ts";
 import { leaderCommand } from "./activity/leader-command.ts";
@@ -32,9 +30,9 @@ import { sessionCommand } from "./session-commands.ts";
 import { systemMetadataCommand, systemMetadataPart } from "./system-commands.ts";
 import { extendedTxnCommand, txnCommand } from "./txn-commands.ts";
 import { manualVirtualIps } from "./virtual-ip-commands.ts";
-import { contenders } from "../state/coordination/contenders.ts";
 import { coordinationCommand } from "./coordination/command.ts";
 import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
+import { storedTables } from "../state/stored-tables.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -65,9 +63,7 @@ const snapshotParts: readonly SnapshotPart[] = [
   tolerantPart(freeVirtualIps),
   catalogPart,
   coordinatePart,
-  tablePart(sessions),
-  tablePart(kvs),
-  tablePart(contenders),
+  ...storedTables.map(tablePart),
   tombstonePart,
   historyPart,
   tablePart(preparedQueries),
@@ -101,9 +97,7 @@ const namespaceParts: readonly SnapshotPart[] = [
   tablePart(aclBindingRules.table),
   tablePart(aclAuthMethods.table),
   catalogPart,
-  tablePart(sessions),
-  tablePart(kvs),
-  tablePart(contenders),
+  ...storedTables.filter(({ spec }) => spec.level === "scope").map(tablePart),
   tombstonePart,
   historyPart,
 ];

@@ -15,9 +15,9 @@ import { HealthCheck } from "../wire/structs/catalog.ts";
 import { AnyConfigEntry, nameOfEntry } from "../wire/structs/config/entry.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { services, checks } from "../state/catalog/tables.ts";
-import { contenders } from "../state/coordination/contenders.ts";
 import { featuresInLog, replayLevels } from "../state/cluster/log-use.ts";
 import { defaultNamespace } from "../domain/namespaces.ts";
+import { addedTablesInUse } from "../state/stored-tables.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -57,13 +57,7 @@ export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
           : "Delete the namespaces.",
       level: featureLevels.namespaces,
     };
-  if (contenders.scan(scope).size > 0)
-    yield {
-      clause: "sessions hold or await a fair lock or a barrier",
-      kind: "fair locks",
-      remedy: 'Stop their users, such as "proconsul lock". GET /v1/locks/?recurse lists them.',
-      level: featureLevels.coordination,
-    };
+  yield* addedTablesInUse(scope);
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
   for (const { ID, BindType } of aclBindingRules.all(scope))

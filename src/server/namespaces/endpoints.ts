@@ -17,7 +17,7 @@ import { findRouteInto } from "../../state/mesh/namespace-mesh.ts";
 import { listDeletions } from "../../state/namespaces/deletions.ts";
 import { countObjects, objectsIndex } from "../../state/namespaces/object-quota.ts";
 import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
-import { usageOf, quotaProblem } from "../../state/namespaces/usage.ts";
+import { usageOf, quotaProblem, usageIndex } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import {
@@ -45,10 +45,7 @@ import { concatLists } from "./wildcard.ts";
 import { newChecksError } from "./row-limits.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
-import { kvs } from "../../state/kv/tables.ts";
-import { contenders } from "../../state/coordination/contenders.ts";
-import { sessions } from "../../state/sessions/table.ts";
-import { servicesIndex, checksIndex } from "../../state/catalog/tables.ts";
+import { servicesIndex } from "../../state/catalog/tables.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -161,11 +158,7 @@ function readNamespaces(
     if (!WithUsage || !mayCount(bound)) return row;
     const tenant = scope.in(namespace);
     const withObjects = bound.may("operator:read") || bound.may("acl:read");
-    index = Math.max(
-      index,
-      tenant.maxIndex(kvs.index, contenders.index, sessions.index, servicesIndex, checksIndex),
-      withObjects ? objectsIndex(tenant) : 0,
-    );
+    index = Math.max(index, usageIndex(tenant), withObjects ? objectsIndex(tenant) : 0);
     return { ...row, Usage: { ...usageOf(tenant), Objects: withObjects ? countObjects(tenant) : null } };
   });
   return { index, value };

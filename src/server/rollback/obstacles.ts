@@ -1,13 +1,13 @@
 /** Explains why a server that runs Consul or an earlier release cannot join. */
 import { serversFormQuorum, type Consensus, type ConsensusServer } from "../../ports/consensus.ts";
 import type { MemberPool } from "../../ports/members.ts";
-import { contenders } from "../../state/coordination/contenders.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevelOf, featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import type { RollbackObstacle, ServerReport } from "../../wire/structs/quorum.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { loggedAdditions, storedAdditions } from "../stored-additions.ts";
+import { addedTablesInUse } from "../../state/stored-tables.ts";
 
 /** Time without a feature's commands after which the feature counts as unused. */
 export const quietMs = 10_000;
@@ -56,7 +56,7 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
   const { consensus, pool, store } = cluster;
   if (
     (level <= featureLevels.namespaces && namespaces.scan(store).size > 0) ||
-    (level <= featureLevels.coordination && contenders.scan(store).size > 0)
+    addedTablesInUse(store).some((added) => level <= added.level)
   )
     return "The servers compact their logs once no namespace, fair lock or barrier remains.";
   // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.

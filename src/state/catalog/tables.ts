@@ -83,6 +83,7 @@ export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
 export const services: Table<ServiceRow, "byName" | "byTarget" | "byAddress"> = new Table({
   name: "services",
   level: "scope",
+  quota: { Instances: "rows" },
   key: ({ node, row }) => rowKey(node, row.ID),
   hasOwners: true,
   groups: {
@@ -110,6 +111,7 @@ export const services: Table<ServiceRow, "byName" | "byTarget" | "byAddress"> = 
 export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
   name: "checks",
   level: "scope",
+  quota: { Checks: "rows" },
   sharedIndex: nodeChecksIndex,
   key: ({ Node, CheckID }) => rowKey(Node, CheckID),
   hasOwners: true,

@@ -14,6 +14,7 @@ import { ownedValue } from "../kv/tables.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 
 /** Escapes the separator, which a key may contain. Preserves order and prefixes. */
 export function escapeKey(key: string): string {
@@ -37,6 +38,15 @@ export const contenders = new Table<Contender, "bySession" | "byState" | "queued
     bySession: ({ Session }) => Session.toLowerCase(),
     byState: ({ State }) => State,
     queued: (row) => (isQueued(row) ? "" : undefined),
+  },
+  // A waiter counts as the key that its grant may create, because a handover cannot be refused.
+  quota: { Keys: "queued", Bytes: "bytes" },
+  added: {
+    level: featureLevels.coordination,
+    recordName: "LockContender",
+    kind: "fair locks",
+    clause: "sessions hold or await a fair lock or a barrier",
+    remedy: 'Stop their users, such as "proconsul lock". GET /v1/locks/?recurse lists them.',
   },
   record: {
     type: 63,

@@ -19,6 +19,7 @@ export const expiryOf = ({ ExpiresAt }: Pick<DirEntry, "ExpiresAt">): string =>
 export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({
   name: "kvs",
   level: "scope",
+  quota: { Keys: "rows", Bytes: "bytes" },
   key: ({ Key }) => Key,
   groups: {
     bySession: ({ Session }) => (Session === "" ? undefined : Session.toLowerCase()),

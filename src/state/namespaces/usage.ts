@@ -1,16 +1,14 @@
 /** Measures a namespace against its quota. */
 import * as codes from "../../domain/errors/codes.ts";
-import type { NamespaceUsage, NamespaceQuota } from "../../wire/namespaces/structs.ts";
+import type { NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { services, checks } from "../catalog/tables.ts";
-import { kvs } from "../kv/tables.ts";
-import { sessions } from "../sessions/table.ts";
 import type { Scope } from "../store/scope.ts";
-import { contenders } from "../coordination/contenders.ts";
+import { storedTables } from "../stored-tables.ts";
+import { anyTable, type QuotaResource } from "../store/table.ts";
 
-/** The amounts that each write is checked against. `countObjects` is too slow for that. */
-type Amounts = Omit<NamespaceUsage, "Objects">;
+type Amounts = Readonly<Record<QuotaResource, number>>;
 
-const units: Readonly<Record<keyof Amounts, string>> = {
+const units: Readonly<Record<QuotaResource, string>> = {
   Keys: "keys",
   Bytes: "bytes of keys and values",
   Instances: "service instances",
@@ -18,17 +16,23 @@ const units: Readonly<Record<keyof Amounts, string>> = {
   Sessions: "sessions",
 };
 
-export const quotaResources = Object.keys(units) as readonly (keyof Amounts)[];
+export const quotaResources = Object.keys(units) as readonly QuotaResource[];
 
-/** O(1). A waiter counts as the key that its grant may create, because a handover cannot be refused. */
+const counted = [anyTable(services), anyTable(checks), ...storedTables].filter(
+  ({ spec }) => spec.quota !== undefined,
+);
+
+/** O(1). */
 export function usageOf(scope: Scope): Amounts {
-  return {
-    Keys: kvs.scan(scope).size + contenders.scanIndex(scope, "queued").size,
-    Bytes: kvs.bytes(scope) + contenders.bytes(scope),
-    Instances: services.scan(scope).size,
-    Checks: checks.scan(scope).size,
-    Sessions: sessions.scan(scope).size,
-  };
+  const usage = { Keys: 0, Bytes: 0, Instances: 0, Checks: 0, Sessions: 0 };
+  for (const resource of quotaResources)
+    for (const table of counted) usage[resource] += table.usage(scope, resource);
+  return usage;
+}
+
+/** Returns the query index of `usageOf`. */
+export function usageIndex(scope: Scope): number {
+  return scope.maxIndex(...counted.map(({ index }) => index));
 }
 
 /** Objects only to growth, so that a namespace above a lowered quota can still be updated and cleaned up. */

@@ -9,6 +9,7 @@ import { Table } from "../store/table.ts";
 export const sessions = new Table<Session, "byNode" | "byCheck">({
   name: "sessions",
   level: "scope",
+  quota: { Sessions: "rows" },
   key: ({ ID }) => ID.toLowerCase(),
   groups: {
     byNode: ({ Node }) => foldName(Node),

@@ -22,6 +22,7 @@ import type { Scope } from "./scope.ts";
 import { slot, type Level, type Slot } from "./slot.ts";
 import { topic, type WatchTopic, topicAt } from "./watch.ts";
 import { LastIndex } from "./last-index.ts";
+import type { NamespaceUsage } from "../../wire/namespaces/structs.ts";
 
 /** Separates the parts of a compound key. Folded names never contain it. */
 export const keySeparator = "\u0000";
@@ -63,6 +64,32 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
     readonly codec: Pick<Codec<Row>, "encode" | "decode">;
     readonly indexOf?: (row: Row) => number;
   };
+  /** Counts the rows, the sum of `bytesOf`, or the rows in a group against a namespace's quotas. */
+  readonly quota?: Readonly<Partial<Record<QuotaResource, "rows" | "bytes" | NoInfer<Group>>>>;
+  /** Marks a table that Consul lacks. */
+  readonly added?: TableAddition;
+}
+
+/** The amounts that each write is checked against. `countObjects` is too slow for that. */
+export type QuotaResource = Exclude<keyof NamespaceUsage, "Objects">;
+
+/** While the table has rows, servers below the feature level `level` are kept out, with these texts. */
+export interface TableAddition {
+  readonly level: number;
+  /** Name of the record type in `snapshot inspect`. */
+  readonly recordName: string;
+  readonly kind: string;
+  readonly clause: string;
+  readonly remedy: string;
+}
+
+/** A table without its row type, for lists. */
+export type AnyTable = Table<unknown, string, string>;
+
+export function anyTable<Row, Group extends string, Unique extends string>(
+  table: Table<Row, Group, Unique>,
+): AnyTable {
+  return table as unknown as AnyTable;
 }
 
 interface Secondary<Row> {
@@ -152,6 +179,14 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     if (this.spec.isWatchedByPrefix === true) owner.dependOnKey(key);
     else if (owner.isRecording) owner.dependOn(this.rowTopic(key));
     return owner.readSlot(this.#slot).rows.get(key);
+  }
+
+  /** Returns the table's share of a quota. O(1). */
+  usage(scope: Scope, resource: QuotaResource): number {
+    const measure = this.spec.quota?.[resource];
+    if (measure === undefined) return 0;
+    if (measure === "bytes") return this.bytes(scope);
+    return (measure === "rows" ? this.scan(scope) : this.scanIndex(scope, measure)).size;
   }
 
   /** Returns the sum of `bytesOf` all rows. O(1). */

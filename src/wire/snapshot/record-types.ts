@@ -1,4 +1,5 @@
 /** Types of snapshot records: their names, and which of them servers restore. */
+import { addedRecordNames } from "./added-records.ts";
 
 /** Record type bytes: the values of Consul's `structs.MessageType`. */
 const typeNames: Readonly<Record<number, string>> = {
@@ -47,13 +48,13 @@ const typeNames: Readonly<Record<number, string>> = {
   43: "UpdateManualVirtualIPRequestType",
   57: "Namespace",
   58: "Namespaced",
-  63: "LockContender",
+  ...addedRecordNames,
 };
 
 /** A test compares this with the state machine. The other named types occur only in the log. */
 const restorable: ReadonlySet<number> = new Set([
   0, 2, 3, 4, 5, 6, 7, 9, 10, 11, 12, 13, 14, 15, 16, 17, 19, 22, 23, 25, 27, 29, 30, 31, 32, 33, 35, 38, 40,
-  42, 57, 58, 63,
+  42, 57, 58,
 ]);
 
 export function recordTypeName(type: number): string {
@@ -61,7 +62,7 @@ export function recordTypeName(type: number): string {
 }
 
 export function isRestorable(type: number): boolean {
-  return restorable.has(type);
+  return restorable.has(type) || type in addedRecordNames;
 }
 
 /** Formats record counts by type: "type 44 (2 records), type 99 (1 record)". */
