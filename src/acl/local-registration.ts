@@ -5,13 +5,13 @@
  */
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { lowerName } from "../domain/lower-name.ts";
-import { qualifiedId } from "../domain/namespaces.ts";
 import { consulService } from "../domain/well-known-names.ts";
 import { requirePermission, type Authorizer } from "./authorizer.ts";
 import { reserversOf } from "./reserved-checks.ts";
 import { requireServiceWrite } from "./service-permissions.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import type { HealthCheck } from "../wire/structs/catalog.ts";
+import { qualifiedId } from "../domain/qualified-name.ts";
 
 /** The agent state that these checks read. */
 export interface LocalAclContext {

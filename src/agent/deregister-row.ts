@@ -1,11 +1,11 @@
 /** Removes one of the agent's services or checks from the catalog. */
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isNamespaceGone } from "../domain/errors/match.ts";
-import { splitQualifiedId } from "../domain/namespaces.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { catalogDeregister } from "../wire/rpc/methods.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { DeregisterRequest } from "../wire/structs/catalog.ts";
+import { splitQualifiedId } from "../domain/qualified-name.ts";
 
 interface Removal {
   readonly node: { readonly datacenter: string; readonly nodeName: string };
@@ -22,7 +22,7 @@ interface Removal {
  */
 export async function deregisterRow(rpc: Rpc, removal: Removal): Promise<void> {
   const { node, field, localId, agentToken, removalToken: Token = agentToken } = removal;
-  const { namespace, id } = splitQualifiedId(localId);
+  const { Namespace: namespace, Name: id } = splitQualifiedId(localId);
   const request = DeregisterRequest.make({
     Datacenter: node.datacenter,
     Node: node.nodeName,

@@ -5,12 +5,12 @@
  * The event's filter targets one node. Consul agents store it as an ordinary user event. An unreachable agent receives
  * it when it returns, if the gossip pool still has it.
  */
-import { qualifiedId } from "../domain/namespaces.ts";
 import type { Log } from "../lib/log.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { decodeRemoval, encodeRemoval, filterOfNode, type Removal } from "../wire/gossip/deregister-event.ts";
 import { deregisterEvent } from "../wire/gossip/serf-user-events.ts";
 import type { EventInput, UserEvent } from "./events.ts";
+import { qualifiedId } from "../domain/qualified-name.ts";
 
 /** A service with its checks, or a check, on a node. */
 export interface DeregisterTarget extends Removal {

@@ -1,21 +1,27 @@
 /** Keys of an agent's services and checks, whose IDs are unique only within a namespace. */
 import type { Log, LogFields } from "../lib/log.ts";
-import { qualifiedId, splitQualifiedId } from "./namespaces.ts";
+import { qualifiedId, splitQualifiedId, type QualifiedId } from "./qualified-name.ts";
 
 interface InNamespace {
   readonly Namespace?: string;
 }
 
-export function localServiceId({ Namespace, ID }: InNamespace & { readonly ID: string }): string {
+export function localServiceId({ Namespace, ID }: InNamespace & { readonly ID: string }): QualifiedId {
   return qualifiedId(Namespace, ID);
 }
 
-export function localCheckId({ Namespace, CheckID }: InNamespace & { readonly CheckID: string }): string {
+export function localCheckId({
+  Namespace,
+  CheckID,
+}: InNamespace & { readonly CheckID: string }): QualifiedId {
   return qualifiedId(Namespace, CheckID);
 }
 
 /** Returns the key of a check's service; "" for a check of the node. */
-export function localOwnerId({ Namespace, ServiceID }: InNamespace & { readonly ServiceID: string }): string {
+export function localOwnerId({
+  Namespace,
+  ServiceID,
+}: InNamespace & { readonly ServiceID: string }): QualifiedId {
   return ServiceID && qualifiedId(Namespace, ServiceID);
 }
 
@@ -23,7 +29,7 @@ export function localOwnerId({ Namespace, ServiceID }: InNamespace & { readonly 
 export function withPlainIds(log: Log): Log {
   const split = (fields: LogFields | undefined): LogFields | undefined => {
     for (const name of ["service", "check"]) {
-      const { namespace, id } = splitQualifiedId(String(fields?.[name]));
+      const { Namespace: namespace, Name: id } = splitQualifiedId(String(fields?.[name]));
       if (namespace !== "") return split({ ...fields, [name]: id, namespace });
     }
     return fields;

@@ -42,17 +42,3 @@ export function withNamespace<Row extends { readonly Namespace?: string }>(row: 
   const { Namespace: _, ...rest } = row;
   return rest as Row;
 }
-
-/** A lone surrogate, which no decoded string contains. */
-const qualifier = "\udfff";
-
-/** Makes an ID unique across namespaces, for keys in memory. An ID in the default namespace stays as it is. */
-export function qualifiedId(namespace: string | undefined, id: string): string {
-  return namespace ? qualifier + namespace + qualifier + id : id;
-}
-
-export function splitQualifiedId(qualified: string): { readonly namespace: string; readonly id: string } {
-  if (!qualified.startsWith(qualifier)) return { namespace: "", id: qualified };
-  const end = qualified.indexOf(qualifier, 1);
-  return { namespace: qualified.slice(1, end), id: qualified.slice(end + 1) };
-}

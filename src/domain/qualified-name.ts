@@ -1,8 +1,14 @@
 /**
- * Qualified names identify a service or a config entry across namespaces in one string: `web` in the default namespace,
- * and `team/web` in another. The mesh uses them internally; requests and replies have separate fields.
+ * Builds and splits every spelling of a name in a namespace. Requests and replies have separate fields instead.
  *
- * A name of the default namespace that contains a slash becomes `default/a/b`, so no name can pose as another's.
+ *     qualified name   team/web                 services and config entries in the mesh
+ *     qualified ID     U+DFFF team U+DFFF web   keys in memory, which may hold any text
+ *     method           KVS.Get@team             the header of an RPC
+ *     scope prefix     U+0100 team/             watch topics and keys, which are matched by prefix
+ *     shared key       KEY NUL U+D800           a row of the default namespace among those of another
+ *
+ * The default namespace adds nothing, except that its qualified name `a/b` becomes `default/a/b`, so that it cannot
+ * pose as another's.
  */
 
 /** A name with its lower-case namespace, which is absent or "" for the default one. */
@@ -11,56 +17,122 @@ export interface NameInNamespace {
   readonly Namespace?: string | undefined;
 }
 
+declare const spelling: unique symbol;
+
+/** Accepts a plain string, as decoders yield it, but no string of another spelling. */
+type Spelled<Spelling extends string> = string & { readonly [spelling]?: Spelling };
+
+type LocalName = Spelled<"local">;
+export type QualifiedName = Spelled<"name">;
+export type QualifiedId = Spelled<"id">;
+
+/** A split name, whose default namespace is "". */
+type SplitName = NameInNamespace & { readonly Namespace: string };
+
 /** Matches every name of a namespace, or every namespace. */
 const wildcard = "*";
 
 /** An empty name stays empty. */
-export function qualify(namespace: string | undefined, name: string): string {
-  if (name === "") return name;
+export function qualify(namespace: string | undefined, name: LocalName): QualifiedName {
+  if (name === "") return "";
   const folded = namespace ? namespace.toLowerCase().replaceAll("/", "%2f") : "default";
-  return folded === "default" && !name.includes("/") ? name : `${folded}/${name}`;
+  return folded === "default" && !name.includes("/") ? (name as string) : `${folded}/${name}`;
 }
 
-export function joinName({ Namespace, Name }: NameInNamespace): string {
+export function joinName({ Namespace, Name }: NameInNamespace): QualifiedName {
   return qualify(Namespace, Name);
 }
 
-export function splitQualified(qualified: string): { readonly Name: string; readonly Namespace?: string } {
+export function splitQualified(qualified: QualifiedName): {
+  readonly Name: string;
+  readonly Namespace?: string;
+} {
   const [Name, Namespace] = [localName(qualified), namespacePart(qualified)];
   return Namespace === "" ? { Name } : { Name, Namespace };
 }
 
-export function localName(qualified: string): string {
+export function localName(qualified: QualifiedName): string {
   return qualified.slice(qualified.indexOf("/") + 1);
 }
 
 /** Returns "" for the default namespace. */
-export function namespacePart(qualified: string): string {
+export function namespacePart(qualified: QualifiedName): string {
   const at = qualified.indexOf("/");
   return at < 0 || qualified.startsWith("default/") ? "" : qualified.slice(0, at);
 }
 
 /** Returns the namespace as SNIs, SPIFFE IDs and requests spell it. */
-export function spelledNamespace(qualified: string): string {
+export function spelledNamespace(qualified: QualifiedName): string {
   return namespacePart(qualified) || "default";
 }
 
-export function isWildcardName(qualified: string): boolean {
+export function isWildcardName(qualified: QualifiedName): boolean {
   return localName(qualified) === wildcard;
 }
 
 /** Returns the wildcard of a name's namespace. */
-export function wildcardOf(qualified: string): string {
+export function wildcardOf(qualified: QualifiedName): QualifiedName {
   return qualify(namespacePart(qualified), wildcard);
 }
 
 /** Returns the distinct names by which an intention can match a service, the most specific first. */
-export function patternsOf(qualified: string): readonly string[] {
+export function patternsOf(qualified: QualifiedName): readonly string[] {
   return [...new Set([qualified, wildcardOf(qualified), `${wildcard}/${wildcard}`])];
 }
 
 /** Sorts by namespace, the default one first, and then by name. */
-export function byQualifiedName(a: string, b: string): number {
+export function byQualifiedName(a: QualifiedName, b: QualifiedName): number {
   const part = namespacePart(a) === namespacePart(b) ? localName : namespacePart;
   return part(a) < part(b) ? -1 : Number(a !== b);
+}
+
+/** A lone surrogate, which no decoded string contains. */
+const idMark = "\udfff";
+
+export function qualifiedId(namespace: string | undefined, id: LocalName): QualifiedId {
+  return namespace ? idMark + namespace + idMark + id : (id as string);
+}
+
+export function splitQualifiedId(qualified: QualifiedId): SplitName {
+  if (!qualified.startsWith(idMark)) return { Namespace: "", Name: qualified };
+  const end = qualified.indexOf(idMark, 1);
+  return { Namespace: qualified.slice(1, end), Name: qualified.slice(end + 1) };
+}
+
+export function qualifiedMethod(namespace: string, method: LocalName): Spelled<"method"> {
+  return `${method}@${namespace}`;
+}
+
+/** Omits the namespace if the header names none. */
+export function splitQualifiedMethod(text: Spelled<"method">): NameInNamespace {
+  const at = text.indexOf("@");
+  return at < 0 ? { Name: text } : { Name: text.slice(0, at), Namespace: text.slice(at + 1) };
+}
+
+/** KV keys are byte strings, so none contains it. */
+const scopeMark = "\u0100";
+
+/** The prefix of no namespace. */
+export const hiddenScopePrefix = `${scopeMark}/`;
+
+export function scopePrefix(namespace: string): Spelled<"scope"> {
+  return namespace === "" ? "" : `${scopeMark}${namespace}/`;
+}
+
+export function hasScopePrefix(text: Spelled<"scope">): boolean {
+  return text[0] === scopeMark;
+}
+
+const sharedMark = "\u0000\ud800";
+
+/** Tells a node's check apart from a service's check with the same ID, in the changes of a namespace. */
+export function sharedKey(key: LocalName): Spelled<"shared"> {
+  return key + sharedMark;
+}
+
+/** Returns the owner and the row key of a key in the changes of `namespace`. */
+export function splitSharedKey(namespace: string, key: Spelled<"shared">): SplitName {
+  return namespace !== "" && key.endsWith(sharedMark)
+    ? { Namespace: "", Name: key.slice(0, -sharedMark.length) }
+    : { Namespace: namespace, Name: key };
 }

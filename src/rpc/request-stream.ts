@@ -22,7 +22,7 @@ import {
 } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
-import { parseWireName, inNamespace, asFollowUp } from "../wire/rpc/namespaces.ts";
+import { inNamespace, asFollowUp } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { confineToDefault } from "./default-namespace.ts";
@@ -32,6 +32,7 @@ import { callForOlderAgent } from "./older-agents.ts";
 import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
+import { splitQualifiedMethod } from "../domain/qualified-name.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -216,7 +217,7 @@ export class RequestStream {
   }
 
   #methodOf({ ServiceMethod, Tenants, FollowUp }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
-    const { name, namespace } = parseWireName(ServiceMethod);
+    const { Name: name, Namespace: namespace } = splitQualifiedMethod(ServiceMethod);
     const method = this.#methodNamed(name);
     return method && asFollowUp(inNamespace(method, namespace ?? Tenants), FollowUp);
   }

@@ -4,7 +4,6 @@
  * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
  */
 import { localOwnerId } from "../../domain/local-ids.ts";
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -13,6 +12,7 @@ import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Interval for re-evaluating local state without a notification. */
 const refreshMs = 60_000;
@@ -34,13 +34,13 @@ export interface AliasOptions {
 export function startAlias(deps: RunnerDeps, options: AliasOptions): CheckRunner {
   if (options.node === "") return new LocalAlias(deps, options);
   return new RemoteAlias(
-    { ...deps, rpc: namespacedRpc(deps.rpc, splitQualifiedId(options.checkId).namespace) },
+    { ...deps, rpc: namespacedRpc(deps.rpc, splitQualifiedId(options.checkId).Namespace) },
     options,
   );
 }
 
 function localTarget({ checkId, serviceId }: AliasOptions): string {
-  return localOwnerId({ Namespace: splitQualifiedId(checkId).namespace, ServiceID: serviceId });
+  return localOwnerId({ Namespace: splitQualifiedId(checkId).Namespace, ServiceID: serviceId });
 }
 
 class LocalAlias implements CheckRunner {

@@ -6,8 +6,8 @@
  */
 import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/access.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
-import { namespaceOf, qualifiedId } from "../../domain/namespaces.ts";
-import { qualify } from "../../domain/qualified-name.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
+import { qualify, qualifiedId } from "../../domain/qualified-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";

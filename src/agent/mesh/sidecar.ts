@@ -1,11 +1,12 @@
 /** Builds the state of a sidecar proxy. */
-import { namespaceOf, qualifiedId } from "../../domain/namespaces.ts";
+import { namespaceOf } from "../../domain/namespaces.ts";
 import type { SidecarState } from "../../mesh/proxy-state.ts";
 import { identityOf } from "../../mesh/service-names.ts";
 import { exposedChecksSource } from "./exposed-checks.ts";
 import { commonState, type StateDeps } from "./state-deps.ts";
 import { destinationStates, hasLocalBind, impliedUpstreams } from "./transparent.ts";
 import { upstreamState } from "./upstreams.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 export function sidecarState(deps: StateDeps): SidecarState | undefined {
   const { read, sources, agent } = deps;

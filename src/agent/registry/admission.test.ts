@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
 import * as codes from "../../domain/errors/codes.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { addService, FakeCatalog, testAgent } from "../testing/kit.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 class FullCatalog extends FakeCatalog {
   isFull = false;

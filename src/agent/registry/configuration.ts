@@ -1,6 +1,6 @@
 /** Applies the definitions of the configuration files, at the start and on a reload (A6). */
 import { localServiceId, localCheckId } from "../../domain/local-ids.ts";
-import { qualifiedId, foldNamespace } from "../../domain/namespaces.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -24,6 +24,7 @@ import {
 } from "./planner.ts";
 import { sidecarOf, withoutSidecar } from "./sidecar.ts";
 import type { Writer } from "./writer.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 export interface ConfigurationDeps {
   readonly state: LocalState;

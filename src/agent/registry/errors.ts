@@ -1,7 +1,7 @@
 /** Registry errors that the HTTP API maps to a status other than 500. */
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** The caller's definition cannot be registered. */
 export class InvalidDefinitionError extends ProconsulError {
@@ -12,7 +12,7 @@ export class InvalidDefinitionError extends ProconsulError {
 export class UnknownServiceError extends ProconsulError {
   readonly code = "not-registered";
   constructor(serviceId: string) {
-    super(`ServiceID ${quoteGo(splitQualifiedId(serviceId).id)} does not exist`);
+    super(`ServiceID ${quoteGo(splitQualifiedId(serviceId).Name)} does not exist`);
   }
 }
 
@@ -21,7 +21,7 @@ export class NotRegisteredError extends ProconsulError {
   readonly code = "not-registered";
   constructor(kind: "service" | "check", id: string) {
     super(
-      `Unknown ${kind} ID ${quoteGo(splitQualifiedId(id).id)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`,
+      `Unknown ${kind} ID ${quoteGo(splitQualifiedId(id).Name)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`,
     );
   }
 }

@@ -1,5 +1,5 @@
 /** Keys by which commands are ordered, and by which they find the unsaved files that they depend on. */
-import { qualifiedId, splitQualifiedId } from "../../domain/namespaces.ts";
+import { qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Key of every reload. */
 export const configurationKey = "configuration";
@@ -20,7 +20,7 @@ export function keysOfCheck(checkId: string, serviceId: string): readonly string
 /** Moves a key to a namespace. */
 export function keyIn(namespace: string, key: string): string {
   const start = key.indexOf(" ") + 1;
-  return key.slice(0, start) + qualifiedId(namespace, splitQualifiedId(key.slice(start)).id);
+  return key.slice(0, start) + qualifiedId(namespace, splitQualifiedId(key.slice(start)).Name);
 }
 
 /** Equal IDs share their order across namespaces: a command takes its place before its token's namespace is known. */

@@ -6,13 +6,13 @@
  * Consul's agent/local.
  */
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { sameService } from "../same.ts";
 import { Spellings } from "./spellings.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 /** A service or check with its sync status. `value` is `undefined` for a catalog-only entry. */
 export interface Row<T> {

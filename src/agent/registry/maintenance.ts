@@ -1,11 +1,11 @@
 /** Maintenance mode is a critical check without a runner. IDs and messages match Consul's. */
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Returns the maintenance check of a service, or that of the node for the id "". */
 export function maintenanceCheck(owner: string, reason: string): HealthCheck {
-  const { namespace, id: serviceId } = splitQualifiedId(owner);
+  const { Namespace: namespace, Name: serviceId } = splitQualifiedId(owner);
   const isNode = serviceId === "";
   const subject = isNode ? "node" : "service";
   const fallback = `Maintenance mode is enabled for this ${subject}, but no reason was provided. This is a default message.`;

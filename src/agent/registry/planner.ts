@@ -5,12 +5,7 @@
  * Source: Consul 1.16's agent (AddService, AddCheck). Errors are `RpcError`s, whose message clients see.
  */
 import { localServiceId, localOwnerId } from "../../domain/local-ids.ts";
-import {
-  splitQualifiedId,
-  qualifiedId,
-  namespaceNameProblem,
-  namespaceText,
-} from "../../domain/namespaces.ts";
+import { namespaceNameProblem, namespaceText } from "../../domain/namespaces.ts";
 import { must } from "../../lib/assert.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { checkKind, isScript } from "../../wire/definitions/check-kinds.ts";
@@ -28,6 +23,7 @@ import { checkKey, serviceKey } from "./keys.ts";
 import type { LocalState } from "./local-state.ts";
 import { sidecarChecks, sidecarPort } from "./sidecar.ts";
 import { withoutOmittedEmpties } from "../../wire/schema/omitted-empties.ts";
+import { qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Origin of a registration: a call of the HTTP API, a configuration file, or the data directory. */
 export type Source = "api" | "config" | "disk";
@@ -156,7 +152,7 @@ export class Planner {
 
 /** Returns the catalog entry of a standalone check. Unlike a service's checks, it shows zero durations as "0s". */
 export function standaloneCheck(type: CheckType, owner: string): HealthCheck {
-  const { namespace, id: serviceId } = splitQualifiedId(owner);
+  const { Namespace: namespace, Name: serviceId } = splitQualifiedId(owner);
   return HealthCheck.make({
     ...describeCheck(type),
     ServiceID: serviceId,

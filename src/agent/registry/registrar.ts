@@ -12,7 +12,7 @@ import {
   authorizeLocalService,
 } from "../../acl/local-registration.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
-import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
+import { withNamespace } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ServiceDefinition } from "../../wire/definitions/service.ts";
@@ -39,6 +39,7 @@ import { restore } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf, type Growth } from "./admission.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */

@@ -4,7 +4,6 @@
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -24,6 +23,7 @@ import {
 import type { CheckPlan, ServicePlan } from "./planner.ts";
 import { sidecarId } from "./sidecar.ts";
 import { TtlFiles } from "./ttl-files.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 export interface WriterDeps extends RunnerTableDeps {
   readonly files: AgentFiles;
@@ -162,7 +162,7 @@ export class Writer {
   /** Applies a TTL update. Throws `RpcError`, changing nothing, for another kind of check. */
   reportTtl(checkId: string, status: string, output: string): void {
     const runner = this.runners.ttl(checkId);
-    const { namespace: Namespace, id: CheckID } = splitQualifiedId(checkId);
+    const { Namespace, Name: CheckID } = splitQualifiedId(checkId);
     // Consul accepts updates after a TTL check was replaced by another kind. They must not override its probe.
     if (runner === undefined && this.runners.hadTtl(checkId)) return;
     if (runner === undefined)

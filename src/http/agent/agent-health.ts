@@ -2,13 +2,13 @@
 import { requirePermission, isStranger } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { agentTenant, shownRow } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { aggregatedStatus, serviceHealthJson, toAgentService } from "./agent-json.ts";
 import { wantsText } from "./agent-path.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
 import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 interface HealthResponse {
   readonly code: number;

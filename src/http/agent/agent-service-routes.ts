@@ -2,7 +2,6 @@
 import { requirePermission, isStranger } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import type { ServiceOptions } from "../../agent/registry/registrar.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { agentServiceApi } from "../../wire/api/agent.ts";
@@ -22,6 +21,7 @@ import { HttpError, type HttpResponse, type Route, type RoutedRequest, type Http
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;

@@ -4,7 +4,6 @@
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { explainApi } from "../../wire/api/catalog.ts";
 import * as methods from "../../wire/rpc/methods.ts";
@@ -23,6 +22,7 @@ import {
   type Route,
   type RoutedRequest,
 } from "../types.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 const statusTexts = ["none", "alive", "leaving", "left", "failed"] as const;
 

@@ -13,7 +13,6 @@ import { constants } from "node:fs";
 import { readdir, readFile, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import type { AgentFileKind, AgentFiles, PersistedFile } from "../../agent/files.ts";
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -28,6 +27,7 @@ import {
   type RegistrationJournalDeps,
 } from "./registration-journal.ts";
 import { WriteBatcher, type PendingWrites } from "./write-batcher.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Concurrent writes. The file system commits them together (measured: 4 are 3 times as fast). */
 const writesMax = 4;
@@ -241,7 +241,7 @@ function rejectLoad(cause: unknown): never {
 }
 
 function nameOf(kind: AgentFileKind, qualified: string): string {
-  const { namespace, id: plain } = splitQualifiedId(qualified);
+  const { Namespace: namespace, Name: plain } = splitQualifiedId(qualified);
   // UTF-8 never has the byte 0xff, so no ID of the default namespace gets the same file.
   const id =
     namespace === "" ? plain : Buffer.concat([Buffer.of(0xff), Buffer.from(`${namespace}/${plain}`)]);

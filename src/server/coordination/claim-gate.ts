@@ -1,9 +1,9 @@
 /** Admits one claim to the log for each free item of a queue, although a push wakes all of its idle workers. */
-import { qualifiedId } from "../../domain/namespaces.ts";
 import type { ContenderId } from "../../state/coordination/contenders.ts";
 import { claimProgress, nextItem } from "../../state/coordination/work-queue.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { CoordinationReply } from "../../wire/structs/coordination.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 export class ClaimGate {
   /** The proposals in progress, by queue. No set is empty. */

@@ -5,7 +5,6 @@
  * configuration with gossip: all members at first and every minute, and each one as it changes. A leader that cannot
  * establish leadership transfers it. Source: Consul's leader loop.
  */
-import { splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -23,6 +22,7 @@ import { tombstoneCommand } from "../../fsm/kv-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { ReconcileQueue } from "./queue.ts";
 import type { Reconciler } from "./reconciler.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const reconcileIntervalMs = 60_000;
 /** Interval of the `server.isLeader` gauge. */
@@ -228,7 +228,7 @@ export async function expireSession(
   }: { readonly rpc: Rpc; readonly datacenter: string; readonly secret: string },
   sessionId: string,
 ): Promise<void> {
-  const { namespace, id } = splitQualifiedId(sessionId);
+  const { Namespace: namespace, Name: id } = splitQualifiedId(sessionId);
   const request = { Datacenter, Token, Op: "destroy", Session: Session.make({ ID: id }) };
   await rpc.call(inNamespace(sessionApply, namespace), SessionRequest.make(request));
 }

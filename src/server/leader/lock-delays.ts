@@ -2,7 +2,7 @@ import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { LockDelayTable } from "../context.ts";
 import type { LockDelays } from "../../state/store/storage.ts";
-import { splitQualifiedId } from "../../domain/namespaces.ts";
+import { splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Estimated memory of a delay and its timer beside the key. */
 const overheadBytes = 128;
@@ -15,7 +15,7 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   const endsAtMs = new Map<string, MonotonicMs>();
   const bytes = new Map<string, number>();
   const count = (key: string, sign: 1 | -1): void => {
-    const { namespace } = splitQualifiedId(key);
+    const { Namespace: namespace } = splitQualifiedId(key);
     const total = (bytes.get(namespace) ?? 0) + sign * (overheadBytes + key.length);
     if (total === 0) bytes.delete(namespace);
     else bytes.set(namespace, total);
@@ -27,7 +27,7 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   return {
     bytesIn: (namespace) => bytes.get(namespace) ?? 0,
     forget(namespace) {
-      for (const key of endsAtMs.keys()) if (splitQualifiedId(key).namespace === namespace) end(key);
+      for (const key of endsAtMs.keys()) if (splitQualifiedId(key).Namespace === namespace) end(key);
     },
     remainingMs(key) {
       const endMs = endsAtMs.get(key);

@@ -4,7 +4,6 @@
  * A timer runs for twice the TTL, so a session never expires early and clients can tolerate network delays. A new
  * leader restarts every timer in full. Source: Consul's session_ttl.go.
  */
-import { qualifiedId, splitQualifiedId } from "../../domain/namespaces.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
@@ -12,6 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Session } from "../../wire/structs/session.ts";
 import type { SessionTimers } from "../context.ts";
+import { qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const ttlMultiplier = 2;
 /** Backoff of a failed expiry, which is retried while this server is the leader. */
@@ -48,11 +48,11 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
     const running = timers.get(id);
     try {
       await expire(id);
-      log.debug("Session TTL expired", { session: splitQualifiedId(id).id });
+      log.debug("Session TTL expired", { session: splitQualifiedId(id).Name });
     } catch (error) {
       const text = messageOf(error);
       log[attempt === 0 ? "error" : "debug"]("Invalidation failed, will retry", {
-        session: splitQualifiedId(id).id,
+        session: splitQualifiedId(id).Name,
         error: text,
       });
       // Renewed or canceled meanwhile.

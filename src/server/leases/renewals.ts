@@ -1,8 +1,8 @@
 /** The time of each lease's last renewal, on the leader's monotonic clock. Never replicated. */
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { rowKey } from "../../state/catalog/tables.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 export type LeasePhase = "live" | "expired" | "abandoned";
 

@@ -1,6 +1,5 @@
 /** Binds a server's context and a caller to a namespace, so that code for the default one works there unchanged. */
 import { type Authorizer, isStranger } from "../../acl/authorizer.ts";
-import { qualifiedId } from "../../domain/namespaces.ts";
 import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
@@ -10,6 +9,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { RootContext, Caller } from "../context.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 /** Proposals reject with `RpcError` if the namespace is missing or being deleted, or above its quota. */
 export function contextIn(root: RootContext, namespace: string): RootContext {

@@ -7,13 +7,13 @@
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { isCheckOf, nodeOfRowKey, rowKey, nodes, services, checks, ownerKey } from "../catalog/tables.ts";
-import { sharedCheckSuffix } from "../store/shared-rows.ts";
 import type { TopicEvent, TopicRow } from "./change-topics.ts";
 import type { ChangedRows, Commit, RowChange } from "../store/change-log.ts";
 import { nodeNames } from "./past-names.ts";
 import { foldName } from "../store/fold-name.ts";
 import { keySeparator } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
+import { sharedKey, splitSharedKey } from "../../domain/qualified-name.ts";
 
 /** Each change of a node repeats all its instances, so events can be far larger than their commits. */
 const joinedBytesMax = 64 * 1024 * 1024;
@@ -89,10 +89,7 @@ const currentRow: { readonly [T in JoinedTable]: (scope: Scope, key: string) => 
   {
     nodes: (scope, key) => nodes.get(scope, key),
     services: (scope, key) => services.get(scope, key)?.row,
-    checks: (scope, key) =>
-      key.endsWith(sharedCheckSuffix) && scope.namespace !== ""
-        ? checks.get(scope.partition, key.slice(0, -sharedCheckSuffix.length))
-        : checks.get(scope, key),
+    checks: storedCheck,
   };
 
 function addTo(index: Map<string, Set<string>>, owner: string, key: string): void {
@@ -175,7 +172,9 @@ class PastTables {
       const isShared = id === "" && this.#scope.namespace !== "";
       const current = checks.list(isShared ? this.#scope.partition : this.#scope, "byService", owner);
       const all = [
-        ...current.map(({ CheckID }) => rowKey(node, CheckID) + (isShared ? sharedCheckSuffix : "")),
+        ...current.map(({ CheckID }) =>
+          isShared ? sharedKey(rowKey(node, CheckID)) : rowKey(node, CheckID),
+        ),
         ...(this.#formerChecks.get(owner) ?? []),
       ];
       this.#checkKeys.set(owner, (keys = [...new Set(all)].sort()));
@@ -198,4 +197,10 @@ class PastTables {
     if (table === "nodes" || table === "services" || table === "checks")
       (this.#rows[table] as Map<string, RowChange["after"]>).set(key, row);
   }
+}
+
+function storedCheck(scope: Scope, key: string): HealthCheck | undefined {
+  const { Namespace, Name } = splitSharedKey(scope.namespace, key);
+  // Keeps a hidden scope hidden.
+  return checks.get(Namespace === scope.namespace ? scope : scope.in(Namespace), Name);
 }

@@ -1,16 +1,16 @@
 /** Catalog reads by qualified name, for the mesh, whose services refer to each other across namespaces. */
-import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { localName, namespacePart, qualify, type QualifiedName } from "../../domain/qualified-name.ts";
 import { namespaces, namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { servicesIndex, catalogIndexes } from "../catalog/tables.ts";
 
 /** Returns the scope of a qualified name, within the same peer. */
-export function scopeOfName(scope: Scope, qualified: string): Scope {
+export function scopeOfName(scope: Scope, qualified: QualifiedName): Scope {
   return scope.in(namespacePart(qualified));
 }
 
 /** Returns the first two arguments of a catalog read. */
-export function locate(scope: Scope, qualified: string): [Scope, string] {
+export function locate(scope: Scope, qualified: QualifiedName): [Scope, string] {
   return [scopeOfName(scope, qualified), localName(qualified)];
 }
 

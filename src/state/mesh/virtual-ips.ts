@@ -6,7 +6,6 @@
  * Consul's order, quirks included: only the most recently freed address is reused. Source: assignServiceVirtualIP and
  * freeServiceVirtualIP.
  */
-import { qualifiedId } from "../../domain/namespaces.ts";
 import {
   joinName,
   localName,
@@ -14,6 +13,7 @@ import {
   qualify,
   splitQualified,
   wildcardOf,
+  qualifiedId,
 } from "../../domain/qualified-name.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";

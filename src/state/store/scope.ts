@@ -7,7 +7,7 @@
  * A recording scope adds everything that is read through it to a `WatchSet`. A read therefore cannot miss a wake-up,
  * unless it claims with `coveredBy` that other topics cover it, or gives `unwatched` a reason.
  */
-import { qualifiedId, withNamespace } from "../../domain/namespaces.ts";
+import { withNamespace } from "../../domain/namespaces.ts";
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
@@ -16,9 +16,10 @@ import { type Earlier, readKey } from "./read-cache.ts";
 import { commitsIn, namespacesIndex } from "./shared-rows.ts";
 import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage, Attribution } from "./storage.ts";
-import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic, namespaceMark } from "./watch.ts";
+import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic } from "./watch.ts";
 import type { LastIndex } from "./last-index.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import { qualifiedId, hiddenScopePrefix, scopePrefix } from "../../domain/qualified-name.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */
 const lastIndexes = slot("scope", () => new OrderedMap<number>());
@@ -51,7 +52,7 @@ export class Scope implements ScopeName {
     this.namespace = namespace;
     this.#peerPrefix = peerName === "" ? "" : `peer.${peerName}:`;
     this.isHidden = isHidden;
-    this.#localId = isHidden ? `${namespaceMark}/` : namespace === "" ? "" : `${namespaceMark}${namespace}/`;
+    this.#localId = isHidden ? hiddenScopePrefix : scopePrefix(namespace);
     this.#prefix = this.#localId + this.#peerPrefix;
     this.#watch = watch;
   }

@@ -2,13 +2,11 @@
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Commit, RowChange } from "./change-log.ts";
 import { LastIndex } from "./last-index.ts";
+import { sharedKey } from "../../domain/qualified-name.ts";
 
 /** Last index of the nodes' own checks. Raised only while a second namespace exists. */
 export const nodeChecksIndex = new LastIndex("node-checks", "partition");
 export const namespacesIndex = new LastIndex("namespaces", "cluster");
-
-/** Ends the key of a node's check in a namespace's changes, where a service's check may have the same ID. */
-export const sharedCheckSuffix = "\u0000\ud800";
 
 /** Returns the commits with only the changes that a namespace sees. */
 export function commitsIn(namespace: string, commits: readonly Commit[]): readonly Commit[] {
@@ -24,7 +22,7 @@ function sharedChange(change: RowChange): RowChange | [] {
   if (change.table === "nodes" || change.table === "leaders") return change;
   if (change.table !== "checks") return [];
   const [before, after] = [ofNode(change.before), ofNode(change.after)];
-  return before === after ? [] : { ...change, key: change.key + sharedCheckSuffix, before, after };
+  return before === after ? [] : { ...change, key: sharedKey(change.key), before, after };
 }
 
 function ofNode(check: HealthCheck | undefined): HealthCheck | undefined {

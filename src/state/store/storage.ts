@@ -3,8 +3,9 @@ import type { Retention } from "../../lib/retention/retention.ts";
 import { PendingChanges, type ChangeLog } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
-import { WatchRegistry, namespaceMark } from "./watch.ts";
+import { WatchRegistry } from "./watch.ts";
 import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import { hasScopePrefix } from "../../domain/qualified-name.ts";
 
 /** Lock delays: keys that cannot be locked for a while after an invalidation. Each server times them. */
 export interface LockDelays {
@@ -63,7 +64,7 @@ export class Storage {
   }
 
   #scopesLike(id: string): Map<string, Slots> {
-    return id[0] === namespaceMark ? this.namespaces : this.peers;
+    return hasScopePrefix(id) ? this.namespaces : this.peers;
   }
 
   discard(id: string): void {

@@ -7,6 +7,7 @@
  */
 import type { Brand } from "../../lib/brand.ts";
 import type { Level } from "./slot.ts";
+import { hasScopePrefix } from "../../domain/qualified-name.ts";
 
 /** Names a set of rows. Tables derive theirs from the declaration; a join declares its own beside its table. */
 export type WatchTopic = Brand<string, "WatchTopic">;
@@ -27,9 +28,6 @@ export function levelOfTopic(name: WatchTopic): Level {
   const mark = name[0];
   return mark === levelMarks.cluster ? "cluster" : mark === levelMarks.partition ? "partition" : "scope";
 }
-
-/** Begins the topics and keys of a namespace. KV keys are byte strings, so none contains it. */
-export const namespaceMark = "\u0100";
 
 /** Dependencies of one read. */
 export class WatchSet {
@@ -196,7 +194,7 @@ export class WatchRegistry {
         due = collect(this.#keys.get(key), due);
         for (const length of this.#prefixLengths.keys()) {
           // The empty prefix is that of the default namespace.
-          if (length === 0 ? key[0] !== namespaceMark : length <= key.length)
+          if (length === 0 ? !hasScopePrefix(key) : length <= key.length)
             due = collect(this.#prefixes.get(key.slice(0, length)), due);
         }
       }

@@ -8,6 +8,7 @@ import { anyNamespace } from "../../domain/namespaces.ts";
 import type { CacheType, CacheableRequest } from "./cache-types.ts";
 import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
+import { qualifiedMethod } from "../../domain/qualified-name.ts";
 
 /** Selects the namespace of the request's token. */
 export const tokenNamespace = "~";
@@ -75,10 +76,5 @@ export function selectorOf({ kind, namespace }: Addressed): string | undefined {
 export function wireNameOf(method: Addressed): string {
   return !method.namespace || selectorOf(method) !== undefined
     ? method.name
-    : `${method.name}@${method.namespace}`;
-}
-
-export function parseWireName(text: string): { readonly name: string; readonly namespace?: string } {
-  const at = text.indexOf("@");
-  return at < 0 ? { name: text } : { name: text.slice(0, at), namespace: text.slice(at + 1) };
+    : qualifiedMethod(method.namespace, method.name);
 }
