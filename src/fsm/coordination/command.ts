@@ -35,7 +35,7 @@ function apply(scope: Scope, index: number, request: CoordinationRequest): Coord
       expireContender(scope, index, request);
       return progress("done", index);
     default:
-      return new Refusal(`Invalid coordination operation '${Op}'`);
+      return new Refusal(`Invalid coordination operation '${String(Op satisfies never)}'`);
   }
 }
 

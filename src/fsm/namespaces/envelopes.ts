@@ -28,6 +28,8 @@ import {
 } from "../command.ts";
 import { indexPart } from "../index-records.ts";
 import { openNamespace } from "./namespace-command.ts";
+import { assert } from "../../lib/assert.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 
 /** A refusal by the envelope. The proposer throws it, since the inner command's result may be of any type. */
 export class NamespaceRefusal extends Refusal {}
@@ -81,7 +83,7 @@ export function withinQuota(
     isMaintenance && quota.Checks > 0
       ? { ...quota, Checks: quota.Checks + surplusChecksMax * before.Instances }
       : quota;
-  return store.atomically(
+  const outcome = store.atomically(
     () => {
       const result = apply();
       const problem = quotaProblem(store, limits, { before, after: usageOf(store) });
@@ -89,6 +91,9 @@ export function withinQuota(
     },
     (result) => result instanceof NamespaceRefusal,
   );
+  if (outcome instanceof NamespaceRefusal)
+    assert(isSameValue(usageOf(store), before), "a refused write uses no quota");
+  return outcome;
 }
 
 /** Returns the part with all namespaces and, for each, the records of `scoped`. It must follow the shared data. */

@@ -104,6 +104,6 @@ async function acquireQueued(
     Flags,
     WaitMs: parseWaitMs(query, "queue"),
     respondMs: query.has("wait") ? parseWaitMs(query, "wait") : Infinity,
-  };
+  } as const;
   return statusResponse(request, await coordinate(request, context, fields));
 }

@@ -94,7 +94,7 @@ async function arrive(request: RoutedRequest, context: HttpContext): Promise<Htt
     Round: query.has("round") ? parsePositive(query, "round") : 1,
     WaitMs: query.has("queue") ? parseWaitMs(query, "queue") : (respondMs ?? defaultBarrierWaitMs),
     respondMs: respondMs ?? Infinity,
-  };
+  } as const;
   checkKeyName(fields.Key, context);
   return statusResponse(request, await coordinate(request, context, fields));
 }

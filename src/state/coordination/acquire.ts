@@ -20,6 +20,7 @@ import {
 } from "./contenders.ts";
 import { fitsBeside, handOverLocks } from "./handover.ts";
 import { conflictingUse, contenderProgress, newWaiter, progress } from "./waiters.ts";
+import { assert } from "../../lib/assert.ts";
 
 /** Grants the lock or joins its queue. Idempotent: a holder gets its token again, and a waiter keeps its place. */
 export function acquireLock(
@@ -45,7 +46,12 @@ export function acquireLock(
   contenders.put(scope, index, waiter);
   if (isGranted) scheduleHandover(scope, request.Key);
   handOverLocks(scope, index);
-  return contenderProgress(scope, request);
+  const reply = contenderProgress(scope, request);
+  assert(
+    reply.Status === "done" || reply.Status === "waiting",
+    "an admitted session holds or awaits the lock",
+  );
+  return reply;
 }
 
 /** Represents the holder of a key that was acquired without the queue. */

@@ -9,6 +9,7 @@ import type { Scope } from "../store/scope.ts";
 import { activeContenders, contenders, getContender, removeContender } from "./contenders.ts";
 import { conflictingUse, contenderProgress, newWaiter, progress } from "./waiters.ts";
 import { forgetPassage, passageIndex, recordPassage, type Arrival } from "./passages.ts";
+import { assert } from "../../lib/assert.ts";
 
 export function arriveAtBarrier(
   scope: Scope,
@@ -29,6 +30,7 @@ export function arriveAtBarrier(
   if (active.filter((row) => row !== earlier).length + 1 >= Limit) {
     for (const row of [...active, request]) removeContender(scope, index, row);
     for (const row of active) recordPassage(scope, index, row);
+    assert(activeContenders(scope, Key).length === 0, "an open barrier has no waiter");
     kvSet(scope, index, { ...entry, Value: encodeCounter(BigInt(Round)) });
     return progress("done", index);
   }

@@ -12,7 +12,9 @@ import {
   isWaiting,
   occupiesSlot,
   type ChangedLock,
+  escapeKey,
 } from "./contenders.ts";
+import { assert } from "../../lib/assert.ts";
 
 /**
  * Serves the queues that the current command has changed. It runs last, because a later step of the command could
@@ -25,6 +27,7 @@ export function handOverLocks(scope: Scope, index: number): void {
     if (lock.key !== last?.key || lock.scope !== last.scope) handOver(lock, index);
     last = lock;
   }
+  assert(changedLocks.read(scope).locks.length === 0, "a grant frees no lock");
 }
 
 /** Reports whether a contender can hold a lock beside its occupants, which all have one mode. */
@@ -38,10 +41,22 @@ function handOver(lock: ChangedLock, index: number): void {
   const { scope, key } = lock;
   const active = activeContenders(scope, key);
   const occupants = active.filter(occupiesSlot);
+  let holder: Contender | undefined;
   for (const waiter of active.filter(isWaiting)) {
     if (!fitsBeside(occupants, waiter)) break;
-    occupants.push(grant(lock, index, waiter));
+    holder = grant(lock, index, waiter);
+    occupants.push(holder);
   }
+  if (holder !== undefined) assertGranted(scope, holder);
+}
+
+/** Checks CO1 and CO3 on the stored rows. Claims only what a grant establishes, since a snapshot may hold any rows. */
+function assertGranted(scope: Scope, { Key, Session, Mode, Limit }: Contender): void {
+  const count = contenders.ownedBy(scope, escapeKey(Key)).filter(occupiesSlot).length;
+  assert(Mode !== "barrier", "a barrier has no holder");
+  if (Mode === "shared") assert(Limit === 0 || count <= Limit, "a semaphore stays within its limit");
+  else assert(count === 1, "an exclusive holder is the only occupant");
+  assert(kvs.get(scope, Key)?.Session === Session, "the key names its latest holder");
 }
 
 /** The key names its latest holder, also in shared mode, because Consul's clients take it for free otherwise. */
@@ -50,7 +65,14 @@ function grant({ scope, timeMs: Time }: ChangedLock, index: number, waiter: Cont
   const LockIndex = (kvs.get(scope, Key)?.LockIndex ?? 0) + 1;
   const entry = DirEntry.make({ Key, Value, Flags, Session, LockIndex });
   onBehalfOf(scope, { Time, AccessorID, Cause: "" }, () => kvAssign(scope, index, entry));
-  const holder = { ...waiter, State: "holding", Value: null, TimeoutMs: 0, Since: Time, ModifyIndex: index };
+  const holder: Contender = {
+    ...waiter,
+    State: "holding",
+    Value: null,
+    TimeoutMs: 0,
+    Since: Time,
+    ModifyIndex: index,
+  };
   contenders.put(scope, index, holder);
   return holder;
 }

@@ -17,11 +17,7 @@ import {
   type ContenderId,
 } from "./contenders.ts";
 
-/** `stale` asks the leader to propose the request again. */
-export function progress(
-  Status: "done" | "waiting" | "paused" | "failed" | "stale",
-  StatusIndex: number,
-): CoordinationReply {
+export function progress(Status: CoordinationReply["Status"], StatusIndex: number): CoordinationReply {
   return { Status, StatusIndex, Item: null };
 }
 

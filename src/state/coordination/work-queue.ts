@@ -3,7 +3,7 @@
  * Its `LockIndex` counts its deliveries.
  */
 import * as codes from "../../domain/errors/codes.ts";
-import type { CoordinationReply } from "../../wire/structs/coordination.ts";
+import type { CoordinationReply, CoordinationRequest } from "../../wire/structs/coordination.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
 import { isSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
@@ -13,6 +13,7 @@ import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { isReserved, type ContenderId } from "./contenders.ts";
 import { progress } from "./waiters.ts";
+import { assert } from "../../lib/assert.ts";
 
 /** Returns the session's item, or else the oldest free one after `skipped` others. O(claimed items). */
 export function nextItem(
@@ -54,6 +55,10 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
     found.Session === ""
       ? kvAssign(scope, index, { ...found, Session, LockIndex: found.LockIndex + 1 })
       : found;
+  assert(
+    Item === found || kvs.get(scope, Item.Key)?.Session === Session,
+    "a delivered item is locked by its consumer",
+  );
   return { ...progress("done", Item.ModifyIndex), Item };
 }
 
@@ -61,11 +66,12 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
 export function finishItem(
   scope: Scope,
   index: number,
-  { Op, Key, Session }: ContenderId & { readonly Op: string },
+  { Op, Key, Session }: Pick<CoordinationRequest, "Op" | "Key" | "Session">,
 ): CoordinationReply {
   const item = kvs.get(scope, Key);
   if (item?.Session.toLowerCase() !== Session.toLowerCase()) return progress("failed", index);
   if (Op === "ack") kvDelete(scope, index, Key);
   else kvUnlock(scope, index, item);
+  assert(Op !== "ack" || !kvs.has(scope, Key), "an acknowledged item leaves its queue");
   return progress("done", index);
 }

@@ -351,6 +351,8 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     const { hasOwners, isWatchedByPrefix, logged, onChange } = this.spec;
     const { key, index } = change;
     this.#reindex(scope, data, change);
+    assert(data.bytes >= 0, "a table frees only the bytes that it has counted");
+    assert(data.bytes === 0 || data.rows.size > 0, "an empty table uses no quota");
     this.touch(scope, index);
     if (isWatchedByPrefix !== true) scope.fire(this.rowTopic(key));
     if (hasOwners === true) {

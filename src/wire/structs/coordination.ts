@@ -1,5 +1,5 @@
 /** Structs of lock queues, barriers and work queues, which are Proconsul extensions. */
-import type { Infer } from "../schema/codec.ts";
+import type { Infer, Codec } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, bytes, byteStr, durationText, str, u64, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
@@ -9,11 +9,18 @@ import { DirEntry, stamped } from "./kv.ts";
 
 const optional = { omitEmptyJson: true } as const;
 
+/** Decodes any text, so that an unknown value is refused by the endpoint and never fails a log or a snapshot. */
+const oneOf = <Value extends string>(): Codec<Value> => str as unknown as Codec<Value>;
+
+/** "" in an operation that needs none. */
+const mode = oneOf<"exclusive" | "shared" | "barrier" | "">();
+/** Only the leader proposes `expire`. */
+const operation = oneOf<"acquire" | "arrive" | "pause" | "claim" | "ack" | "release" | "expire">();
+
 const wanted = {
   Key: byteStr,
   Session: str,
-  /** `exclusive`, `shared` or `barrier`. */
-  Mode: str,
+  Mode: mode,
   /** Slots of a semaphore, or sessions that open a barrier; 0 for other locks. */
   Limit: uint,
   /** Round of a barrier, from 1. */
@@ -27,7 +34,7 @@ const wanted = {
 export const Contender = struct("Contender", {
   ...wanted,
   /** See `src/state/coordination/contenders.ts`. */
-  State: str,
+  State: oneOf<"waiting" | "paused" | "holding" | "delaying">(),
   /** Time after which the leader ends this state, unless that is `holding`. */
   TimeoutMs: uint,
   /** The leader's time of the arrival or the grant; 0 if unknown. */
@@ -41,8 +48,7 @@ export type Contender = Infer<typeof Contender>;
 /** Argument of Coordination.Apply and body of log command 63. */
 export const CoordinationRequest = struct("CoordinationRequest", {
   Datacenter: str,
-  /** `acquire`, `arrive`, `pause`, `claim`, `ack` or `release`; the leader also logs `expire`. */
-  Op: str,
+  Op: operation,
   ...wanted,
   /** 0 does not join the queue. */
   WaitMs: uint,
@@ -56,8 +62,8 @@ export const CoordinationRequest = struct("CoordinationRequest", {
 export type CoordinationRequest = Infer<typeof CoordinationRequest>;
 
 const progress = {
-  /** `done`, `waiting`, `paused` or `failed`. */
-  Status: str,
+  /** `stale` asks the leader to propose the request again, and reaches no caller. */
+  Status: oneOf<"done" | "waiting" | "paused" | "failed" | "stale">(),
   /** Index at which the status began. For an acquisition that is done, this is the fencing token. */
   StatusIndex: uint,
 } as const;
@@ -68,7 +74,7 @@ export type CoordinationReply = Infer<typeof CoordinationReply>;
 /** Argument of Coordination.Progress. `Op` is `acquire`, `arrive` or `claim`. */
 export const ProgressRequest = struct("ProgressRequest", {
   Datacenter: str,
-  Op: str,
+  Op: operation,
   Key: byteStr,
   Session: str,
   Round: uint,
@@ -83,7 +89,7 @@ export const LockParty = struct("LockParty", {
   Session: str,
   Name: field(str, optional),
   Node: field(str, optional),
-  Mode: str,
+  Mode: mode,
   Limit: field(uint, optional),
   Index: uint,
   Since: field(instantMs, optional),
