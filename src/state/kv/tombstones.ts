@@ -19,8 +19,6 @@ export const tombstonesIndex = new LastIndex("tombstones", "scope");
 export const tombstoneAddedTopic = topic("tombstone-added");
 /** Lowest index of any listing. */
 export const deletionFloor = new LastIndex("kvs-deletion-floor", "scope");
-/** Fires when the floor rises. That changes the index of every listing, but no listing's content. */
-export const deletionFloorTopic = topic(deletionFloor.name);
 
 /** A reap shortens at most this many tombstones, which takes a few milliseconds. With more, it raises the floor. */
 const shortenedMax = 2048;
@@ -115,7 +113,6 @@ export function kvReap(scope: Scope, reapIndex: number): void {
 
 function raiseFloor(scope: Scope, index: number): void {
   scope.setIndex(deletionFloor, Math.max(index, scope.maxIndex(deletionFloor)));
-  scope.fire(deletionFloorTopic);
 }
 
 function sharedLength(a: string, b: string): number {

@@ -1,0 +1,178 @@
+/** Each hand-written `fire` outside `store` has one case here, which fails without it. */
+import { expect, test } from "bun:test";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { NodeService } from "../wire/definitions/service.ts";
+import { encodeMsgpack } from "../wire/schema/codec.ts";
+import { Encoded } from "../wire/schema/encoded.ts";
+import type { StructCodec } from "../wire/schema/struct.ts";
+import { AclPolicy, AclRole } from "../wire/structs/acl.ts";
+import { HealthCheck, Node } from "../wire/structs/catalog.ts";
+import { aclPolicies, aclRoles, grantsTopic } from "./acl/tables.ts";
+import { serviceDump } from "./catalog/dumps.ts";
+import {
+  applyHealthRecording,
+  healthHistoryKey,
+  healthHistoryLog,
+  putCheck,
+  shrinkHealthHistory,
+  transitionsOf,
+} from "./catalog/health-history.ts";
+import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/health.ts";
+import { listServices, meshServices } from "./catalog/reads.ts";
+import { allChecks, nodes, services } from "./catalog/tables.ts";
+import { systemMetadata } from "./cluster/system-metadata.ts";
+import { applyClockStep, clockStepTopic } from "./kv/clock-step.ts";
+import {
+  advanceHistory,
+  asSessionEnd,
+  noStamp,
+  readKeyHistory,
+  shrinkKeyHistory,
+  undatedChangesTopic,
+} from "./kv/history.ts";
+import { addTombstone, tombstoneAddedTopic } from "./kv/tombstones.ts";
+import { gatewaysFor } from "./mesh/gateway-links.ts";
+import { configLinks, gatewayKind } from "./mesh/virtual-ips.ts";
+import type { Scope } from "./store/scope.ts";
+import { StateStore } from "./store/store.ts";
+import { WatchSet } from "./store/watch.ts";
+
+interface Case {
+  readonly prepare?: (scope: Scope) => unknown;
+  readonly read: (scope: Scope) => unknown;
+  readonly write: (scope: Scope) => unknown;
+}
+
+const putNode = (scope: Scope, Address: string): void =>
+  nodes.put(scope, 1, Node.make({ Node: "n", Address }));
+
+function putWeb(scope: Scope, fields: Partial<NodeService> = {}): void {
+  services.put(scope, 1, { node: "n", row: NodeService.make({ ID: "web", Service: "web", ...fields }) });
+}
+
+/** Sets the check of a service, or for "" that of the node. */
+function setStatus(scope: Scope, service: string, Status: string): void {
+  const owner = { Node: "n", ServiceID: service, ServiceName: service };
+  putCheck(scope, 1, HealthCheck.make({ ...owner, CheckID: `check:${service}`, Status }));
+}
+
+const web = { service: "web", connect: false, tags: undefined };
+const failWeb = (scope: Scope): void => setStatus(scope, "web", "critical");
+const failNode = (scope: Scope): void => setStatus(scope, "", "critical");
+const makeGateway = (scope: Scope): void => putWeb(scope, { Kind: "mesh-gateway" });
+const gateways = (scope: Scope): unknown => serviceDump(scope, { kind: "mesh-gateway" });
+const webHistory = (scope: Scope): unknown => transitionsOf(scope, { service: "web", node: "" });
+const encoded = <T>(codec: StructCodec<T>, row: T): Encoded<T> =>
+  new Encoded(codec, encodeMsgpack(codec, row));
+
+const cases: Readonly<Record<string, Case>> = {
+  "a node's address wakes its services": {
+    read: (scope) => checkServiceNodes(scope, web),
+    write: (scope) => putNode(scope, "10.0.0.2"),
+  },
+  "a check wakes its service's health": { read: (scope) => checkServiceNodes(scope, web), write: failWeb },
+  "a check wakes its service's checks": {
+    read: (scope) => serviceChecks(scope, { service: "web", meta: null }),
+    write: failWeb,
+  },
+  "a check wakes its state": {
+    read: (scope) => checksInState(scope, { state: "critical", meta: null }),
+    write: failWeb,
+  },
+  "a node's check wakes other namespaces": { read: (scope) => allChecks(scope.in("team")), write: failNode },
+  "an instance wakes its kind": { read: gateways, write: makeGateway },
+  "an instance wakes its former kind": { prepare: makeGateway, read: gateways, write: putWeb },
+  "a tag wakes the list of services": {
+    read: (scope) => listServices(scope, null),
+    write: (scope) => putWeb(scope, { Tags: ["new"] }),
+  },
+  "a first proxy wakes the list of mesh services": {
+    read: meshServices,
+    write: (scope) => putWeb(scope, { Kind: "connect-proxy" }),
+  },
+  "a gateway's link wakes Connect lookups": {
+    read: (scope) => gatewaysFor(scope, "web"),
+    write: (scope) => configLinks.put(scope, 2, { kind: gatewayKind, name: "out", services: ["web"] }),
+  },
+  "a transition wakes its service's history": { read: webHistory, write: failWeb },
+  "a transition wakes its node's history": {
+    read: (scope) => transitionsOf(scope, { service: "", node: "n" }),
+    write: failWeb,
+  },
+  "a node's transition wakes its services' histories": { read: webHistory, write: failNode },
+  "shrinking wakes the health history": {
+    prepare: failWeb,
+    read: webHistory,
+    write: (scope) => shrinkHealthHistory(scope, 0),
+  },
+  "the end of recording wakes the health history": {
+    prepare: failWeb,
+    read: webHistory,
+    write: (scope) => {
+      systemMetadata.delete(scope, 2, healthHistoryKey);
+      applyHealthRecording(scope);
+    },
+  },
+  "a compaction wakes the histories of other services": {
+    prepare: failWeb,
+    read: webHistory,
+    write: (scope) => {
+      healthHistoryLog.write(scope).compactAtBytes = 0;
+      for (const status of ["passing", "critical"]) setStatus(scope, "db", status);
+    },
+  },
+  "shrinking wakes the key history": {
+    read: readKeyHistory,
+    write: (scope) => shrinkKeyHistory(scope, 2, 0),
+  },
+  "an undated change wakes the leader's trim": {
+    prepare: (scope) => advanceHistory(scope, 1, { ...noStamp, Time: 1 }),
+    read: (scope) => scope.dependOn(undatedChangesTopic),
+    write: (scope) => asSessionEnd(scope, () => undefined),
+  },
+  "a tombstone wakes the leader's reaper": {
+    read: (scope) => scope.dependOn(tombstoneAddedTopic),
+    write: (scope) => addTombstone(scope, 2, "k"),
+  },
+  "a clock step wakes the expiry clock": {
+    read: (scope) => scope.dependOn(clockStepTopic),
+    write: (scope) => applyClockStep(scope, { fromMs: 1, toMs: 2 }),
+  },
+  "a policy of any namespace wakes the readers of grants": {
+    read: (scope) => scope.dependOn(grantsTopic),
+    write: (scope) =>
+      aclPolicies.table.put(scope.in("team"), 2, encoded(AclPolicy, AclPolicy.make({ ID: "p" }))),
+  },
+  "a role of any namespace wakes the readers of grants": {
+    read: (scope) => scope.dependOn(grantsTopic),
+    write: (scope) => aclRoles.table.put(scope.in("team"), 2, encoded(AclRole, AclRole.make({ ID: "r" }))),
+  },
+};
+
+test.each(Object.entries(cases))("%s", (_, { prepare, read, write }) => {
+  const store = new StateStore();
+  systemMetadata.put(store, 1, { Key: healthHistoryKey, Value: "on", CreateIndex: 1, ModifyIndex: 1 });
+  putNode(store, "10.0.0.1");
+  putWeb(store);
+  for (const service of ["", "web"]) setStatus(store, service, "passing");
+  prepare?.(store);
+  store.commit();
+
+  const watch = new WatchSet();
+  read(store.recording(watch));
+  let wakeCount = 0;
+  store.watches.watch(watch, () => (wakeCount += 1));
+  write(store);
+  store.commit();
+  expect(wakeCount).toBe(1);
+});
+
+test("there are as many cases as hand-written wake-ups", () => {
+  const calls = [import.meta.dirname, join(import.meta.dirname, "../fsm")].flatMap((folder) =>
+    readdirSync(folder, { recursive: true, encoding: "utf8" })
+      .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts") && !path.startsWith("store/"))
+      .flatMap((path) => readFileSync(join(folder, path), "utf8").match(/\.fire\(/gu) ?? []),
+  );
+  expect(calls).toHaveLength(Object.keys(cases).length);
+});
