@@ -204,3 +204,15 @@ test("a cycle is reported once, by its shortest walk", () => {
     ["e", "e"],
   ]);
 });
+
+test("rejects a cycle between folders of the web UI, also through a type", () => {
+  const problems = problemsOf({
+    "src/ui/pages/a/deep/one.ts": `import { x } from "../../b/leaf.ts";`,
+    "src/ui/pages/a/leaf.ts": "",
+    "src/ui/pages/b/one.ts": `import type { x } from "../a/leaf.ts";`,
+    "src/ui/pages/b/leaf.ts": "",
+  });
+  expect(problems).toEqual([
+    "src/ui/pages/a:1: import cycle: src/ui/pages/a → src/ui/pages/b → src/ui/pages/a",
+  ]);
+});

@@ -45,10 +45,28 @@ export function checkArchitecture(sources: Sources): ArchReport {
     }
     for (const line of excuses.keys()) problems.push(`${path}:${line}: this arch-ignore excuses nothing`);
   }
-  for (const cycle of cyclesOf(graph))
+  for (const cycle of [...cyclesOf(graph), ...cyclesOf(uiFolderGraph(graph))])
     problems.push(`${cycle[0] ?? ""}:1: import cycle: ${cycle.join(" → ")}`);
   if (sources.size === 0) problems.push("src:1: no file seen: the check looks in the wrong place");
   return { fileCount: sources.size, importCount, excusedCount, problems };
+}
+
+/** Lifts each import in the web UI to the two sibling folders that it connects, at any depth. */
+function uiFolderGraph(
+  files: ReadonlyMap<string, readonly string[]>,
+): ReadonlyMap<string, readonly string[]> {
+  const graph = new Map<string, readonly string[]>();
+  for (const [path, targets] of files) {
+    if (!path.startsWith("src/ui/") || isTestFile(path)) continue;
+    const from = posix.dirname(path).split("/");
+    for (const to of targets.map((target) => posix.dirname(target).split("/"))) {
+      const depth = from.findIndex((name, at) => name !== to[at]) + 1;
+      if (depth === 0 || depth > to.length) continue;
+      const folder = from.slice(0, depth).join("/");
+      graph.set(folder, [...new Set(graph.get(folder)).add(to.slice(0, depth).join("/"))]);
+    }
+  }
+  return graph;
 }
 
 /** Reads all TypeScript files below `root`. */

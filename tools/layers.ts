@@ -146,7 +146,8 @@ export const mayImport: Readonly<Record<Area, Row>> = {
 export const forbiddenWithinArea: readonly (readonly [from: string, to: string])[] = [
   // Endpoints call leader code, never the reverse.
   ["src/server/leader/", "src/server/endpoints/"],
-  // Web UI layers from the bottom: data and text, model, parts, pages.
+  // Web UI layers from the bottom: text, model, data, parts, pages.
+  ["src/ui/model/", "src/ui/data/"],
   ["src/ui/data/", "src/ui/parts/"],
   ["src/ui/data/", "src/ui/pages/"],
   ["src/ui/model/", "src/ui/parts/"],

@@ -112,3 +112,14 @@ test.each(["fake-agent.ts", "test-kit.ts", "pool-kit.ts", "a.fixture.ts", "testi
     expect(checkText(`src/agent/testing/${name}`, "")).toEqual([]);
   },
 );
+
+test.each([
+  ['f("/v1/kv/a");', 1],
+  ["f(`/v1/${rest}`);", 1],
+  ["f(`${origin}/v1/kv/a`);", 1],
+  ['<a href="/debug/pprof/heap" />;', 1],
+  ['apiRoute("GET /v1/kv/{key}", { key }); // `/v1/kv/a`', 0],
+])("raw API paths in %s: %d", (code, count) => {
+  expect(checkText("src/ui/a.tsx", code)).toHaveLength(count);
+  expect(checkText("src/ui/a.test.tsx", code)).toEqual([]);
+});

@@ -11,6 +11,7 @@ import { join, posix } from "node:path";
 import { parseSync, Visitor, type ParseResult } from "oxc-parser";
 import { commentStyleProblems } from "./comment-style.ts";
 import { errorMatchingProblems } from "./error-matching.ts";
+import { rawPathProblems } from "./raw-paths.ts";
 import { codeFolders, filesBelow, isTestFile, isTypeScript } from "./source-files.ts";
 
 /** Result of the check. Each problem is `path:line: message`. */
@@ -80,6 +81,7 @@ function checkCode(path: string, text: string): readonly string[] {
   if (isMisplacedHelper(path)) problems.push(`${path}:1: a test helper belongs in a testing/ folder`);
   problems.push(...moduleStateProblems(path, text), ...slotAccessProblems(path, text));
   problems.push(...errorMatchingProblems(path, text));
+  problems.push(...rawPathProblems(path, parsed, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.

@@ -98,7 +98,11 @@ const folder: PagesSource<string> = {
   key: "big/",
   topics: ["kv:big/"],
   readPage: (api, options) =>
-    readPage(api, { path: "/v1/kv/big/", query: { keys: "" } }, { ...options, to: listOf(text) }),
+    readPage(
+      api,
+      { method: "GET", path: "/v1/kv/big/", query: { keys: "" } },
+      { ...options, to: listOf(text) },
+    ),
   cursorOf: (key) => key,
   cursorOfChange: ({ key }) => key,
   hasNamesOnly: true,

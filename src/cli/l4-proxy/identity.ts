@@ -2,6 +2,7 @@
 import { readText, type HttpClient } from "../../client/http/http-client.ts";
 import { textField, toList, toRecord, textListField } from "../../client/json/shape.ts";
 import { watchSource } from "../../client/watch/watch-source.ts";
+import { apiRoute } from "../../client/http/route.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { runWatch, type WatchSource } from "../../domain/watches/watch-plan.ts";
@@ -95,8 +96,7 @@ function callersSource(client: HttpClient, service: string): WatchSource {
     read: async (last, signal) => {
       const index = last?.kind === "index" && last.index !== "0" ? last.index : undefined;
       const reply = await client.request({
-        method: "GET",
-        path: `/v1/agent/connect/ca/callers/${service}`,
+        ...apiRoute("GET /v1/agent/connect/ca/callers/{service}", { service }),
         query: { index },
         accept: [200, 404],
         signal,

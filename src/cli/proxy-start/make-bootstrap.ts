@@ -4,6 +4,7 @@ import { StatusError } from "../../client/http/errors.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { readCaCertificates, type ClientSettings } from "../../client/http/settings.ts";
 import { toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import { apiRoute } from "../../client/http/route.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { bootstrapText } from "../../mesh/bootstrap/bootstrap.ts";
@@ -115,9 +116,8 @@ async function warnIfUnreachable({ host, err }: EnvoyContext, { at }: AgentGrpcA
 
 async function warnWithoutToken({ err }: EnvoyContext, client: HttpClient): Promise<void> {
   if (!client.isAnonymous) return;
-  const path = "/v1/acl/token/self";
   const { status } = await orFail(
-    client.request({ method: "GET", path, accept: [200, 401, 403, 404, 500] }),
+    client.request({ ...apiRoute("GET /v1/acl/token/self"), accept: [200, 401, 403, 404, 500] }),
     (reason) => reason,
   );
   // An agent with ACLs disabled returns 401.

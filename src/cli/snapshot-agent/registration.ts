@@ -1,6 +1,7 @@
 /** The snapshot agent's service and its two TTL checks. */
 import type { ApiRequest } from "../../client/http/http-client.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import { apiRoute } from "../../client/http/route.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -64,8 +65,7 @@ export class Registration {
   async deregister(): Promise<void> {
     await this.#queue;
     await this.#deps.login.client.send({
-      method: "PUT",
-      path: `/v1/agent/service/deregister/${this.#id}`,
+      ...apiRoute("PUT /v1/agent/service/deregister/{id}", { id: this.#id }),
       accept: [200, 404],
     });
   }
@@ -73,7 +73,7 @@ export class Registration {
   async #update(): Promise<void> {
     const { service, deregister_after } = this.#deps.config.snapshot;
     const [aliveId, savingId] = [`${this.#id}:alive`, `${this.#id}:saving`];
-    if (this.#isRegistered) await this.#send({ path: `/v1/agent/check/pass/${aliveId}` });
+    if (this.#isRegistered) await this.#send(apiRoute("PUT /v1/agent/check/pass/{id}", { id: aliveId }));
     else {
       const reaping = deregister_after > 0 && {
         DeregisterCriticalServiceAfter: renderDuration(deregister_after * millisecondNs),
@@ -86,7 +86,7 @@ export class Registration {
         ...reaping,
       };
       await this.#send({
-        path: "/v1/agent/service/register",
+        ...apiRoute("PUT /v1/agent/service/register"),
         query: { "replace-existing-checks": "true" },
         json: { ID: this.#id, Name: service, Check },
       });
@@ -95,7 +95,8 @@ export class Registration {
     }
     const state = this.#saving?.();
     if (state === undefined) {
-      if (this.#hasSavingCheck) await this.#send({ path: `/v1/agent/check/deregister/${savingId}` });
+      if (this.#hasSavingCheck)
+        await this.#send(apiRoute("PUT /v1/agent/check/deregister/{id}", { id: savingId }));
       this.#hasSavingCheck = false;
       return;
     }
@@ -106,18 +107,18 @@ export class Registration {
       TTL: ttl,
       Status: state.status,
     };
-    if (!this.#hasSavingCheck) await this.#send({ path: "/v1/agent/check/register", json: check });
+    if (!this.#hasSavingCheck) await this.#send({ ...apiRoute("PUT /v1/agent/check/register"), json: check });
     this.#hasSavingCheck = true;
     await this.#send({
-      path: `/v1/agent/check/update/${savingId}`,
+      ...apiRoute("PUT /v1/agent/check/update/{id}", { id: savingId }),
       json: { Status: state.status, Output: state.output },
     });
   }
 
-  async #send(request: Pick<ApiRequest, "path" | "query" | "json">): Promise<void> {
+  async #send(request: ApiRequest): Promise<void> {
     const { clock, login, stop } = this.#deps;
 
     using timeout = new RequestTimeout(clock, stop, requestMsMax);
-    await login.client.send({ ...request, method: "PUT", signal: timeout.signal });
+    await login.client.send({ ...request, signal: timeout.signal });
   }
 }

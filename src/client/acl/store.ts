@@ -1,5 +1,4 @@
 /** Generic CRUD for tokens, policies, roles, auth methods and binding rules. */
-import type { ApiPath } from "../../wire/api/table.ts";
 import { call } from "../http/api.ts";
 import { read } from "../http/indexed-read.ts";
 import {
@@ -17,56 +16,59 @@ import {
 } from "./rows.ts";
 import { readJson, readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { listOf, type Reader } from "../json/reader.ts";
+import { apiRoute, type ApiRoute } from "../http/route.ts";
+import { itemRoutes, type ItemRoutes } from "../http/item-routes.ts";
 
-/** Paths and decoders of an ACL resource kind. List entries may have fewer fields. */
+/** Routes and decoders of an ACL resource kind. List entries may have fewer fields. */
 export interface AclKind<Row, Entry = Row> {
-  readonly all: ApiPath;
-  /** Path for creation. */
-  readonly blank: ApiPath;
-  /** Returns the path of one resource; `key` is its ID or name. */
-  one(key: string): ApiPath;
+  readonly list: ApiRoute<"GET">;
+  readonly create: ApiRoute<"PUT">;
+  readonly item: ItemRoutes;
+  named?(name: string): ApiRoute<"GET">;
   readonly toRow: Reader<Row>;
   readonly toEntry: Reader<Entry>;
 }
 
 /** By accessor ID. */
 export const aclTokens = {
-  all: "/v1/acl/tokens",
-  blank: "/v1/acl/token",
-  one: (accessor: string) => `/v1/acl/token/${accessor}`,
+  list: apiRoute("GET /v1/acl/tokens"),
+  create: apiRoute("PUT /v1/acl/token"),
+  item: itemRoutes("GET /v1/acl/token/{accessor}"),
   toRow: toAclToken,
   toEntry: toAclToken,
 } as const satisfies AclKind<unknown>;
 
 export const aclPolicies = {
-  all: "/v1/acl/policies",
-  blank: "/v1/acl/policy",
-  one: (id: string) => `/v1/acl/policy/${id}`,
+  list: apiRoute("GET /v1/acl/policies"),
+  create: apiRoute("PUT /v1/acl/policy"),
+  item: itemRoutes("GET /v1/acl/policy/{id}"),
+  named: (name: string) => apiRoute("GET /v1/acl/policy/name/{name}", { name }),
   toRow: toAclPolicy,
   toEntry: toAclPolicyEntry,
 } as const satisfies AclKind<unknown>;
 
 export const aclRoles = {
-  all: "/v1/acl/roles",
-  blank: "/v1/acl/role",
-  one: (id: string) => `/v1/acl/role/${id}`,
+  list: apiRoute("GET /v1/acl/roles"),
+  create: apiRoute("PUT /v1/acl/role"),
+  item: itemRoutes("GET /v1/acl/role/{id}"),
+  named: (name: string) => apiRoute("GET /v1/acl/role/name/{name}", { name }),
   toRow: toAclRole,
   toEntry: toAclRole,
 } as const satisfies AclKind<unknown>;
 
 export const aclBindingRules = {
-  all: "/v1/acl/binding-rules",
-  blank: "/v1/acl/binding-rule",
-  one: (id: string) => `/v1/acl/binding-rule/${id}`,
+  list: apiRoute("GET /v1/acl/binding-rules"),
+  create: apiRoute("PUT /v1/acl/binding-rule"),
+  item: itemRoutes("GET /v1/acl/binding-rule/{id}"),
   toRow: toAclBindingRule,
   toEntry: toAclBindingRule,
 } as const satisfies AclKind<unknown>;
 
 /** By name. */
 export const aclAuthMethods = {
-  all: "/v1/acl/auth-methods",
-  blank: "/v1/acl/auth-method",
-  one: (name: string) => `/v1/acl/auth-method/${name}`,
+  list: apiRoute("GET /v1/acl/auth-methods"),
+  create: apiRoute("PUT /v1/acl/auth-method"),
+  item: itemRoutes("GET /v1/acl/auth-method/{name}"),
   toRow: toAclAuthMethod,
   toEntry: toAclAuthMethodEntry,
 } as const satisfies AclKind<unknown>;
@@ -77,7 +79,7 @@ export async function aclList<Row, Entry>(
   kind: AclKind<Row, Entry>,
   options: ReadOptions = {},
 ): Promise<readonly Entry[]> {
-  return (await read(client, { path: kind.all }, { ...options, to: listOf(kind.toEntry) })).value;
+  return (await read(client, kind.list, { ...options, to: listOf(kind.toEntry) })).value;
 }
 
 /** Binding rules of one auth method. */
@@ -96,16 +98,16 @@ export async function aclRead<Row>(
   kind: AclKind<Row, unknown>,
   { key, ...options }: ReadOptions & { readonly key: string },
 ): Promise<Row> {
-  return kind.toRow(await client.json({ method: "GET", path: kind.one(key), query: readQuery(options) }));
+  return kind.toRow(await client.json({ ...kind.item("GET", key), query: readQuery(options) }));
 }
 
-/** Reads the row at `path`; `undefined` if absent. */
+/** Reads the row at `route`; `undefined` if absent. */
 async function findAt<Row>(
   client: HttpClient,
-  path: ApiPath,
+  route: ApiRoute,
   { to, ...options }: ReadOptions & { readonly to: Reader<Row> },
 ): Promise<Row | undefined> {
-  const reply = await client.request({ method: "GET", path, query: readQuery(options), accept: [200, 404] });
+  const reply = await client.request({ ...route, query: readQuery(options), accept: [200, 404] });
   if (reply.status === 200) return to(await readJson(reply.body));
   for await (const _ of reply.body);
   return undefined;
@@ -117,16 +119,16 @@ export function aclFind<Row>(
   kind: AclKind<Row, unknown>,
   { key, ...options }: ReadOptions & { readonly key: string },
 ): Promise<Row | undefined> {
-  return findAt(client, kind.one(key), { to: kind.toRow, ...options });
+  return findAt(client, kind.item("GET", key), { to: kind.toRow, ...options });
 }
 
 /** A policy or a role by its name; `undefined` if there is none. */
 export function aclFindNamed<Row>(
   client: HttpClient,
-  kind: AclKind<Row, unknown> & { readonly blank: "/v1/acl/policy" | "/v1/acl/role" },
+  kind: AclKind<Row, unknown> & { named(name: string): ApiRoute<"GET"> },
   { name, ...options }: ReadOptions & { readonly name: string },
 ): Promise<Row | undefined> {
-  return findAt(client, `${kind.blank}/name/${name}`, { to: kind.toRow, ...options });
+  return findAt(client, kind.named(name), { to: kind.toRow, ...options });
 }
 
 /** Reads a token with its policies and roles expanded. Rejects with status 403 if absent. */
@@ -136,7 +138,7 @@ export async function aclExpandedToken(
   options: ReadOptions = {},
 ): Promise<ExpandedAclToken> {
   const query = { expanded: "true", ...readQuery(options) };
-  return toExpandedAclToken(await client.json({ method: "GET", path: aclTokens.one(accessor), query }));
+  return toExpandedAclToken(await client.json({ ...aclTokens.item("GET", accessor), query }));
 }
 
 /** Drops empty fields: agents reject some that only other editions support. */
@@ -152,7 +154,7 @@ export async function aclCreate<Row>(
   kind: AclKind<Row, unknown>,
   row: AclRequest<Row>,
 ): Promise<Row> {
-  return kind.toRow(await client.json({ method: "PUT", path: kind.blank, json: filled(row) }));
+  return kind.toRow(await client.json({ ...kind.create, json: filled(row) }));
 }
 
 /** Replaces a row; omitted fields are cleared. */
@@ -161,7 +163,7 @@ export async function aclUpdate<Row>(
   kind: AclKind<Row, unknown>,
   { key, row }: { readonly key: string; readonly row: AclRequest<Row> },
 ): Promise<Row> {
-  return kind.toRow(await client.json({ method: "PUT", path: kind.one(key), json: filled(row) }));
+  return kind.toRow(await client.json({ ...kind.item("PUT", key), json: filled(row) }));
 }
 
 /** Deletes a row. Rejects with status 404 for a missing auth method or binding rule. */
@@ -170,7 +172,7 @@ export async function aclDelete(
   kind: AclKind<unknown, unknown>,
   key: string,
 ): Promise<void> {
-  await client.send({ method: "DELETE", path: kind.one(key) });
+  await client.send(kind.item("DELETE", key));
 }
 
 /** Request body for a row. Links may have only an ID or only a name. */

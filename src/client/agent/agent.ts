@@ -7,6 +7,7 @@ import { linesOf } from "../http/lines.ts";
 import type { Check } from "../catalog/rows.ts";
 import { listOf, mapOf, number, text } from "../json/reader.ts";
 import { textField, toRecord, type JsonRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 import { rowOf, type Row } from "../wire-row.ts";
 
 /** A member of the gossip pool. `Status` is Serf's number: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
@@ -114,8 +115,7 @@ export async function agentMonitor(
   options: { readonly level: string; readonly json: boolean; readonly signal: AbortSignal },
 ): Promise<AsyncIterable<string>> {
   const reply = await client.request({
-    method: "GET",
-    path: "/v1/agent/monitor",
+    ...apiRoute("GET /v1/agent/monitor"),
     query: {
       loglevel: options.level === "" ? undefined : options.level,
       logjson: options.json ? "true" : undefined,

@@ -1,6 +1,7 @@
 /** Agent debug endpoints. */
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** Reads information about the agent's host. */
 export async function agentHost(client: HttpClient): Promise<unknown> {
@@ -17,7 +18,7 @@ export async function agentMetricsStream(
   client: HttpClient,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> {
-  return (await client.request({ method: "GET", path: "/v1/agent/metrics/stream", signal })).body;
+  return (await client.request({ ...apiRoute("GET /v1/agent/metrics/stream"), signal })).body;
 }
 
 /** Fetches a pprof profile; `seconds` applies to timed ones. Returns `undefined` for an unknown name. */
@@ -28,8 +29,7 @@ export async function agentProfile(
 ): Promise<AsyncIterable<Uint8Array> | undefined> {
   const { seconds, signal } = options;
   const reply = await client.request({
-    method: "GET",
-    path: `/debug/pprof/${name}`,
+    ...apiRoute("GET /debug/pprof/{profile}", { profile: name }),
     query: { seconds: seconds === undefined ? undefined : String(seconds) },
     signal,
     accept: [200, 404],
@@ -42,8 +42,7 @@ export async function agentProfile(
 /** Reports whether the agent serves pprof profiles. */
 export async function servesProfiles(client: HttpClient): Promise<boolean> {
   const reply = await client.request({
-    method: "GET",
-    path: "/debug/pprof/cmdline",
+    ...apiRoute("GET /debug/pprof/{profile}", { profile: "cmdline" }),
     accept: [200, 401, 403, 404],
   });
   for await (const chunk of reply.body) void chunk;

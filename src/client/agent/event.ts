@@ -3,6 +3,7 @@ import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
 import { textField, toRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** An event to fire. Filters are regular expressions; "" matches everything. */
 export interface UserEvent {
@@ -36,8 +37,7 @@ export function eventList(
 /** Fires an event and returns its ID. */
 export async function eventFire(client: HttpClient, event: UserEvent): Promise<string> {
   const reply = await client.json({
-    method: "PUT",
-    path: `/v1/event/fire/${event.name}`,
+    ...apiRoute("PUT /v1/event/fire/{name}", { name: event.name }),
     query: {
       node: event.nodeFilter || undefined,
       service: event.serviceFilter || undefined,

@@ -3,6 +3,7 @@ import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { read } from "../http/indexed-read.ts";
 import { instant, listOf, mapOf, number, objectOf, text } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** Series at equal intervals, oldest first. `null` is a gap. */
 export interface TimeSeries {
@@ -25,5 +26,5 @@ export function agentMetricsHistory(
     const { Start = 0, Interval, Series } = toHistory(json);
     return { startMs: Start, stepMs: parseGoDurationMs(Interval), values: Series };
   };
-  return read(client, { path: "/v1/agent/metrics/history" }, { ...options, to });
+  return read(client, apiRoute("GET /v1/agent/metrics/history"), { ...options, to });
 }

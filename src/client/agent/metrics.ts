@@ -2,6 +2,7 @@
 import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
 import { listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toGauge = objectOf({ Name: text, Value: number, Labels: mapOf(text) });
 const toSample = objectOf({
@@ -27,6 +28,6 @@ export type Metrics = Read<typeof toMetrics>;
 
 /** Streams each interval's metrics until either side closes. */
 export async function* agentMetricsStream(client: HttpClient, signal: AbortSignal): AsyncGenerator<Metrics> {
-  const { body } = await client.request({ method: "GET", path: "/v1/agent/metrics/stream", signal });
+  const { body } = await client.request({ ...apiRoute("GET /v1/agent/metrics/stream"), signal });
   for await (const line of linesOf(body)) if (line !== "") yield toMetrics(JSON.parse(line));
 }

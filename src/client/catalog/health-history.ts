@@ -3,6 +3,7 @@ import { callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders } from "../http/indexed-read.ts";
 import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toTransition = objectOf({
   Node: text,
@@ -53,7 +54,7 @@ export async function healthHistory(
   };
   return readWithHeaders(
     client,
-    { path: "/v1/health/history", query },
+    { ...apiRoute("GET /v1/health/history"), query },
     {
       ...options,
       to: (json, reply) => ({

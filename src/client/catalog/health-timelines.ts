@@ -2,6 +2,7 @@
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders } from "../http/indexed-read.ts";
 import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toTimeline = objectOf({ Name: text, Statuses: text, RecentChanges: number });
 export type HealthTimeline = Read<typeof toTimeline>;
@@ -15,7 +16,7 @@ export function healthTimelines(
   const query = { until: new Date(untilMs).toISOString(), new: "", nodes: of === "nodes" ? "" : undefined };
   return readWithHeaders(
     client,
-    { path: "/v1/health/timelines", query },
+    { ...apiRoute("GET /v1/health/timelines"), query },
     {
       ...options,
       to: (json, reply) => (reply.header("x-proconsul-history") === "on" ? listOf(toTimeline)(json) : null),

@@ -2,6 +2,7 @@
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf } from "../json/reader.ts";
 import { read, readPage, type Page, type PageOptions } from "../http/indexed-read.ts";
+import { apiRoute } from "../http/route.ts";
 import {
   toCheck,
   toInstance,
@@ -27,7 +28,7 @@ export async function serviceSummaries(
   client: HttpClient,
   { ns = client.namespace, ...options }: NamespaceOptions = {},
 ): Promise<Reading<readonly ServiceSummary[]>> {
-  const request = { path: "/v1/internal/ui/services", query: { summary: "", ns } } as const;
+  const request = { ...apiRoute("GET /v1/internal/ui/services"), query: { summary: "", ns } };
   return read(client, request, { ...options, to: listOf(toServiceSummary) });
 }
 
@@ -36,7 +37,7 @@ export async function nodeSummaries(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<readonly NodeSummary[]>> {
-  const request = { path: "/v1/internal/ui/nodes", query: { summary: "" } } as const;
+  const request = { ...apiRoute("GET /v1/internal/ui/nodes"), query: { summary: "" } };
   return read(client, request, { ...options, to: listOf(toNodeSummary) });
 }
 
@@ -46,7 +47,7 @@ export async function nodeInfo(
   node: string,
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<NodeInfo>> {
-  const request = { path: `/v1/internal/ui/node/${node}`, query: peerQuery(peer) } as const;
+  const request = { ...apiRoute("GET /v1/internal/ui/node/{node}", { node }), query: peerQuery(peer) };
   return read(client, request, { ...options, to: toNodeInfo });
 }
 
@@ -57,7 +58,7 @@ export async function serviceInstances(
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<readonly Instance[]>> {
   const query = { timestamps: "", ...peerQuery(peer) };
-  const request = { path: `/v1/health/service/${service}`, query } as const;
+  const request = { ...apiRoute("GET /v1/health/service/{service}", { service }), query };
   return read(client, request, { ...options, to: listOf(toInstance) });
 }
 
@@ -84,7 +85,7 @@ export async function serviceInstancePage(
     filter: filter || undefined,
     ...peerQuery(peer),
   };
-  const request = { path: `/v1/health/service/${service}`, query } as const;
+  const request = { ...apiRoute("GET /v1/health/service/{service}", { service }), query };
   return readPage(client, request, { ...options, to: listOf(toInstance) });
 }
 
@@ -94,7 +95,11 @@ export async function failingChecks(
   { ns = client.namespace, ...options }: NamespaceOptions = {},
 ): Promise<Reading<readonly Check[]>> {
   const query = { timestamps: "", filter: 'Status != "passing"', ns };
-  return read(client, { path: "/v1/health/state/any", query }, { ...options, to: listOf(toCheck) });
+  return read(
+    client,
+    { ...apiRoute("GET /v1/health/state/{state}", { state: "any" }), query },
+    { ...options, to: listOf(toCheck) },
+  );
 }
 
 /** Lists the checks of a node and its services. */
@@ -103,6 +108,9 @@ export async function nodeChecks(
   node: string,
   { peer, ...options }: PeerOptions = {},
 ): Promise<Reading<readonly Check[]>> {
-  const request = { path: `/v1/health/node/${node}`, query: { timestamps: "", ...peerQuery(peer) } } as const;
+  const request = {
+    ...apiRoute("GET /v1/health/node/{node}", { node }),
+    query: { timestamps: "", ...peerQuery(peer) },
+  };
   return read(client, request, { ...options, to: listOf(toCheck) });
 }

@@ -1,6 +1,7 @@
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readPage, type Page } from "../http/indexed-read.ts";
 import { instant, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toLease = objectOf({
   ID: text,
@@ -21,7 +22,7 @@ export function listLeases(
 ): Promise<Page<ListedLease>> {
   return readPage(
     client,
-    { path: "/v1/leases", query: { search: search || undefined } },
+    { ...apiRoute("GET /v1/leases"), query: { search: search || undefined } },
     { ...options, to: listOf(toLease) },
   );
 }

@@ -5,6 +5,7 @@ import { flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/
 import { read } from "../http/indexed-read.ts";
 import { toInstance } from "./rows.ts";
 import { toList } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 const texts = listOf(text);
 
@@ -67,7 +68,7 @@ export async function queryRead(
   options: ReadOptions = {},
 ): Promise<Reading<PreparedQuery>> {
   const to = (value: unknown): PreparedQuery => toQuery(toList(value)[0]);
-  return read(client, { path: `/v1/query/${id}` }, { ...options, to });
+  return read(client, apiRoute("GET /v1/query/{id}", { id }), { ...options, to });
 }
 
 /** Runs a query by its id or name. */

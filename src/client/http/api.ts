@@ -18,13 +18,10 @@ import {
   type ReadOptions,
 } from "./http-client.ts";
 import { read } from "./indexed-read.ts";
+import { fillRoute, type Variables } from "./route.ts";
 
 /** `true` sends a flag; `false` and `undefined` omit the parameter. */
 type QueryValue = string | number | boolean | readonly string[] | undefined;
-
-type Variables<Name> = Name extends `${string}{${infer Variable}}${infer Rest}`
-  ? Readonly<Record<Variable, string>> & Variables<Rest>
-  : unknown;
 
 type Arguments<Name extends RouteName> = ReadOptions &
   Variables<Name> & {
@@ -85,19 +82,17 @@ export function callIndexed<Name extends RouteName & `GET ${string}`, Row>(
   route: Name,
   given: Arguments<Name> & Decoding<Name, Row>,
 ): Promise<Reading<Row>> {
-  return read<Row>(client, requestOf(route, given), given);
+  return read<Row>(client, { ...requestOf(route, given), method: "GET" }, given);
 }
 
 function requestOf(
-  route: string,
+  route: RouteName,
   given: ReadOptions & { readonly query?: object; readonly json?: unknown },
 ): ApiRequest {
-  const [method, template = ""] = route.split(" ");
-  const path = template.replaceAll(/\{(\w+)\}/gu, (_, name: string) => String(Reflect.get(given, name)));
   const parameters = Object.entries(given.query ?? {}).flatMap(([name, value]: [string, QueryValue]) => {
     if (value === undefined || value === false) return [];
     return [[name, value === true ? "" : typeof value === "number" ? String(value) : value]];
   });
   const query = { ...readQuery(given), ...Object.fromEntries(parameters) };
-  return { method, path, query, json: given.json, ...readRequest(given) } as ApiRequest;
+  return { ...fillRoute(route, given), query, json: given.json, ...readRequest(given) };
 }

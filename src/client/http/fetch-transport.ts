@@ -9,6 +9,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { ClientUseError } from "./errors.ts";
 import { readAll } from "./http-client.ts";
 import type { HttpReply, HttpRequest, HttpTransport } from "./transport.ts";
+import { apiRoute } from "./route.ts";
 
 const forbiddenHeaders: ReadonlySet<string> = new Set(["host", "accept-encoding"]);
 
@@ -46,7 +47,9 @@ function preserveNamePath(target: string): string {
   return target.replace(
     /^([^?]*?\/v1\/(?:health\/(?:service|node)|internal\/ui\/node)\/)([^?]*\/[^?]*)/u,
     (matched, before: string, name: string) =>
-      before.includes("/v1/kv/") ? matched : before + name.replaceAll("/", "%2F"),
+      before.includes(apiRoute("GET /v1/kv/{key}", { key: "" }).path)
+        ? matched
+        : before + name.replaceAll("/", "%2F"),
   );
 }
 

@@ -6,21 +6,19 @@
  */
 import { describeCharacter } from "../../lib/text/describe-character.ts";
 import { parseExactJson } from "../json/exact-json.ts";
+import type { ApiRoute } from "./route.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { assert } from "../../lib/assert.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
-import type { ApiPath } from "../../wire/api/table.ts";
 import { StatusError, TransportError } from "./errors.ts";
 import type { ClientSettings } from "./settings.ts";
 import type { HttpEndpoint, HttpReply, HttpTransport } from "./transport.ts";
 import { escapePath, renderQuery, type QueryParameters } from "./url.ts";
 
-/** An API request. `path` is unescaped; an unknown path does not compile. */
-export interface ApiRequest {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  readonly path: ApiPath;
+/** An API request. `apiRoute` supplies the method and the path. */
+export interface ApiRequest extends ApiRoute {
   readonly query?: QueryParameters;
   /** Raw bytes, or a stream of them. */
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>;

@@ -13,9 +13,10 @@ import {
 import { byBytes } from "../../wire/schema/json-text.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import type { Reader } from "../json/reader.ts";
+import type { ApiRoute } from "./route.ts";
 
-/** Path and query of a read. */
-export type ReadTarget = Pick<ApiRequest, "path" | "query">;
+/** Route and query of a read. */
+export type ReadTarget = ApiRoute<"GET"> & Pick<ApiRequest, "query">;
 
 /** One page of a long list. */
 export interface Page<Row> extends Reading<readonly Row[]> {
@@ -92,7 +93,7 @@ export async function readPage<T>(
   { to, limit, after, ...options }: PageOptions & { readonly to: Reader<readonly T[]> },
 ): Promise<Page<T>> {
   const query = { ...request.query, limit: limit?.toString(), after };
-  const reply = await get(client, { path: request.path, query }, options);
+  const reply = await get(client, { ...request, query }, options);
   const total = reply.header("x-proconsul-total-count");
   const next = reply.header("x-proconsul-next");
   return {

@@ -6,7 +6,7 @@ test.each([
   [" /v1/kv/a%20b?raw&x=1&x=2 ", "/v1/kv/a b", { raw: [""], x: ["1", "2"] }],
   ["/v1/kv/100%?a=b?c", "/v1/kv/100%", { a: ["b?c"] }],
 ])("%s", (typed, path, query) => {
-  expect(parseReadTarget(typed)).toEqual({ path, query } as never);
+  expect(parseReadTarget(typed)).toEqual({ method: "GET", path, query } as never);
 });
 
 test("rejects a non-API path", () => {

@@ -10,7 +10,7 @@ export function parseReadTarget(typed: string): ReadTarget | undefined {
   const parameters: Record<string, readonly string[]> = {};
   for (const name of new Set(new URLSearchParams(query).keys()))
     parameters[name] = new URLSearchParams(query).getAll(name);
-  return { path: decodeText(path) as ApiPath, query: parameters as QueryParameters };
+  return { method: "GET", path: decodeText(path) as ApiPath, query: parameters as QueryParameters };
 }
 
 /** The client escapes paths itself. */

@@ -8,6 +8,7 @@ import { parseExactJson } from "../json/exact-json.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { kvDelete, kvPut, toPair, type KvPair } from "./kv.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** One change. `expects` is the key's `ModifyIndex`, 0 if it must be absent, `undefined` if unconditional. */
 export type KvChange =
@@ -99,7 +100,7 @@ async function attempt(client: HttpClient, steps: readonly KvStep[]): Promise<Re
   const owners = steps.flatMap((step) => step.map((change) => ({ step, change })));
   const body = `[${owners.map(({ change }) => operation(change)).join(",")}]`;
   try {
-    await client.send({ method: "PUT", path: "/v1/txn", body: new TextEncoder().encode(body) });
+    await client.send({ ...apiRoute("PUT /v1/txn"), body: new TextEncoder().encode(body) });
     return new Map();
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
@@ -175,7 +176,7 @@ export async function kvGetMany(
     const part = keys.slice(at, at + operationsMax);
     const json = part.map((key) => ({ KV: { Verb: "get-or-empty", Key: key } }));
     const request = { json, query: readQuery(options), ...readRequest(options) };
-    const reply = parseExactJson(await client.send({ method: "PUT", path: "/v1/txn", ...request }));
+    const reply = parseExactJson(await client.send({ ...apiRoute("PUT /v1/txn"), ...request }));
     const results = toList(toRecord(reply)["Results"]);
     for (const result of results) {
       const pair = toPair(toRecord(result)["KV"]);

@@ -4,6 +4,7 @@ import { call } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
 import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { flag, text } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** Reports whether the agent and all servers have the coordination API. */
 export async function hasCoordination(
@@ -11,8 +12,7 @@ export async function hasCoordination(
   options: Pick<ReadOptions, "signal"> = {},
 ): Promise<boolean> {
   const reply = await client.request({
-    method: "GET",
-    path: "/v1/status/coordination",
+    ...apiRoute("GET /v1/status/coordination"),
     // A proxy or `block_endpoints` may refuse the route.
     accept: [200, 403, 404, 501],
     ...readRequest(options),
@@ -47,7 +47,7 @@ export async function kvAdd(
   delta: bigint,
 ): Promise<bigint> {
   const query = { add: String(delta), ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
-  const sum = await client.send({ method: "PUT", path: `/v1/kv/${key}`, query });
+  const sum = await client.send({ ...apiRoute("PUT /v1/kv/{key}", { key }), query });
   if (!/^-?\d+\s*$/u.test(sum))
     throw new DecodeError("failed to decode the agent's reply: it is not an integer");
   return BigInt(sum);
@@ -60,7 +60,7 @@ export async function kvSequence(
   body: Uint8Array,
 ): Promise<string> {
   const query = { sequence: "", ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
-  return text(await client.json({ method: "PUT", path: `/v1/kv/${key}`, query, body }));
+  return text(await client.json({ ...apiRoute("PUT /v1/kv/{key}", { key }), query, body }));
 }
 
 /** Returns false if the key is missing or permanent. */

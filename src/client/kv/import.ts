@@ -7,6 +7,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
 import { readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import { apiRoute } from "../http/route.ts";
 import { kvPut, type KvWrite } from "./kv.ts";
 
 /** An entry without conditions. */
@@ -119,7 +120,7 @@ async function* write(client: HttpClient, part: Part, options: Options): AsyncGe
 
 async function transact(client: HttpClient, part: Part, options: Options): Promise<void> {
   const body = encoder.encode(`[${part.map(operation).join(",")}]`);
-  await client.send({ method: "PUT", path: "/v1/txn", body, ...readRequest(options) });
+  await client.send({ ...apiRoute("PUT /v1/txn"), body, ...readRequest(options) });
 }
 
 /** Reports whether the request itself was rejected (4xx), so nothing was applied. */

@@ -13,6 +13,7 @@ import { readQuery, readRequest, readText, type HttpClient, type ReadOptions } f
 import { mayBeFiltered } from "../http/indexed-read.ts";
 import { instant } from "../json/reader.ts";
 import { numberField, textField, toList, toRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 export interface KvPair {
   readonly Key: string;
@@ -96,8 +97,7 @@ export function requestKey(
   options: KeyReadOptions,
 ): ReturnType<HttpClient["request"]> {
   return client.request({
-    method: "GET",
-    path: `/v1/kv/${key.replace(/^\//u, "")}`,
+    ...apiRoute("GET /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
     query: { ...options.query, ...readQuery(options) },
     mayBeAbsent: true,
     ...readRequest(options),
@@ -207,8 +207,7 @@ export async function kvPut(
     throw new ClientUseError(`Invalid key. Key must not begin with a '/': ${write.key}`);
   }
   const text = await client.send({
-    method: "PUT",
-    path: `/v1/kv/${write.key}`,
+    ...apiRoute("PUT /v1/kv/{key}", { key: write.key }),
     query: {
       ...(write.namespace === undefined ? {} : { ns: write.namespace }),
       flags: write.flags === 0n ? undefined : String(write.flags),
@@ -231,8 +230,7 @@ export async function isTtlIgnored(client: HttpClient, key: string): Promise<boo
 export async function kvDelete(client: HttpClient, deletion: KvDeletion): Promise<boolean> {
   const key = deletion.kind === "tree" ? deletion.prefix : deletion.key;
   const text = await client.send({
-    method: "DELETE",
-    path: `/v1/kv/${key.replace(/^\//u, "")}`,
+    ...apiRoute("DELETE /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
     query: {
       recurse: deletion.kind === "tree" ? "" : undefined,
       cas: deletion.kind === "cas" ? String(deletion.modifyIndex) : undefined,

@@ -10,6 +10,7 @@ import {
 } from "../http/http-client.ts";
 import type { Page, PageOptions } from "../http/indexed-read.ts";
 import { numberField, textField, textListField, toList, toRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 /**
  * Keys and folders right below `prefix`, in key order; a folder ends in a slash and comes once. There are none below a
@@ -21,8 +22,7 @@ export async function kvChildren(
   { limit, after, ...options }: PageOptions = {},
 ): Promise<Page<string>> {
   const reply = await client.request({
-    method: "GET",
-    path: `/v1/kv/${prefix}`,
+    ...apiRoute("GET /v1/kv/{key}", { key: prefix }),
     query: { keys: "", separator: "/", limit: limit?.toString(), after, ...readQuery(options) },
     mayBeAbsent: true,
     ...readRequest(options),
@@ -44,8 +44,7 @@ export async function kvSizes(
   { limit, after, ...options }: PageOptions,
 ): Promise<ReadonlyMap<string, number>> {
   const reply = await client.request({
-    method: "GET",
-    path: `/v1/kv/${prefix}`,
+    ...apiRoute("GET /v1/kv/{key}", { key: prefix }),
     query: { summary: "", separator: "/", limit: limit?.toString(), after, ...readQuery(options) },
     // A Consul agent reads the prefix as a key, and rejects the empty one. Consul servers cause 501.
     accept: [200, 400, 404, 501],
@@ -72,8 +71,7 @@ export async function kvCount(
   options: ReadOptions = {},
 ): Promise<KvCount> {
   const reply = await client.request({
-    method: "GET",
-    path: `/v1/kv/${prefix}`,
+    ...apiRoute("GET /v1/kv/{key}", { key: prefix }),
     query: { keys: "", limit: "0", ...readQuery(options) },
     mayBeAbsent: true,
     ...readRequest(options),

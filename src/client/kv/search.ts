@@ -5,6 +5,7 @@ import { kvKeys } from "./kv.ts";
 import { kvCount } from "./pages.ts";
 import { problemOf } from "../http/problem.ts";
 import { textListField } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 export interface KvSearchQuery extends Pick<ReadOptions, "signal" | "stale"> {
   /** Each must occur in the key, case-insensitively. */
@@ -43,8 +44,7 @@ async function searchOnServer(client: HttpClient, request: KvSearchQuery): Promi
   const { words, inValues, limit, after } = request;
   const values = inValues ? "" : undefined;
   const reply = await client.request({
-    method: "GET",
-    path: "/v1/kv/",
+    ...apiRoute("GET /v1/kv/{key}", { key: "" }),
     query: { match: words.join(" "), values, keys: "", limit: String(limit), after, ...readQuery(request) },
     mayBeAbsent: true,
     ...readRequest(request),

@@ -4,6 +4,7 @@ import { readText, type HttpClient } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { listOf, number, objectOf, text } from "../json/reader.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 export interface TxnReply {
   readonly body: JsonRecord;
@@ -17,7 +18,7 @@ const toErrors = listOf(objectOf({ OpIndex: number, What: text }));
 
 /** Rejects like `HttpClient.request`, except for a rollback. */
 export async function sendTxn(client: HttpClient, json: unknown): Promise<TxnReply> {
-  const reply = await client.request({ method: "PUT", path: "/v1/txn", json, accept: [200, 409] });
+  const reply = await client.request({ ...apiRoute("PUT /v1/txn"), json, accept: [200, 409] });
   const content = await readText(reply.body);
   if (reply.status === 409 && !content.startsWith("{")) throw new StatusError(409, content.trim());
   const body = toRecord(parseExactJson(content));

@@ -1,6 +1,7 @@
 /** Locks that wait in the servers' queue. Their key is that of `key-lock.ts`, so both kinds exclude each other. */
 import { queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { readText, type ReadOptions } from "../http/http-client.ts";
+import { apiRoute } from "../http/route.ts";
 import { durationParameter, hasCoordination, requireCoordination } from "../kv/coordination.ts";
 import { keyLockFlags, KeyProtocol } from "./key-lock.ts";
 import { readLocks } from "./lock-list.ts";
@@ -87,7 +88,7 @@ class QueuedProtocol extends KeyProtocol {
       flags: String(keyLockFlags),
       ...mode,
     };
-    const reply = await client.request({ method: "PUT", path: `/v1/kv/${key}`, query, body, signal });
+    const reply = await client.request({ ...apiRoute("PUT /v1/kv/{key}", { key }), query, body, signal });
     if ((await readText(reply.body)).trim() !== "true") return { kind: "refused", retry: "at-once" };
     const token = reply.header("x-proconsul-index");
     if (token !== undefined) return { kind: "held", token: Number(token) };

@@ -2,6 +2,7 @@
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf, objectOf, text, type Read } from "../json/reader.ts";
 import { readPage } from "../http/indexed-read.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toLockedKey = objectOf({ Key: text, Session: text });
 /** A key that a session holds. */
@@ -15,7 +16,7 @@ export async function lockedKeys(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<Reading<readonly LockedKey[]>> {
-  const request = { path: "/v1/kv/", query: { locked: "" } } as const;
+  const request = { ...apiRoute("GET /v1/kv/{key}", { key: "" }), query: { locked: "" } };
   const { value, index } = await readPage<LockedKey>(client, request, {
     ...options,
     limit: lockedMax,

@@ -4,6 +4,7 @@ import { call } from "../http/api.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { flag, listOf } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 import { durationParameter } from "../kv/coordination.ts";
 import { kvRead, toPair, type KvPair } from "../kv/kv.ts";
 import { sessionRenew } from "./session.ts";
@@ -42,8 +43,7 @@ export class QueueClaim implements LockProtocol {
   async attempt(session: string, { waitMs, signal }: AttemptOptions): Promise<Attempt> {
     const query = { session, wait: durationParameter(waitMs) };
     const reply = await this.#client.request({
-      method: "PUT",
-      path: `/v1/queue/claim/${this.#prefix}`,
+      ...apiRoute("PUT /v1/queue/claim/{key}", { key: this.#prefix }),
       query,
       signal,
     });

@@ -9,6 +9,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { readJson, type HttpClient } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { textField, toList, toRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
 
@@ -85,8 +86,7 @@ export async function sessionRenew(
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   const reply = await client.request({
-    method: "PUT",
-    path: `/v1/session/renew/${id}`,
+    ...apiRoute("PUT /v1/session/renew/{id}", { id }),
     accept: [200, 404],
     ...(signal === undefined ? {} : { signal }),
   });

@@ -2,6 +2,7 @@
 import { call } from "../http/api.ts";
 import { readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** Identifies a config entry. */
 export interface EntryKey {
@@ -15,8 +16,6 @@ export function entryKeyOf(entry: JsonRecord): EntryKey {
   return { kind, name: kind === "mesh" ? "mesh" : textField(entry, "Name" in entry ? "Name" : "name") };
 }
 
-const pathOf = ({ kind, name }: EntryKey): `/v1/config/${string}` => `/v1/config/${kind}/${name}`;
-
 const onlyAt = (cas: number | undefined): Readonly<Record<string, string>> =>
   cas === undefined ? {} : { cas: String(cas) };
 
@@ -26,7 +25,10 @@ export async function readEntry(
   entryKey: EntryKey,
   options: ReadOptions = {},
 ): Promise<JsonRecord> {
-  const reply = await client.exactJson({ method: "GET", path: pathOf(entryKey), query: readQuery(options) });
+  const reply = await client.exactJson({
+    ...apiRoute("GET /v1/config/{kind}/{name}", entryKey),
+    query: readQuery(options),
+  });
   // Servers compute the hash anew with each write.
   const { Hash: _, ...entry } = toRecord(reply);
   return entry;
@@ -49,6 +51,9 @@ export async function writeEntry(client: HttpClient, entry: JsonRecord, cas?: nu
 
 /** Deletes an entry; with `cas`, only if its `ModifyIndex` matches. Returns false if that check failed. */
 export async function deleteEntry(client: HttpClient, entryKey: EntryKey, cas?: number): Promise<boolean> {
-  const done = await client.json({ method: "DELETE", path: pathOf(entryKey), query: onlyAt(cas) });
+  const done = await client.json({
+    ...apiRoute("DELETE /v1/config/{kind}/{name}", entryKey),
+    query: onlyAt(cas),
+  });
   return cas === undefined || done === true;
 }

@@ -14,6 +14,7 @@ import {
   toRecord,
   type JsonRecord,
 } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 import { rowOf, type Row } from "../wire-row.ts";
 
 /** A server as Raft's configuration lists it. `LastIndex` is 0 from agents that do not report it. */
@@ -74,8 +75,12 @@ export async function autopilotConfiguration(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<AutopilotConfiguration> {
-  const path = "/v1/operator/autopilot/configuration";
-  const record = toRecord(await client.exactJson({ method: "GET", path, query: readQuery(options) }));
+  const record = toRecord(
+    await client.exactJson({
+      ...apiRoute("GET /v1/operator/autopilot/configuration"),
+      query: readQuery(options),
+    }),
+  );
   return {
     CleanupDeadServers: boolField(record, "CleanupDeadServers"),
     LastContactThreshold: textField(record, "LastContactThreshold"),
@@ -122,8 +127,10 @@ export async function serviceUsage(
 /** Returns the leader's version, or `undefined` without a leader. */
 export async function leaderVersion(client: HttpClient): Promise<string | undefined> {
   // An unhealthy cluster answers 429, with the same body.
-  const path = "/v1/operator/autopilot/health";
-  const reply = await client.request({ method: "GET", path, accept: [200, 429] });
+  const reply = await client.request({
+    ...apiRoute("GET /v1/operator/autopilot/health"),
+    accept: [200, 429],
+  });
   const servers = toList(toRecord(await readJson(reply.body))["Servers"], "Servers");
   const leader = servers.map((value) => toRecord(value)).find((server) => boolField(server, "Leader"));
   return leader === undefined ? undefined : textField(leader, "Version");

@@ -3,6 +3,7 @@ import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readAll, readRequest } from "../http/http-client.ts";
 import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toRaftServer = objectOf({ ID: text, Node: text, Address: text, Leader: flag, Voter: flag });
 export type StaleRaftServer = Read<typeof toRaftServer>;
@@ -26,8 +27,7 @@ export async function leaderlessForMs(
   options: ReadOptions = {},
 ): Promise<Reading<number | undefined>> {
   const reply = await client.request({
-    method: "GET",
-    path: "/v1/health/state/critical",
+    ...apiRoute("GET /v1/health/state/{state}", { state: "critical" }),
     query: { stale: "", limit: "0" },
     ...readRequest(options),
   });

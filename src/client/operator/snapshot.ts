@@ -1,6 +1,7 @@
 /** Saves and restores the servers' state as a streamed snapshot archive (see `snapshot-archive.ts`). */
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readQuery, readRequest } from "../http/http-client.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** Takes a snapshot. `index` is the last Raft index that it includes. */
 export async function snapshotSave(
@@ -8,8 +9,7 @@ export async function snapshotSave(
   options: ReadOptions = {},
 ): Promise<{ readonly index: number; readonly archive: AsyncIterable<Uint8Array> }> {
   const reply = await client.request({
-    method: "GET",
-    path: "/v1/snapshot",
+    ...apiRoute("GET /v1/snapshot"),
     query: readQuery(options),
     ...readRequest(options),
   });
@@ -23,8 +23,7 @@ export async function snapshotRestore(
   options: Pick<ReadOptions, "signal"> & { readonly raisesIndex?: boolean } = {},
 ): Promise<void> {
   await client.send({
-    method: "PUT",
-    path: "/v1/snapshot",
+    ...apiRoute("PUT /v1/snapshot"),
     query: { "raise-index": options.raisesIndex === true ? "" : undefined },
     body: archive,
     ...readRequest(options),

@@ -1,9 +1,11 @@
 /** The kinds that a partial restore writes one by one: their routes, their identity and their writable fields. */
 import { listAt, textAt } from "../../lib/text/json-path.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
-import type { ApiPath } from "../../wire/api/table.ts";
 import { configKinds, hasStatus } from "../../wire/structs/config/entry.ts";
+import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/store.ts";
 import type { JsonRecord } from "../json/shape.ts";
+import { apiRoute, type ApiRoute } from "../http/route.ts";
+import { itemRoutes, type ItemRoutes } from "../http/item-routes.ts";
 import { without } from "./fields.ts";
 
 /** Facts about the cluster at the time of the plan. */
@@ -17,8 +19,8 @@ export interface LiveFacts {
 export interface ObjectKind {
   /** Absent for config entries, which have check-and-set. */
   readonly routes?: {
-    readonly create: readonly [method: "PUT" | "POST", path: ApiPath];
-    item(id: string): ApiPath;
+    readonly create: ApiRoute;
+    readonly item: ItemRoutes;
   };
   /** True if the servers choose the ID. A recreated item then has a new one, and is recognized by name or content. */
   readonly hasGeneratedId: boolean;
@@ -77,28 +79,25 @@ export const objectKinds: ReadonlyMap<string, ObjectKind> = new Map<string, Obje
   [
     "acl-policy",
     {
-      ...generated({ create: ["PUT", "/v1/acl/policy"], item: (id) => `/v1/acl/policy/${id}` }),
+      ...generated(aclPolicies),
       exemption: (policy) =>
         textAt(policy, "ID").startsWith(reservedIdPrefix) ? "it is built in" : undefined,
     },
   ],
-  ["acl-role", generated({ create: ["PUT", "/v1/acl/role"], item: (id) => `/v1/acl/role/${id}` })],
+  ["acl-role", generated(aclRoles)],
   [
     "acl-auth-method",
     {
-      routes: { create: ["PUT", "/v1/acl/auth-method"], item: (name) => `/v1/acl/auth-method/${name}` },
+      routes: aclAuthMethods,
       hasGeneratedId: false,
       writable: (fields) => fields,
     },
   ],
-  [
-    "acl-binding-rule",
-    generated({ create: ["PUT", "/v1/acl/binding-rule"], item: (id) => `/v1/acl/binding-rule/${id}` }),
-  ],
+  ["acl-binding-rule", generated(aclBindingRules)],
   [
     "acl-token",
     {
-      routes: { create: ["PUT", "/v1/acl/token"], item: (id) => `/v1/acl/token/${id}` },
+      routes: aclTokens,
       hasGeneratedId: false,
       writable: (fields) => without(fields, ["CreateTime", "ExpirationTTL"]),
       exemption: tokenExemption,
@@ -112,7 +111,7 @@ export const objectKinds: ReadonlyMap<string, ObjectKind> = new Map<string, Obje
   [
     "prepared-query",
     {
-      ...generated({ create: ["POST", "/v1/query"], item: (id) => `/v1/query/${id}` }),
+      ...generated({ create: apiRoute("POST /v1/query"), item: itemRoutes("GET /v1/query/{id}") }),
       exemption: (query, facts) => {
         const session = textAt(query, "Session");
         return session === "" || facts.hasSession(session) ? undefined : "its session has ended";

@@ -1,11 +1,11 @@
 /** Applies the writes of `restore-objects.ts`. */
 import { isIndefinite } from "../../domain/errors/match.ts";
 import { at } from "../../lib/text/json-path.ts";
-import type { ApiPath } from "../../wire/api/table.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
 import type { JsonRecord } from "../json/shape.ts";
+import type { ApiRoute } from "../http/route.ts";
 import { deleteEntry, writeEntry } from "../mesh/config-entries.ts";
 import type { ObjectKind } from "./restore-kinds.ts";
 import { modifiedText, type RestoreStep, type StepOutcome } from "./restore-plan.ts";
@@ -59,21 +59,19 @@ async function applyWrite(
   const isNew = step.action === "create";
   // These routes have no check-and-set. A read just before the write leaves a gap of one request.
   if (!(isNew && rules.hasGeneratedId)) {
-    const current = await readIndex(client, routes.item(id));
+    const current = await readIndex(client, routes.item("GET", id));
     if (current === 0 && body === undefined) return true;
     if (current !== modifyIndex) return false;
   }
-  const [method, path] = isNew
-    ? routes.create
-    : ([body === undefined ? "DELETE" : "PUT", routes.item(id)] as const);
-  await client.send({ method, path, json: body });
+  const route = isNew ? routes.create : routes.item(body === undefined ? "DELETE" : "PUT", id);
+  await client.send({ ...route, json: body });
   return true;
 }
 
 /** Returns 0 for an absent item. */
-async function readIndex(client: HttpClient, path: ApiPath): Promise<number> {
+async function readIndex(client: HttpClient, route: ApiRoute): Promise<number> {
   try {
-    const reply = await client.json({ method: "GET", path, query: { consistent: "" } });
+    const reply = await client.json({ ...route, query: { consistent: "" } });
     // A prepared query comes in a list.
     return Number(at(Array.isArray(reply) ? reply[0] : reply, "ModifyIndex") ?? 0);
   } catch (error) {

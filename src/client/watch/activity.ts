@@ -3,6 +3,7 @@ import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders, type PageOptions } from "../http/indexed-read.ts";
 import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { apiRoute } from "../http/route.ts";
 
 const toEvent = objectOf({
   Index: number,
@@ -64,9 +65,9 @@ export function readActivity(
   { limit, after, ...options }: PageOptions = {},
 ): Promise<Reading<ActivityPage>> {
   const request = {
-    path: "/v1/activity",
+    ...apiRoute("GET /v1/activity"),
     query: { ...queryOf(selector), limit: limit?.toString(), after },
-  } as const;
+  };
   return readWithHeaders(client, request, {
     ...options,
     to: (json, reply) => ({

@@ -15,6 +15,7 @@ import { RequestTimeout } from "../http/request-timeout.ts";
 import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
 import { serverEvents, type ServerEvent } from "../http/server-events.ts";
 import { numberField, textField, toRecord, type JsonRecord } from "../json/shape.ts";
+import { apiRoute } from "../http/route.ts";
 
 /** One change of a row. */
 export interface Change {
@@ -111,8 +112,7 @@ async function* connect(
   const timeout = new RequestTimeout(clock, signal, beginMs);
   try {
     const { body, header } = await client.request({
-      method: "GET",
-      path: "/v1/stream",
+      ...apiRoute("GET /v1/stream"),
       query: {
         topic: topics,
         changes: withRows === true ? undefined : "",

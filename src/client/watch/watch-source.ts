@@ -2,7 +2,6 @@
 import { unreachable } from "../../lib/assert.ts";
 import type { WatchCursor, WatchSource, WatchView } from "../../domain/watches/watch-plan.ts";
 import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
-import type { ApiPath } from "../../wire/api/table.ts";
 import {
   agentServiceShape,
   caRootsShape,
@@ -20,10 +19,10 @@ import { goList, goMap, goText, shapeGo, type GoShape } from "../go/go-shape.ts"
 import { readText, type ApiReply, type HttpClient } from "../http/http-client.ts";
 import { textField, toRecord } from "../json/shape.ts";
 import type { QueryParameters } from "../http/url.ts";
+import { apiRoute, type ApiRoute } from "../http/route.ts";
 
 /** Request and result shape of a watch type. */
-interface WatchRequest {
-  readonly path: ApiPath;
+interface WatchRequest extends ApiRoute<"GET"> {
   readonly query: QueryParameters;
   readonly shape: GoShape;
   /** Treats 404 as an empty view. */
@@ -41,7 +40,7 @@ export function watchSource(client: HttpClient, spec: WatchSpec): WatchSource {
     read: async (last, signal) => {
       checkState(spec);
       const reply = await client.request({
-        method: "GET",
+        method: request.method,
         path: request.path,
         query: { ...request.query, ...waitQuery(last) },
         mayBeAbsent: request.mayBeAbsent === true,
@@ -101,7 +100,7 @@ function requestFor(spec: WatchSpec): WatchRequest {
   switch (spec.kind) {
     case "key":
       return {
-        path: `/v1/kv/${spec.key.replace(/^\//u, "")}`,
+        ...apiRoute("GET /v1/kv/{key}", { key: spec.key.replace(/^\//u, "") }),
         query: stale(spec),
         shape: { kind: "pointer", to: kvPairShape },
         mayBeAbsent: true,
@@ -109,39 +108,49 @@ function requestFor(spec: WatchSpec): WatchRequest {
       };
     case "keyprefix":
       return {
-        path: `/v1/kv/${spec.prefix.replace(/^\//u, "")}`,
+        ...apiRoute("GET /v1/kv/{key}", { key: spec.prefix.replace(/^\//u, "") }),
         query: { ...stale(spec), recurse: "" },
         shape: goList(kvPairShape),
         mayBeAbsent: true,
       };
     case "services":
-      return { path: "/v1/catalog/services", query: filtered(spec), shape: goMap(goList(goText)) };
+      return { ...apiRoute("GET /v1/catalog/services"), query: filtered(spec), shape: goMap(goList(goText)) };
     case "nodes":
-      return { path: "/v1/catalog/nodes", query: filtered(spec), shape: goList(nodeShape) };
+      return { ...apiRoute("GET /v1/catalog/nodes"), query: filtered(spec), shape: goList(nodeShape) };
     case "service":
       return {
-        path: `/v1/health/service/${spec.service}`,
+        ...apiRoute("GET /v1/health/service/{service}", { service: spec.service }),
         query: { ...filtered(spec), tag: spec.tags, passing: spec.passingOnly ? "1" : undefined },
         shape: goList(serviceEntryShape),
       };
     case "checks":
       return {
-        path: spec.service === "" ? `/v1/health/state/${spec.state}` : `/v1/health/checks/${spec.service}`,
+        ...(spec.service === ""
+          ? apiRoute("GET /v1/health/state/{state}", spec)
+          : apiRoute("GET /v1/health/checks/{service}", spec)),
         query: filtered(spec),
         shape: goList(healthCheckShape),
       };
     case "event":
       return {
-        path: "/v1/event/list",
+        ...apiRoute("GET /v1/event/list"),
         query: { name: spec.name === "" ? undefined : spec.name },
         shape: goList(userEventShape),
       };
     case "connect_roots":
-      return { path: "/v1/agent/connect/ca/roots", query: {}, shape: caRootsShape };
+      return { ...apiRoute("GET /v1/agent/connect/ca/roots"), query: {}, shape: caRootsShape };
     case "connect_leaf":
-      return { path: `/v1/agent/connect/ca/leaf/${spec.service}`, query: {}, shape: leafCertShape };
+      return {
+        ...apiRoute("GET /v1/agent/connect/ca/leaf/{service}", { service: spec.service }),
+        query: {},
+        shape: leafCertShape,
+      };
     case "agent_service":
-      return { path: `/v1/agent/service/${spec.serviceId}`, query: {}, shape: agentServiceShape };
+      return {
+        ...apiRoute("GET /v1/agent/service/{id}", { id: spec.serviceId }),
+        query: {},
+        shape: agentServiceShape,
+      };
     default:
       return unreachable(spec);
   }

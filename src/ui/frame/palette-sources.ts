@@ -2,6 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { read, readPage } from "../../client/http/indexed-read.ts";
 import { anyObject, listOf, objectOf, text } from "../../client/json/reader.ts";
+import { apiRoute } from "../../client/http/route.ts";
 import type { AgentApi, Source } from "../data/live.ts";
 import { addressFilter, isAddress } from "../model/palette.ts";
 import { useUi } from "../parts/ui.ts";
@@ -12,7 +13,7 @@ const keyCountMax = 20;
 /** Returns matching keys at any depth. */
 export function useKeyNames(typed: string): readonly string[] {
   return useLookup(typed.trim(), async (agent, signal) => {
-    const request = { path: "/v1/kv/", query: { keys: "", match: typed } } as const;
+    const request = { ...apiRoute("GET /v1/kv/{key}", { key: "" }), query: { keys: "", match: typed } };
     return (await readPage(agent, request, { limit: keyCountMax, signal, to: listOf(text) })).value;
   });
 }
@@ -20,7 +21,7 @@ export function useKeyNames(typed: string): readonly string[] {
 /** Returns the services with an instance at an address such as `10.0.3.` or `10.0.3.7:8080`. */
 export function useServicesAt(typed: string): readonly string[] {
   return useLookup(isAddress(typed) ? typed : "", async (agent, signal) => {
-    const request = { path: "/v1/catalog/services", query: { filter: addressFilter(typed) } } as const;
+    const request = { ...apiRoute("GET /v1/catalog/services"), query: { filter: addressFilter(typed) } };
     return Object.keys((await read(agent, request, { signal, stale: true, to: anyObject })).value);
   });
 }
@@ -52,10 +53,10 @@ interface AclName {
 }
 
 const toNames = listOf(objectOf({ ID: text, AccessorID: text, Name: text, Description: text }));
-const aclPaths = [
-  ["policy", "/v1/acl/policies"],
-  ["role", "/v1/acl/roles"],
-  ["token", "/v1/acl/tokens"],
+const aclRoutes = [
+  ["policy", "GET /v1/acl/policies"],
+  ["role", "GET /v1/acl/roles"],
+  ["token", "GET /v1/acl/tokens"],
 ] as const;
 
 /** Lists the names of policies, roles and tokens. */
@@ -65,8 +66,8 @@ export function aclNames(isEnabled: boolean): Source<readonly AclName[]> {
     topics: [],
     pollIntervalMs: 60_000,
     read: async (agent, options) => {
-      const lists = (isEnabled ? aclPaths : []).map(async ([kind, path]) => {
-        const { value } = await read(agent, { path }, { ...options, to: toNames });
+      const lists = (isEnabled ? aclRoutes : []).map(async ([kind, route]) => {
+        const { value } = await read(agent, apiRoute(route), { ...options, to: toNames });
         return value.map((row) => ({
           kind,
           id: row.ID || row.AccessorID,

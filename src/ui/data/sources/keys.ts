@@ -3,6 +3,7 @@ import { kvRead, toPair, type KvPair } from "../../../client/kv/kv.ts";
 import { kvChildren, kvCount } from "../../../client/kv/pages.ts";
 import { listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { PagesSource, Source } from "../live.ts";
 
 /** Lists the direct children of a folder in key order. Subfolders end in a slash. */
@@ -54,7 +55,7 @@ export function holderOf(session: string): Source<readonly Holder[]> {
     key: `holder:${session}`,
     topics: ["sessions"],
     read: (agent, options) =>
-      read(agent, { path: `/v1/session/info/${session}` }, { ...options, to: toHolders }),
+      read(agent, apiRoute("GET /v1/session/info/{id}", { id: session }), { ...options, to: toHolders }),
   };
 }
 

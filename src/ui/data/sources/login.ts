@@ -4,6 +4,7 @@ import type { Reading, ReadOptions } from "../../../client/http/http-client.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { instant, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { AgentApi, Source } from "../live.ts";
 
 const toLogin = objectOf({
@@ -23,7 +24,7 @@ export type Login = Read<typeof toLogin>;
  */
 export async function readLogin(agent: AgentApi, options: ReadOptions = {}): Promise<Reading<Login | null>> {
   try {
-    return await read(agent, { path: "/v1/acl/token/self" }, { ...options, stale: true, to: toLogin });
+    return await read(agent, apiRoute("GET /v1/acl/token/self"), { ...options, stale: true, to: toLogin });
   } catch (error) {
     const kind = problemOf(error)?.kind;
     if (kind !== "missing" && kind !== "absent") throw error;

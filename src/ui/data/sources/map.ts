@@ -6,11 +6,12 @@ import { toRoutingEntries, type RoutingEntry } from "../../model/map/routes.ts";
 import type { Source } from "../live.ts";
 import { connectionOf, sourceOf } from "./mesh.ts";
 import { failingChecks, serviceSummaries } from "../../../client/catalog/health.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import { healthOfServices, type ServiceHealth } from "../../model/health/service-health.ts";
 
 export const routingEntries: Source<readonly RoutingEntry[]> = sourceOf("routing entries", {
   topics: ["config"],
-  path: "/v1/config/",
+  ...apiRoute("GET /v1/config/{kind}", { kind: "" }),
   to: toRoutingEntries,
 });
 

@@ -14,6 +14,7 @@ import {
 import { anyObject, flag, listOf, objectOf } from "../../../client/json/reader.ts";
 import { read, readExact, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
 import type { Source } from "../live.ts";
 import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
@@ -50,9 +51,9 @@ export const intentions: Source<readonly IntentionRow[]> = {
   read: (agent, options) => {
     // A namespace's own list lacks the intentions that apply to all namespaces.
     const request = {
-      path: "/v1/connect/intentions",
+      ...apiRoute("GET /v1/connect/intentions"),
       query: { ns: agent.namespace === undefined ? undefined : "*" },
-    } as const;
+    };
     const to = (json: unknown): IntentionRow[] =>
       listOf(toIntention)(withRelativeNames(json, { own: agent.namespace ?? "", implied: "" })).filter(
         (row) => (row.SourcePeer === "" && isHere(row.SourceName)) || isHere(row.DestinationName),
@@ -73,7 +74,7 @@ export const toRawIntention = (value: unknown, own = ""): RawIntention => ({
 
 export function intentionOf({ source, destination, peer = "" }: Endpoints): Source<RawIntention> {
   const from = peer === "" ? source : `peer:${peer}/${source}`;
-  const request = { path: "/v1/connect/intentions/exact", query: { source: from, destination } } as const;
+  const request = { ...apiRoute("GET /v1/connect/intentions/exact"), query: { source: from, destination } };
   return {
     key: `intention:${JSON.stringify([from, destination])}`,
     topics: entryTopics,
@@ -88,7 +89,7 @@ const toDecision = objectOf({ Allowed: flag });
 export function connectionOf({ source, destination }: Endpoints): Source<{ readonly Allowed: boolean }> {
   return sourceOf(`connection:${JSON.stringify([source, destination])}`, {
     topics: entryTopics,
-    path: "/v1/connect/intentions/check",
+    ...apiRoute("GET /v1/connect/intentions/check"),
     query: { source, destination },
     to: toDecision,
   });
@@ -99,7 +100,7 @@ export function chainOf(service: string): Source<Chain> {
   const toAnswer = objectOf({ Chain: toChain });
   return sourceOf(`chain:${service}`, {
     topics: entryTopics,
-    path: `/v1/discovery-chain/${service}`,
+    ...apiRoute("GET /v1/discovery-chain/{service}", { service }),
     to: (value) => toAnswer(value).Chain,
   });
 }
@@ -114,7 +115,7 @@ export function topologyOf({
 }): Source<Topology> {
   return sourceOf(`topology:${kind}:${service}`, {
     topics: meshTopics,
-    path: `/v1/internal/ui/service-topology/${service}`,
+    ...apiRoute("GET /v1/internal/ui/service-topology/{service}", { service }),
     query: { kind },
     implied: "default",
     to: toTopology,
@@ -125,7 +126,7 @@ export function topologyOf({
 export function linkedServicesOf(gateway: string): Source<readonly LinkedService[]> {
   return sourceOf(`gateway:${gateway}`, {
     topics: meshTopics,
-    path: `/v1/catalog/gateway-services/${gateway}`,
+    ...apiRoute("GET /v1/catalog/gateway-services/{gateway}", { gateway }),
     implied: "default",
     to: listOf(toLinkedService),
   });
@@ -134,7 +135,7 @@ export function linkedServicesOf(gateway: string): Source<readonly LinkedService
 /** All config entries, sorted by kind and name. */
 export const configEntries: Source<readonly EntryHead[]> = sourceOf("config", {
   topics: entryTopics,
-  path: "/v1/config/",
+  ...apiRoute("GET /v1/config/{kind}", { kind: "" }),
   to: listOf(toEntryHead),
 });
 
@@ -148,7 +149,10 @@ export function configEntryOf({
   readonly name: string;
   readonly namespace?: string | undefined;
 }): Source<JsonRecord> {
-  const request = { path: `/v1/config/${kind}/${name}`, query: namespace ? { ns: namespace } : {} } as const;
+  const request = {
+    ...apiRoute("GET /v1/config/{kind}/{name}", { kind, name }),
+    query: namespace ? { ns: namespace } : {},
+  };
   return {
     key: `config:${namespace}:${kind}/${name}`,
     topics: entryTopics,

@@ -1,6 +1,7 @@
 /** Sources for the namespaces that the token may use. Consul's community edition has none. */
 import { read } from "../../../client/http/indexed-read.ts";
 import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { Source } from "../live.ts";
 
 /** `Quota` is empty without one, and `Usage` if the token may not count. */
@@ -14,7 +15,7 @@ const toNamespace = objectOf({
 export type NamespaceRow = Read<typeof toNamespace>;
 
 export function namespaces({ withUsage }: { readonly withUsage: boolean }): Source<readonly NamespaceRow[]> {
-  const request = { path: "/v1/namespaces", query: { usage: withUsage ? "" : undefined } } as const;
+  const request = { ...apiRoute("GET /v1/namespaces"), query: { usage: withUsage ? "" : undefined } };
   return {
     key: `namespaces ${withUsage}`,
     topics: [],

@@ -10,6 +10,7 @@ import {
   type NodeSummary,
   type ServiceSummary,
 } from "../../../client/catalog/rows.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { AgentApi, Source } from "../live.ts";
 
 /** Poll interval, shorter than the peer's heartbeat interval. */
@@ -53,7 +54,7 @@ async function hasNoPeerings(agent: AgentApi, options: ReadOptions): Promise<boo
 /** Lists the services imported from `peer`, or from all peers for "". */
 export function importedServices(peer: string): Source<readonly ServiceSummary[]> {
   const wanted = peer === "" ? { filter: 'Node.PeerName != ""' } : { peer };
-  const request = { path: "/v1/internal/ui/services", query: { summary: "", ...wanted } } as const;
+  const request = { ...apiRoute("GET /v1/internal/ui/services"), query: { summary: "", ...wanted } };
   return {
     key: `imported:${peer}`,
     topics: [],
@@ -73,9 +74,9 @@ export const importedNodes: Source<readonly NodeSummary[]> = {
   read: async (agent, options) => {
     if (await hasNoPeerings(agent, options)) return { value: [], index: "0" };
     const request = {
-      path: "/v1/internal/ui/nodes",
+      ...apiRoute("GET /v1/internal/ui/nodes"),
       query: { summary: "", filter: 'PeerName != ""' },
-    } as const;
+    };
     return read(agent, request, { ...options, to: listOf(toNodeSummary) });
   },
 };

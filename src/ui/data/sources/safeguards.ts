@@ -3,6 +3,7 @@ import { toMetrics } from "../../../client/agent/metrics.ts";
 import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { flag, instant, listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { Gauges } from "../../model/cluster/certificates.ts";
 import type { Source } from "../live.ts";
 
@@ -21,7 +22,7 @@ export const gauges: Source<Gauges> = {
   topics: [],
   pollIntervalMs,
   read: async (agent, options) => {
-    const { value } = await read(agent, { path: "/v1/agent/metrics" }, { ...options, to: toMetrics });
+    const { value } = await read(agent, apiRoute("GET /v1/agent/metrics"), { ...options, to: toMetrics });
     return { value: { atMs: Date.now(), all: value.Gauges }, index: "0" };
   },
 };
@@ -33,7 +34,7 @@ export const lastBackup: Source<Read<typeof toBackup>> = {
   topics: [],
   pollIntervalMs,
   read: (agent, options) =>
-    read(agent, { path: "/v1/operator/backup" }, { ...options, stale: true, to: toBackup }),
+    read(agent, apiRoute("GET /v1/operator/backup"), { ...options, stale: true, to: toBackup }),
 };
 
 const toRoots = objectOf({ Roots: listOf(objectOf({ Name: text, Active: flag, NotAfter: instant })) });
@@ -44,5 +45,5 @@ export const meshRoots: Source<Read<typeof toRoots>> = {
   topics: [],
   pollIntervalMs,
   read: (agent, options) =>
-    read(agent, { path: "/v1/connect/ca/roots" }, { ...options, stale: true, to: toRoots }),
+    read(agent, apiRoute("GET /v1/connect/ca/roots"), { ...options, stale: true, to: toRoots }),
 };

@@ -2,6 +2,7 @@
 import type { TimeSeries } from "../../../client/agent/metrics-history.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { anyValue, listOf, objectOf } from "../../../client/json/reader.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import { trafficQueries } from "../../model/mesh/traffic.ts";
 import type { Source } from "../live.ts";
 
@@ -29,9 +30,9 @@ export function trafficHistoryOf(
       };
       const readSeries = async ([name, query]: [string, string]): Promise<[string, (number | null)[]]> => {
         const request = {
-          path: "/v1/internal/ui/metrics-proxy/api/v1/query_range",
+          ...apiRoute("GET /v1/internal/ui/metrics-proxy/{path}", { path: "api/v1/query_range" }),
           query: { query, ...range },
-        } as const;
+        };
         const [series] = (await read(agent, request, { ...options, to: toMatrix })).value.data.result;
         const byTime = new Map(
           series?.values.map(([seconds, value]) => [Number(seconds) * 1000, Number(value)]),

@@ -2,6 +2,7 @@
 import { anyValue, listOf, mapOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
 import type { Reading, ReadOptions } from "../../../client/http/http-client.ts";
 import { read } from "../../../client/http/indexed-read.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import { rateQueries, samplesIn, type Rates, type Sample } from "../../model/map/rates.ts";
 import { figureIn, trafficQueries, type Figure } from "../../model/mesh/traffic.ts";
 import type { AgentApi, Source } from "../live.ts";
@@ -15,7 +16,10 @@ async function queryMetrics(
   query: string,
   options: ReadOptions,
 ): Promise<Read<typeof toResult>> {
-  const request = { path: "/v1/internal/ui/metrics-proxy/api/v1/query", query: { query } } as const;
+  const request = {
+    ...apiRoute("GET /v1/internal/ui/metrics-proxy/{path}", { path: "api/v1/query" }),
+    query: { query },
+  };
   return (await read(agent, request, { ...options, to: toAnswer })).value.data.result;
 }
 

@@ -2,7 +2,7 @@
 import type { AgentMember } from "../../../client/agent/agent.ts";
 import type { ClusterState } from "../../../client/operator/servers.ts";
 import { millisecondNs, parseDuration } from "../../../lib/duration.ts";
-import type { Diagnosis } from "../../data/sources/cluster.ts";
+import type { Diagnosis } from "./diagnosis.ts";
 import { compareNames } from "../names.ts";
 
 /** Effect of stopping a server now. */

@@ -1,14 +1,10 @@
 /** Commands that read the key/value store. */
 import { cliCommand, curlCommand, type CommandTarget } from "../commands.ts";
-
-/** Encodes each segment, and keeps the slashes. */
-function keyPath(key: string): string {
-  return `/v1/kv/${key.split("/").map(encodeURIComponent).join("/")}`;
-}
+import { apiHref } from "../../../client/http/route.ts";
 
 export function readCommands(target: CommandTarget, key: string): Readonly<Record<"curl" | "CLI", string>> {
   return {
-    curl: curlCommand(target, `${keyPath(key)}?raw`),
+    curl: curlCommand(target, `${apiHref("GET /v1/kv/{key}", { key })}?raw`),
     CLI: cliCommand(target, "kv get", { names: [key] }),
   };
 }
@@ -19,7 +15,7 @@ export function listCommands(
   prefix: string,
 ): Readonly<Record<"curl" | "CLI", string>> {
   return {
-    curl: curlCommand(target, `${keyPath(prefix)}?keys`),
+    curl: curlCommand(target, `${apiHref("GET /v1/kv/{key}", { key: prefix })}?keys`),
     CLI: cliCommand(target, "kv get", { flags: ["-keys"], names: [prefix] }),
   };
 }

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ActivityCount } from "../../../client/watch/activity.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { activityKinds, type ActivityKind } from "../../../domain/activity-kinds.ts";
 import { activityCounts, activityPage, selectorOf } from "../../data/sources/activity.ts";
 import { barsOf, sumOf } from "../../model/activity/events.ts";
@@ -144,7 +145,7 @@ function useCommands(view: ActivityView): Commands {
   const flags = selectors.map((pair) => `-${pair.join("=")}` as const);
   const query = new URLSearchParams(view.search === "" ? selectors : [...selectors, ["search", view.search]]);
   return {
-    curl: curlCommand(target, `/v1/activity?${query.toString()}`),
+    curl: curlCommand(target, `${apiHref("GET /v1/activity")}?${query.toString()}`),
     CLI: cliCommand(target, "activity", view.search === "" ? flags : { flags, names: [view.search] }),
   };
 }

@@ -1,7 +1,8 @@
 /** Cluster page: servers, quorum, diagnosis, backups, certificates and security. It works without a leader. */
 import type { JSX } from "preact";
 import type { Live } from "../../data/live.ts";
-import { diagnosis, serverMembers, servers, type Diagnosis } from "../../data/sources/cluster.ts";
+import { diagnosis, serverMembers, servers } from "../../data/sources/cluster.ts";
+import type { Diagnosis } from "../../model/cluster/diagnosis.ts";
 import { healthOfCluster, viewOfDiagnosis, type ClusterView } from "../../model/cluster/servers.ts";
 import { useCluster, useIsLocalDatacenter } from "../../parts/hooks/use-cluster.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import type { EntryHead } from "../../../client/mesh/rows.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { configEntries, configEntryOf } from "../../data/sources/mesh.ts";
 import type { Route } from "../../model/address.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
@@ -147,10 +148,7 @@ function Entry({ kind, name }: { readonly kind: string; readonly name: string })
             )}
             <CopyCommands
               commands={{
-                curl: curlCommand(
-                  target,
-                  `/v1/config/${encodeURIComponent(kind)}/${encodeURIComponent(name)}`,
-                ),
+                curl: curlCommand(target, apiHref("GET /v1/config/{kind}/{name}", { kind, name })),
                 CLI: cliCommand(target, "config read", [`-kind=${kind}`, `-name=${name}`]),
               }}
             />

@@ -26,6 +26,7 @@ import { renderCount } from "../../text/language.ts";
 import { Maintenance } from "./maintenance.tsx";
 import { Metadata } from "./metadata.tsx";
 import { text } from "./text.ts";
+import { apiHref } from "../../../client/http/route.ts";
 
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
 const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
@@ -77,7 +78,7 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
           commands={{
             curl: curlCommand(
               target,
-              `/v1/health/node/${encodeURIComponent(node)}?${peer === "" ? "timestamps" : `peer=${peer}`}`,
+              `${apiHref("GET /v1/health/node/{node}", { node })}?${peer === "" ? "timestamps" : `peer=${peer}`}`,
             ),
             ...(peer === "" ? { CLI: cliCommand(target, "catalog services", [`-node=${node}`]) } : {}),
           }}

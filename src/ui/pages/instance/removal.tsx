@@ -7,6 +7,7 @@ import { toInstance, type Instance } from "../../../client/catalog/rows.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { listOf } from "../../../client/json/reader.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import type { AgentApi } from "../../data/live.ts";
 import { thisAgent } from "../../data/sources/agent.ts";
 import { countValues } from "../../model/count-values.ts";
@@ -127,11 +128,10 @@ async function plan(
   const orNothing = (error: unknown): undefined => {
     if (signal.aborted || problemOf(error) === undefined) throw error;
   };
-  const endpoints = await read(
-    agent,
-    { path: `/v1/health/connect/${service}` },
-    { signal, to: listOf(toInstance) },
-  ).catch(orNothing);
+  const endpoints = await read(agent, apiRoute("GET /v1/health/connect/{service}", { service }), {
+    signal,
+    to: listOf(toInstance),
+  }).catch(orNothing);
   const steps: Step[] = [];
   for (const instance of instances) {
     for (const one of [...sidecarsOf(instance, endpoints?.value ?? []), instance]) {

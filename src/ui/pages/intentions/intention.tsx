@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Permission } from "../../../client/acl/acl.ts";
 import { intentionOf, toRawIntention, type RawIntention } from "../../data/sources/mesh.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
 import {
@@ -85,7 +86,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
         <>
           <CopyCommands
             commands={{
-              curl: curlCommand(target, `/v1/connect/intentions/exact?${query.toString()}`),
+              curl: curlCommand(target, `${apiHref("GET /v1/connect/intentions/exact")}?${query.toString()}`),
               // The CLI command does not support peered sources.
               ...(peer === ""
                 ? { CLI: cliCommand(target, "intention get", { names: [source, destination] }) }

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMetricsHistory, type TimeSeries } from "../../../client/agent/metrics-history.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import type { Source } from "../../data/live.ts";
 import { thisAgent } from "../../data/sources/agent.ts";
 import { lastOf } from "../../model/charts/metric-points.ts";
@@ -83,7 +84,9 @@ export function Page(): JSX.Element {
       <PageTitle title={words.metrics}>
         <span class="quiet">{useLive(thisAgent).value.value?.Config.NodeName}</span>
         <span class="gap" />
-        <CopyCommands commands={{ curl: curlCommand(target, "/v1/agent/metrics?format=prometheus") }} />
+        <CopyCommands
+          commands={{ curl: curlCommand(target, `${apiHref("GET /v1/agent/metrics")}?format=prometheus`) }}
+        />
       </PageTitle>
       {["missing", "absent"].includes(live.freshness.value.problem?.kind ?? "") ? (
         <Collected />

@@ -17,6 +17,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/namespaces.css" with { type: "text" };
 import { messages, renderCount } from "../../text/language.ts";
 import { renderSize } from "../../text/size.ts";
+import { apiHref } from "../../../client/http/route.ts";
 
 const text = messages({
   en: {
@@ -88,7 +89,9 @@ export function Page(): JSX.Element {
         <span class="quiet">{live.value.value?.length}</span>
         <span class="gap" />
         <CopyCommands
-          commands={{ curl: curlCommand({ ...useTarget(), namespace: "" }, "/v1/namespaces?usage") }}
+          commands={{
+            curl: curlCommand({ ...useTarget(), namespace: "" }, `${apiHref("GET /v1/namespaces")}?usage`),
+          }}
         />
       </PageTitle>
       <div class="toolbar">

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { agentForceLeave } from "../../../client/agent/agent.ts";
 import { removeNode } from "../../../client/catalog/removal.ts";
 import type { Check, NodeInfo, Service } from "../../../client/catalog/rows.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { coordinates } from "../../data/sources/coordinates.ts";
 import { checksOf, nodeOf } from "../../data/sources/health.ts";
 import { roundTripsFrom, type RoundTrip } from "../../model/round-trips.ts";
@@ -55,7 +56,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const details = useLive(nodeOf(name, peer));
   const checks = useLive(checksOf(name, peer));
   const [known, knownChecks] = [details.value.value, checks.value.value];
-  const path = `/v1/health/node/${encodeURIComponent(name)}`;
+  const path = apiHref("GET /v1/health/node/{node}", { node: name });
   return (
     <>
       <PageTitle title={name}>

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { NodeSummary } from "../../../client/catalog/rows.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import type { Live } from "../../data/live.ts";
 import { nodes, nonPassingChecks } from "../../data/sources/health.ts";
 import { importedNodes } from "../../data/sources/peers.ts";
@@ -88,7 +89,7 @@ export function Page(): JSX.Element {
         <span class="gap" />
         <CopyCommands
           commands={{
-            curl: curlCommand(target, "/v1/catalog/nodes"),
+            curl: curlCommand(target, apiHref("GET /v1/catalog/nodes")),
             CLI: cliCommand(target, "catalog nodes"),
           }}
         />

@@ -8,6 +8,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDns, useTarget } from "../../parts/hooks/use-target.ts";
 import { messages } from "../../text/language.ts";
+import { apiHref } from "../../../client/http/route.ts";
 
 const text = messages({
   en: {
@@ -74,14 +75,18 @@ export function FirstSteps(): JSX.Element | null {
           <p class="quiet">
             {words.registerWhy} <a href={router.href({ page: "services" })}>{words.services}</a>
           </p>
-          <CommandLine command={put("/v1/agent/service/register", { Name: "hello", Port: 8080 })} />
+          <CommandLine
+            command={put(apiHref("PUT /v1/agent/service/register"), { Name: "hello", Port: 8080 })}
+          />
         </li>
         <li>
           <h3>{words.write}</h3>
           <p class="quiet">
             {words.writeWhy} <a href={router.href({ page: "folder", prefix: "" })}>{words.keys}</a>
           </p>
-          <CommandLine command={put("/v1/kv/hello/config", { color: "blue" })} />
+          <CommandLine
+            command={put(apiHref("PUT /v1/kv/{key}", { key: "hello/config" }), { color: "blue" })}
+          />
         </li>
         {hasDns ? (
           <li>

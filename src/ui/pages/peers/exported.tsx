@@ -14,6 +14,7 @@ import {
   withExport,
   withoutExport,
 } from "../../../client/mesh/exported-services.ts";
+import { apiRoute } from "../../../client/http/route.ts";
 import { compareNames } from "../../model/names.ts";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { DataTable, type Column } from "../../parts/data-table.tsx";
@@ -31,8 +32,11 @@ const exportsEntry: Source<JsonRecord> = {
   key: "exported-services",
   topics: ["config"],
   read: (agent, options) => {
-    const path = `/v1/config/${exportsEntryKey.kind}/${exportsEntryKey.name}` as const;
-    return read(agent, { path }, { ...options, to: anyObject });
+    return read(
+      agent,
+      apiRoute("GET /v1/config/{kind}/{name}", { kind: exportsEntryKey.kind, name: exportsEntryKey.name }),
+      { ...options, to: anyObject },
+    );
   },
 };
 

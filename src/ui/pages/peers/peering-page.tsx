@@ -1,6 +1,7 @@
 /** Page for one peering: status, imported and exported services, and actions. */
 import type { JSX } from "preact";
 import type { PeeringRow } from "../../../client/mesh/peerings.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { peeringOf } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
 import { lastContactOf } from "../../model/mesh/peers.ts";
@@ -44,7 +45,7 @@ export function PeeringPage({ name, tab }: { readonly name: string; readonly tab
           <>
             <CopyCommands
               commands={{
-                curl: curlCommand(target, `/v1/peering/${encodeURIComponent(name)}`),
+                curl: curlCommand(target, apiHref("GET /v1/peering/{name}", { name })),
                 CLI: cliCommand(target, "peering read", [`-name=${name}`]),
               }}
             />

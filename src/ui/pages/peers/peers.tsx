@@ -1,6 +1,7 @@
 /** Cluster peering pages: the list with its forms, and the detail page. */
 import type { JSX } from "preact";
 import type { PeeringRow } from "../../../client/mesh/peerings.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { peerings } from "../../data/sources/peers.ts";
 import type { Route } from "../../model/address.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
@@ -50,7 +51,10 @@ function PeeringTable(): JSX.Element {
           {words.take}
         </a>
         <CopyCommands
-          commands={{ curl: curlCommand(target, "/v1/peerings"), CLI: cliCommand(target, "peering list") }}
+          commands={{
+            curl: curlCommand(target, apiHref("GET /v1/peerings")),
+            CLI: cliCommand(target, "peering list"),
+          }}
         />
       </PageTitle>
       {way === "token" || way === "link" ? <AddPeering key={way} way={way} /> : null}

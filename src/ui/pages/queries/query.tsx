@@ -9,6 +9,7 @@ import {
   type QueryDefinition,
   type QueryResult,
 } from "../../../client/catalog/queries.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { queryOf } from "../../data/sources/queries.ts";
 import type { Route } from "../../model/address.ts";
 import { curlCommand, digCommand, defaultDns } from "../../model/commands.ts";
@@ -51,7 +52,7 @@ function KnownQuery({ id }: { readonly id: string }): JSX.Element {
         </button>
         <CopyCommands
           commands={{
-            curl: curlCommand(target, `/v1/query/${encodeURIComponent(id)}/execute`),
+            curl: curlCommand(target, apiHref("GET /v1/query/{id}/execute", { id })),
             [words.dns]: digCommand(defaultDns, `${name}.query.consul`),
           }}
         />

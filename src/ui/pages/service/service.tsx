@@ -1,6 +1,7 @@
 /** Page for one service: health, DNS name and instances. */
 import type { JSX } from "preact";
 import type { Instance } from "../../../client/catalog/rows.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { instancesOf } from "../../data/sources/health.ts";
 import type { Route } from "../../model/address.ts";
 import { cliCommand, curlCommand, digCommand, dnsNameOf } from "../../model/commands.ts";
@@ -110,7 +111,7 @@ function useCommands(service: string): Commands {
   const dns = useDns();
   const peer = usePeer();
   const name = dnsNameOf(service, { ...dns, ...target, peer });
-  const path = `/v1/health/service/${encodeURIComponent(service)}`;
+  const path = apiHref("GET /v1/health/service/{service}", { service });
   return {
     curl: curlCommand(target, peer === "" ? path : `${path}?peer=${encodeURIComponent(peer)}`),
     // The CLI command does not support peers.

@@ -34,6 +34,7 @@ import { renderCount, type Language } from "../../text/language.ts";
 import { text } from "./text.ts";
 import { useStrips } from "../../parts/hooks/use-strips.ts";
 import type { Strips } from "../../parts/charts/strips.tsx";
+import { apiHref } from "../../../client/http/route.ts";
 
 export function Page(): JSX.Element {
   const words = useText(text);
@@ -65,7 +66,7 @@ export function Page(): JSX.Element {
         <span class="gap" />
         <CopyCommands
           commands={{
-            curl: curlCommand(target, "/v1/catalog/services"),
+            curl: curlCommand(target, apiHref("GET /v1/catalog/services")),
             CLI: cliCommand(target, "catalog services"),
           }}
         />

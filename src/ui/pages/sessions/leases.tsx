@@ -1,6 +1,7 @@
 /** Leases with their TTL and last renewal, the failing ones first. */
 import type { JSX } from "preact";
 import type { ListedLease } from "../../../client/catalog/lease-list.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { leasesOf } from "../../data/sources/coordination.ts";
 import { curlCommand } from "../../model/commands.ts";
 import { Age } from "../../parts/age.tsx";
@@ -32,7 +33,10 @@ export function Leases(): JSX.Element {
       empty={
         <EmptyHint
           text={words.noLeases}
-          command={curlCommand(useTarget(), "/v1/lease/register", { method: "PUT", json: example })}
+          command={curlCommand(useTarget(), apiHref("PUT /v1/lease/register"), {
+            method: "PUT",
+            json: example,
+          })}
         />
       }
       columns={[

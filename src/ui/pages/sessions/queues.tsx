@@ -13,6 +13,7 @@ import { renderCount } from "../../text/language.ts";
 import { text } from "./coordination-text.ts";
 import { ListingTable } from "./listing.tsx";
 import { Parties } from "./parties.tsx";
+import { apiHref } from "../../../client/http/route.ts";
 
 export function Queues(): JSX.Element {
   const words = useText(text);
@@ -29,7 +30,10 @@ export function Queues(): JSX.Element {
       empty={
         <EmptyHint
           text={words.noQueues}
-          command={curlCommand(useTarget(), "/v1/kv/jobs/?sequence", { method: "PUT", json: { task: 1 } })}
+          command={curlCommand(useTarget(), `${apiHref("PUT /v1/kv/{key}", { key: "jobs/" })}?sequence`, {
+            method: "PUT",
+            json: { task: 1 },
+          })}
         />
       }
       columns={[

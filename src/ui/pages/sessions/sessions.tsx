@@ -10,16 +10,25 @@ import { Tabs } from "../../parts/tabs.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { SessionTable } from "./session-table.tsx";
 import { text } from "./text.ts";
+import { apiHref } from "../../../client/http/route.ts";
 
 const views = [
-  { tab: "sessions", path: "/v1/session/list", View: SessionTable },
-  { tab: "locks", path: "/v1/locks/?recurse", View: lazy(async () => (await import("./locks.tsx")).Locks) },
+  { tab: "sessions", path: apiHref("GET /v1/session/list"), View: SessionTable },
+  {
+    tab: "locks",
+    path: `${apiHref("GET /v1/locks/{key}", { key: "" })}?recurse`,
+    View: lazy(async () => (await import("./locks.tsx")).Locks),
+  },
   {
     tab: "queues",
-    path: "/v1/kv/?keys&match=/000",
+    path: `${apiHref("GET /v1/kv/{key}", { key: "" })}?keys&match=/000`,
     View: lazy(async () => (await import("./queues.tsx")).Queues),
   },
-  { tab: "leases", path: "/v1/leases", View: lazy(async () => (await import("./leases.tsx")).Leases) },
+  {
+    tab: "leases",
+    path: apiHref("GET /v1/leases"),
+    View: lazy(async () => (await import("./leases.tsx")).Leases),
+  },
 ] as const;
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {

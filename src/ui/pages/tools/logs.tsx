@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMonitor } from "../../../client/agent/agent.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
 import { levelOf } from "../../model/line-tail.ts";
 import { CopyCommands } from "../../parts/copy.tsx";
@@ -68,9 +69,13 @@ export function Page(): JSX.Element {
         <span class="gap" />
         <CopyCommands
           commands={{
-            curl: curlCommand(target, `/v1/agent/monitor?loglevel=${encodeURIComponent(level)}`, {
-              isEndless: true,
-            }),
+            curl: curlCommand(
+              target,
+              `${apiHref("GET /v1/agent/monitor")}?loglevel=${encodeURIComponent(level)}`,
+              {
+                isEndless: true,
+              },
+            ),
             CLI: cliCommand(target, "monitor", [`-log-level=${level}`]),
           }}
         />

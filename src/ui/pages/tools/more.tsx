@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
+import { apiHref } from "../../../client/http/route.ts";
 
 const text = messages({
   en: {
@@ -105,7 +106,7 @@ export function Page(): JSX.Element {
         ))}
         <div>
           <dt>
-            <a href="/v1/openapi.json">{words.api}</a>
+            <a href={apiHref("GET /v1/openapi.json")}>{words.api}</a>
           </dt>
           <dd>{words.apiWhat}</dd>
         </div>

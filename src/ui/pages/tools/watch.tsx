@@ -7,6 +7,7 @@ import { anyValue } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { parseReadTarget } from "../../../client/http/typed-request.ts";
 import { watch } from "../../../client/watch/watch.ts";
+import { apiHref } from "../../../client/http/route.ts";
 import { webClock } from "../../data/web-clock.ts";
 import { curlCommand } from "../../model/commands.ts";
 import { CopyCommands } from "../../parts/copy.tsx";
@@ -35,7 +36,7 @@ const text = messages({
   },
 });
 
-const example = "/v1/health/state/critical";
+const example = apiHref("GET /v1/health/state/{state}", { state: "critical" });
 /** Maximum lines retained. */
 const retainedMax = 3_000;
 /** Context lines around a change. */

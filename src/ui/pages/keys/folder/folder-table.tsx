@@ -20,7 +20,7 @@ import { text } from "./text.ts";
 import { useInlineEdits, type InlineEditing } from "./use-inline-edits.ts";
 import { openPages } from "../../../data/live-pages.ts";
 
-const InlineReview = lazy(async () => (await import("../edit/inline-review.tsx")).InlineReview);
+const InlineReview = lazy(async () => (await import("./inline-review.tsx")).InlineReview);
 
 /** One permission check and one transaction cover a page. */
 const pageRows = 50;

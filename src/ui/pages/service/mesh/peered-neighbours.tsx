@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { IntentionRow } from "../../../../client/mesh/rows.ts";
 import { listOf, objectOf, text as textOf, type Read } from "../../../../client/json/reader.ts";
 import { read } from "../../../../client/http/indexed-read.ts";
+import { apiRoute } from "../../../../client/http/route.ts";
 import type { Source } from "../../../data/live.ts";
 import { intentions } from "../../../data/sources/mesh.ts";
 import { matchesName, endpointsOf, intentionId, actionOf } from "../../../model/mesh/intentions.ts";
@@ -23,8 +24,10 @@ function upstreamsOf(service: string): Source<readonly Upstream[]> {
     key: `upstreams beyond:${service}`,
     topics: ["services"],
     read: async (agent, options) => {
-      const path = `/v1/health/connect/${service}` as const;
-      const reading = await read(agent, { path }, { ...options, to: toSidecars });
+      const reading = await read(agent, apiRoute("GET /v1/health/connect/{service}", { service }), {
+        ...options,
+        to: toSidecars,
+      });
       const all = reading.value.flatMap((sidecar) => sidecar.Service.Proxy.Upstreams);
       const named = all.map((one) => [`${one.DestinationPeer} ${one.DestinationName}`, one] as const);
       const value = [...new Map(named).values()].filter(({ DestinationPeer }) => DestinationPeer !== "");

@@ -11,6 +11,7 @@ import {
 } from "../../../../client/json/reader.ts";
 import type { JsonRecord } from "../../../../client/json/shape.ts";
 import { toInstance } from "../../../../client/catalog/rows.ts";
+import { apiRoute } from "../../../../client/http/route.ts";
 import { DecodeError } from "../../../../lib/errors.ts";
 import type { Source } from "../../../data/live.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
@@ -43,7 +44,7 @@ const toResolver = objectOf({
 function endpointCount(service: string, filter: string): Source<number> {
   const { namespace, name } = splitRelativeName(service);
   const query = { filter: filter || undefined, ...(namespace && { ns: namespace }) };
-  const request = { path: `/v1/health/connect/${name}`, query } as const;
+  const request = { ...apiRoute("GET /v1/health/connect/{service}", { service: name }), query };
   const to = (json: unknown): number =>
     listOf(toInstance)(json).filter(({ Checks }) => Checks.every(({ Status }) => Status !== "critical"))
       .length;

@@ -20,10 +20,10 @@ import { reloadWhenServed } from "../../../parts/lazy.ts";
 import { ProblemPanel, useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
-import type { InlineEditing } from "../folder/use-inline-edits.ts";
-import { ValueComparison } from "./comparison.tsx";
-import { ReviewDialog, SyntaxNotice } from "./review.tsx";
-import { text } from "./text.ts";
+import type { InlineEditing } from "./use-inline-edits.ts";
+import { ValueComparison } from "../edit/comparison.tsx";
+import { ReviewDialog, SyntaxNotice } from "../edit/review.tsx";
+import { text } from "../edit/text.ts";
 
 /** Encodes an edit in the encoding and line endings of the current value. */
 function encodeEdit({ text: typed }: InlineEdit, now: KvPair | undefined): Uint8Array {

@@ -1,0 +1,43 @@
+/** Builds paths from the API table's routes. Only types are imported from it, so the UI's bundles do not grow. */
+import type { ApiPath, RouteName } from "../../wire/api/table.ts";
+
+/** Values for the `{variables}` of a route. */
+export type Variables<Name> = Name extends `${string}{${infer Variable}}${infer Rest}`
+  ? Readonly<Record<Variable, string>> & Variables<Rest>
+  : unknown;
+
+type VariableArguments<Name> = Name extends `${string}{${string}` ? [variables: Variables<Name>] : [];
+type MethodOf<Name> = Name extends `${infer Method} ${string}` ? Method : never;
+
+/** Method and unescaped path of a request. */
+export interface ApiRoute<Method = MethodOf<RouteName>> {
+  readonly method: Method;
+  readonly path: ApiPath;
+}
+
+/** Fills in a route. An unknown route or a missing variable does not compile. */
+export function apiRoute<Name extends RouteName>(
+  name: Name,
+  ...variables: VariableArguments<Name>
+): ApiRoute<MethodOf<Name>>;
+export function apiRoute(name: RouteName, variables?: unknown): ApiRoute<unknown> {
+  return fillRoute(name, variables ?? {});
+}
+
+/** As `apiRoute`, for a caller whose own signature requires the variables. */
+export function fillRoute(name: RouteName, variables: object): ApiRoute {
+  const [method, template = ""] = name.split(" ");
+  const path = template.replaceAll(/\{(\w+)\}/gu, (_, key: string) => String(Reflect.get(variables, key)));
+  return { method, path } as ApiRoute;
+}
+
+/** Returns the percent-encoded path of a route, for a link or a command that the user copies. */
+export function apiHref<Name extends RouteName>(name: Name, ...variables: VariableArguments<Name>): string;
+export function apiHref(name: RouteName, variables?: unknown): string {
+  const encoded = Object.entries<string>({ ...(variables as object) }).map(([key, value]) => [
+    key,
+    // The slashes of a KV key separate folders.
+    key === "key" ? value.split("/").map(encodeURIComponent).join("/") : encodeURIComponent(value),
+  ]);
+  return fillRoute(name, Object.fromEntries(encoded) as object).path;
+}
