@@ -39,7 +39,7 @@ export function checkArchitecture(sources: Sources): ArchReport {
     const excuses = parseSuppressions(source);
     for (const site of sites) {
       const problem = problemWith(path, site, sources);
-      if (problem === undefined) continue;
+      if (problem === undefined || isReaderImport(path, source, site)) continue;
       if (excuses.delete(site.line)) excusedCount += 1;
       else problems.push(`${path}:${site.line}: ${problem}`);
     }
@@ -85,6 +85,12 @@ function parseSuppressions(source: string): Map<number, string> {
     excuses.set(alone ? index + 2 : index + 1, reason);
   }
   return excuses;
+}
+
+/** CLI and UI may derive readers from structs: `reader-plugin.ts` erases the import, and rejects other uses. */
+function isReaderImport(path: string, source: string, { line }: ImportSite): boolean {
+  const text = source.split("\n")[line - 1] ?? "";
+  return /^src\/(?:cli|ui)\//u.test(path) && /^import \* as wire\w+ from "[./]+\/wire\//u.test(text);
 }
 
 function problemWith(path: string, site: ImportSite, sources: Sources): string | undefined {

@@ -30,6 +30,7 @@ import type { BunPlugin } from "bun";
 import { installedLmdbPlugin } from "./lmdb-plugin.ts";
 import { writeClientTypes } from "./docs/api/client-types.ts";
 import { filesBelow } from "./source-files.ts";
+import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
 
@@ -103,7 +104,7 @@ async function buildChunks(
     minify,
     sourcemap: "linked",
     external: ["lmdb"],
-    plugins: [ui, await threadPlugin()],
+    plugins: [ui, readerPlugin, await threadPlugin()],
     naming: { entry: "[name].js" },
   });
 }
@@ -136,7 +137,7 @@ async function buildAgent(
     bytecode: true,
     minify,
     external: ["@xmldom/xmldom"],
-    plugins: [omissions, installedLmdbPlugin(), await threadPlugin()],
+    plugins: [omissions, installedLmdbPlugin(), readerPlugin, await threadPlugin()],
     naming: { entry: "agent.js" },
   });
 }

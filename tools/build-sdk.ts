@@ -18,6 +18,7 @@ import {
 import { dirname, join } from "node:path";
 import { assert } from "../src/lib/assert.ts";
 import { writeClientTypes } from "./docs/api/client-types.ts";
+import { readerPlugin } from "./reader-plugin.ts";
 
 type Entries = readonly ("client" | "testing")[];
 
@@ -38,6 +39,7 @@ export async function buildSdk(folder: string, entries: Entries = ["client", "te
       external: ["node:*"],
       format: "esm",
       splitting: true,
+      plugins: [readerPlugin],
       minify: { syntax: true, whitespace: false, identifiers: false },
     });
     await buildForRequire(scratch, entries);
@@ -63,6 +65,7 @@ async function buildForRequire(folder: string, entries: Entries): Promise<void> 
     banner: entries.includes("testing")
       ? 'const moduleUrl = require("node:url").pathToFileURL(__filename).href;'
       : "",
+    plugins: [readerPlugin],
     minify: { syntax: true, whitespace: false, identifiers: false },
   });
   const text = (await built.outputs[0]?.text()) ?? "";

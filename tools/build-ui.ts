@@ -10,6 +10,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { BunPlugin } from "bun";
 import { languages, type Language } from "../src/ui/text/language.ts";
+import { readerPlugin } from "./reader-plugin.ts";
 import { languagePlugin } from "./ui-language-plugin.ts";
 
 const uiFolder = join(import.meta.dirname, "../src/ui");
@@ -64,7 +65,7 @@ export async function buildUi(folder: string): Promise<UiScripts> {
   let links = "";
   for (const language of Object.keys(languages) as Language[]) {
     // `own-hub.ts` is the shared worker of all tabs. Code that it shares with the page is downloaded once.
-    await bundle(["main.tsx", "data/own-hub.ts"], [await languagePlugin(language), styles]);
+    await bundle(["main.tsx", "data/own-hub.ts"], [await languagePlugin(language), readerPlugin, styles]);
     const main = names.get("main.js") ?? "";
     const link = (rel: string, name = ""): string =>
       `<link rel="${rel}" hreflang="${language}" href="./${name}" />`;

@@ -10,6 +10,7 @@ import type { BunPlugin } from "bun";
 import { buildApp } from "./build-app.ts";
 import { lmdbPlugin } from "./lmdb-plugin.ts";
 import { writeLicenses } from "./packages/licenses.ts";
+import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
 
@@ -41,7 +42,7 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
     format: "esm",
     banner: `#!/usr/bin/env node\n${node20Polyfills}`,
     define: definitions(options),
-    plugins: [lmdbPlugin("script"), await threadPlugin(), options.ui ?? (await uiPlugin())],
+    plugins: [lmdbPlugin("script"), readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
   });
   const output = result.outputs.find((file) => file.kind === "entry-point");
   if (output === undefined) throw new Error("the bundler wrote no entry point");
@@ -74,6 +75,7 @@ export async function buildExecutable(options: BuildOptions, platform?: Platform
       define: definitions(options),
       plugins: [
         lmdbPlugin("executable", platform?.lmdbAddon),
+        readerPlugin,
         await threadPlugin(),
         options.ui ?? (await uiPlugin()),
       ],

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import type { BunPlugin } from "bun";
 import type { Language } from "../src/ui/text/language.ts";
+import { inlineReaders } from "./reader-plugin.ts";
 
 /** Rewrites `messages({ en: A, zh: B })` to `({ en: A })`, which the bundler also knows to be free of side effects. */
 export async function languagePlugin(language: Language): Promise<BunPlugin> {
@@ -27,8 +28,9 @@ export async function languagePlugin(language: Language): Promise<BunPlugin> {
   return {
     name: "one-language",
     setup(build) {
-      build.onLoad({ filter: /[\\/]src[\\/]ui[\\/].*\.tsx?$/u }, ({ path }) => {
-        const source = readFileSync(path, "utf8");
+      build.onLoad({ filter: /[\\/]src[\\/]ui[\\/].*\.tsx?$/u }, async ({ path }) => {
+        // Only one plugin can load a file.
+        const source = await inlineReaders(path, readFileSync(path, "utf8"));
         const contents = source.includes("messages(") ? keepLanguage(path, source) : source;
         return { contents, loader: path.endsWith(".tsx") ? "tsx" : "ts" };
       });

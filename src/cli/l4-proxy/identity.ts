@@ -1,14 +1,21 @@
 /** The proxy's mesh identity. Watches the agent, since leaf certificates expire within days. */
+import * as wireConnectCa from "../../wire/structs/connect-ca.ts";
+import * as wirePeering from "../../wire/peering/structs.ts";
 import { readText, type HttpClient } from "../../client/http/http-client.ts";
-import { textField, toList, toRecord, textListField } from "../../client/json/shape.ts";
+import { toList } from "../../client/json/shape.ts";
 import { watchSource } from "../../client/watch/watch-source.ts";
 import { apiRoute } from "../../client/http/route.ts";
+import { pickOf } from "../../client/json/derive.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { runWatch, type WatchSource } from "../../domain/watches/watch-plan.ts";
 import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import type { MeshIdentity, PeerTrust } from "../host.ts";
 import type { ProxyLog } from "./log.ts";
+
+const toRoots = pickOf(wireConnectCa.CaRootList, { TrustDomain: true, Roots: { RootCert: true } });
+const toLeaf = pickOf(wireConnectCa.IssuedCert, { CertPEM: true, PrivateKeyPEM: true });
+const toBundle = pickOf(wirePeering.PeeringTrustBundle, { TrustDomain: true, RootPEMs: true });
 
 const retryMaxMs = 5_000;
 
@@ -33,14 +40,14 @@ export class Identity {
   constructor(service: string, deps: IdentityDeps) {
     this.ready = new Promise((resolve) => (this.#resolve = resolve));
     follow(deps, { kind: "connect_roots" }, (view) => {
-      const { Roots, TrustDomain } = toRecord(view);
-      this.trustDomain = typeof TrustDomain === "string" ? TrustDomain : "";
-      this.#authorities = toList(Roots, "Roots").map((root) => textField(toRecord(root), "RootCert"));
+      const { Roots, TrustDomain } = toRoots(view);
+      this.trustDomain = TrustDomain;
+      this.#authorities = Roots.map((root) => root.RootCert);
       this.#renew();
     });
     follow(deps, { kind: "connect_leaf", service }, (view) => {
-      const leaf = toRecord(view);
-      this.#leaf = { cert: textField(leaf, "CertPEM"), key: textField(leaf, "PrivateKeyPEM") };
+      const leaf = toLeaf(view);
+      this.#leaf = { cert: leaf.CertPEM, key: leaf.PrivateKeyPEM };
       this.#renew();
     });
     const { client } = deps;
@@ -114,7 +121,7 @@ function callersSource(client: HttpClient, service: string): WatchSource {
 
 function toCallers(view: unknown): readonly PeerTrust[] {
   return toList(view).map((one) => {
-    const bundle = toRecord(one);
-    return { trustDomain: textField(bundle, "TrustDomain"), authorities: textListField(bundle, "RootPEMs") };
+    const bundle = toBundle(one);
+    return { trustDomain: bundle.TrustDomain, authorities: bundle.RootPEMs };
   });
 }

@@ -1,18 +1,16 @@
 /** Resolves upstreams in peer clusters. The peer supplies the SNI and SPIFFE IDs. */
+import * as wirePeering from "../../wire/peering/structs.ts";
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { problemOf } from "../../client/http/problem.ts";
-import {
-  numberField,
-  textField,
-  textListField,
-  toList,
-  toRecord,
-  type JsonRecord,
-} from "../../client/json/shape.ts";
+import { toList } from "../../client/json/shape.ts";
+import { toMeshInstance, type MeshInstance } from "../../client/mesh/proxy-registration.ts";
+import { pickOf } from "../../client/json/derive.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { L4Upstream, Target } from "./plan.ts";
+
+const toBundle = pickOf(wirePeering.PeeringTrustBundle, { RootPEMs: true });
 
 class NoTrustError extends ProconsulError {
   readonly code = "no-trust";
@@ -39,13 +37,13 @@ export async function targetsOfPeer(
   instances: unknown,
 ): Promise<readonly Target[]> {
   const [authorities, found] = await Promise.all([authoritiesOf(client, peer), instances]);
-  return toList(found).flatMap((one) => targetOf(toRecord(one), authorities));
+  return toList(found).flatMap((one) => targetOf(toMeshInstance(one), authorities));
 }
 
 async function authoritiesOf(client: HttpClient, peer: string): Promise<readonly string[]> {
   try {
-    const bundle = await call(client, "GET /v1/agent/connect/ca/peer/{name}", { name: peer, to: toRecord });
-    return textListField(bundle, "RootPEMs");
+    const bundle = await call(client, "GET /v1/agent/connect/ca/peer/{name}", { name: peer, to: toBundle });
+    return bundle.RootPEMs;
   } catch (error) {
     const kind = problemOf(error)?.kind;
     if (kind === "missing") throw new NoTrustError(`no peering named ${JSON.stringify(peer)}`);
@@ -57,14 +55,16 @@ async function authoritiesOf(client: HttpClient, peer: string): Promise<readonly
 }
 
 /** Returns no target if the instance lacks an SNI or SPIFFE ID. */
-function targetOf({ Node, Service }: JsonRecord, authorities: readonly string[]): readonly Target[] {
-  const [node, instance] = [toRecord(Node, "Node"), toRecord(Service, "Service")];
-  const meta = toRecord(toRecord(instance["Connect"], "Connect")["PeerMeta"], "PeerMeta");
-  const [sni] = textListField(meta, "SNI");
-  const uris = textListField(meta, "SpiffeID");
+function targetOf(
+  { Node: node, Service: instance }: MeshInstance,
+  authorities: readonly string[],
+): readonly Target[] {
+  const meta = instance.Connect.PeerMeta;
+  const [sni] = meta.SNI;
+  const uris = meta.SpiffeID;
   if (sni === undefined || uris.length === 0) return [];
-  const wan = toRecord(toRecord(instance["TaggedAddresses"], "TaggedAddresses")["wan"], "wan");
-  const host = textField(wan, "Address") || textField(instance, "Address") || textField(node, "Address");
-  const port = numberField(wan, "Port") || numberField(instance, "Port");
+  const wan = instance.TaggedAddresses["wan"];
+  const host = wan?.Address || instance.Address || node.Address;
+  const port = wan?.Port || instance.Port;
   return [{ at: { host, port }, uris, sni, authorities }];
 }

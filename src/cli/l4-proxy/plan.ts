@@ -1,6 +1,7 @@
 /** Configuration of the built-in proxy: service, public listener and upstreams. */
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
-import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import type { JsonRecord } from "../../client/json/shape.ts";
+import { toProxyConfig, toRegistration, type ProxyUpstream } from "../../client/mesh/proxy-registration.ts";
 import { DecodeError } from "../../lib/errors.ts";
 
 /** An upstream exposed on a local address. */
@@ -69,28 +70,27 @@ export function parseUpstream(text: string): L4Upstream {
 }
 
 /** Builds a plan from a proxy registration and lists its unsupported parts. Throws `DecodeError`. */
-export function planOfService(service: JsonRecord): {
+export function planOfService(json: JsonRecord): {
   readonly plan: L4Plan;
   readonly problems: readonly string[];
 } {
-  if (service["Kind"] !== "connect-proxy") throw new DecodeError("service is not a valid connect proxy");
-  const proxy = toRecord(service["Proxy"], "Proxy");
-  const settings = toRecord(proxy["Config"], "Config");
+  const service = toRegistration(json);
+  if (service.Kind !== "connect-proxy") throw new DecodeError("service is not a valid connect proxy");
+  const proxy = service.Proxy ?? toProxyConfig({});
+  const settings = proxy.Config;
   const ms = (name: string, otherwise: number): number => Number(settings[name] ?? 0) || otherwise;
-  const port = numberField(service, "Port");
-  const local = numberField(proxy, "LocalServicePort");
-  const found = toList(proxy["Upstreams"], "Upstreams").map((one) =>
-    upstreamOf(toRecord(one), textField(service, "Namespace")),
-  );
+  const port = service.Port;
+  const local = proxy.LocalServicePort;
+  const found = proxy.Upstreams.map((one) => upstreamOf(one, service.Namespace));
   const inboundListener: L4PublicListener = {
-    at: { host: textField(service, "Address") || "0.0.0.0", port },
-    service: { host: textField(proxy, "LocalServiceAddress") || "127.0.0.1", port: local },
+    at: { host: service.Address || "0.0.0.0", port },
+    service: { host: proxy.LocalServiceAddress || "127.0.0.1", port: local },
     connectTimeoutMs: ms("local_connect_timeout_ms", defaultTimeouts.serviceMs),
     handshakeTimeoutMs: ms("handshake_timeout_ms", defaultTimeouts.handshakeMs),
   };
   return {
     plan: {
-      service: textField(proxy, "DestinationServiceName"),
+      service: proxy.DestinationServiceName,
       inboundListener: port === 0 || local === 0 ? undefined : inboundListener,
       upstreams: found.filter((one) => typeof one !== "string"),
     },
@@ -99,23 +99,22 @@ export function planOfService(service: JsonRecord): {
 }
 
 /** Returns the upstream, or an error message. */
-function upstreamOf(upstream: JsonRecord, proxyNamespace: string): L4Upstream | string {
-  const name = textField(upstream, "DestinationName");
-  const namespace = textField(upstream, "DestinationNamespace");
-  const port = numberField(upstream, "LocalBindPort");
+function upstreamOf(upstream: ProxyUpstream, proxyNamespace: string): L4Upstream | string {
+  const name = upstream.DestinationName;
+  const namespace = upstream.DestinationNamespace;
+  const port = upstream.LocalBindPort;
   if (port === 0) return `the upstream ${name} has no local_bind_port, which this proxy requires`;
-  if (textField(upstream, "DestinationPort") !== "")
+  if (upstream.DestinationPort !== "")
     return `the upstream ${name} has a destination_port, which requires Envoy`;
   return {
-    kind: upstream["DestinationType"] === "prepared_query" ? "prepared_query" : "service",
+    kind: upstream.DestinationType === "prepared_query" ? "prepared_query" : "service",
     name,
     // An agent without namespaces refuses even `ns=default`.
     ...(namespace !== "" && (namespace !== "default" || proxyNamespace !== "") && { namespace }),
-    datacenter: textField(upstream, "Datacenter"),
-    peer: textField(upstream, "DestinationPeer"),
-    at: { host: textField(upstream, "LocalBindAddress") || "127.0.0.1", port },
-    connectTimeoutMs:
-      Number(toRecord(upstream["Config"], "Config")["connect_timeout_ms"] ?? 0) || defaultTimeouts.upstreamMs,
+    datacenter: upstream.Datacenter,
+    peer: upstream.DestinationPeer,
+    at: { host: upstream.LocalBindAddress || "127.0.0.1", port },
+    connectTimeoutMs: Number(upstream.Config["connect_timeout_ms"] ?? 0) || defaultTimeouts.upstreamMs,
   };
 }
 

@@ -1,12 +1,23 @@
 /** Resolves an upstream to addresses and expected identities. */
+import * as wirePreparedQuery from "../../wire/structs/prepared-query.ts";
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { numberField, textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import { toList } from "../../client/json/shape.ts";
+import { toMeshInstance, type MeshInstance } from "../../client/mesh/proxy-registration.ts";
+import { pickOf } from "../../client/json/derive.ts";
+import { anyValue } from "../../client/json/reader.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { targetKeyOf, sniOf } from "../../mesh/chain/targets.ts";
 import { targetsOfPeer } from "./peer-targets.ts";
 import type { L4Upstream, Target } from "./plan.ts";
+
+const toResult = pickOf(wirePreparedQuery.PreparedQueryExecuteResponse, {
+  Service: true,
+  Namespace: true,
+  PeerName: true,
+  Nodes: anyValue,
+});
 
 /** Returns healthy Connect-capable instances. Rejects with a `ProconsulError`. */
 export async function targetsOf(
@@ -16,7 +27,7 @@ export async function targetsOf(
 ): Promise<readonly Target[]> {
   const dc = datacenter === "" ? undefined : datacenter;
   const instancesOf = (found: unknown, service: string): readonly Target[] =>
-    toList(found).map((one) => targetOf(toRecord(one), { service, trustDomain }));
+    toList(found).map((one) => targetOf(toMeshInstance(one), { service, trustDomain }));
   if (kind === "service") {
     // The agent cache refreshes this result in the background while it is in use.
     const query = { passing: "1", cached: "", dc, ...(namespace !== undefined && { ns: namespace }) };
@@ -26,14 +37,11 @@ export async function targetsOf(
     );
   }
   const query = { connect: "true", dc };
-  const response = await call(client, "GET /v1/query/{id}/execute", { id: name, query, to: toRecord });
+  const response = await call(client, "GET /v1/query/{id}/execute", { id: name, query, to: toResult });
   // The query may have failed over to a peer.
-  const peer = textField(response, "PeerName");
-  if (peer !== "") return targetsOfPeer(client, peer, response["Nodes"]);
-  return instancesOf(
-    response["Nodes"],
-    qualify(textField(response, "Namespace"), textField(response, "Service")),
-  );
+  const peer = response.PeerName;
+  if (peer !== "") return targetsOfPeer(client, peer, response.Nodes);
+  return instancesOf(response.Nodes, qualify(response.Namespace, response.Service));
 }
 
 interface Wanted {
@@ -41,23 +49,22 @@ interface Wanted {
   readonly trustDomain: string;
 }
 
-function targetOf({ Node, Service }: JsonRecord, { service, trustDomain: host }: Wanted): Target {
-  const [node, instance] = [toRecord(Node, "Node"), toRecord(Service, "Service")];
-  const proxy = toRecord(instance["Proxy"], "Proxy");
+function targetOf(
+  { Node: node, Service: instance }: MeshInstance,
+  { service, trustDomain: host }: Wanted,
+): Target {
+  const proxy = instance.Proxy;
   const localTargets =
-    instance["Kind"] === "terminating-gateway"
+    instance.Kind === "terminating-gateway"
       ? // A terminating gateway presents the certificate of the service behind it.
         service
       : // A Connect-native service is its own destination.
-        qualify(
-          textField(instance, "Namespace"),
-          textField(proxy, "DestinationServiceName") || textField(instance, "Service"),
-        );
-  const targetKey = targetKeyOf(localTargets, textField(node, "Datacenter"));
+        qualify(instance.Namespace, proxy.DestinationServiceName || instance.Service);
+  const targetKey = targetKeyOf(localTargets, node.Datacenter);
   return {
     at: {
-      host: textField(instance, "Address") || textField(node, "Address"),
-      port: numberField(instance, "Port"),
+      host: instance.Address || node.Address,
+      port: instance.Port,
     },
     uris: [
       renderSpiffeId({

@@ -1,12 +1,15 @@
 /** Discovers the agent's gRPC (xDS) listener for Envoy, plaintext or TLS. */
+import * as wireResponses from "../../wire/api/responses.ts";
 import { agentSelf } from "../../client/agent/agent.ts";
 import { StatusError } from "../../client/http/errors.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { numberField, toRecord } from "../../client/json/shape.ts";
+import { pickOf } from "../../client/json/derive.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { CommandFailure, orFail } from "../command.ts";
 import type { CliHost } from "../host.ts";
+
+const toPorts = pickOf(wireResponses.AgentSelf, { xDS: { Ports: true } });
 
 export interface AgentGrpcAddress {
   /** An IP address, or the path of a socket. */
@@ -68,8 +71,8 @@ async function discoverGrpcPort(
 async function openPorts(client: HttpClient): Promise<{ readonly plain: number; readonly tls: number }> {
   try {
     const self = await agentSelf(client);
-    const ports = toRecord(toRecord(self["xDS"], "xDS")["Ports"], "Ports");
-    return { plain: numberField(ports, "Plaintext"), tls: numberField(ports, "TLS") };
+    const ports = toPorts(self).xDS.Ports;
+    return { plain: ports.Plaintext, tls: ports.TLS };
   } catch (error) {
     if (error instanceof StatusError && error.status === 403) return { plain: 0, tls: 0 };
     if (!(error instanceof ProconsulError)) throw error;

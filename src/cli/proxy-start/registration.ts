@@ -1,7 +1,12 @@
 /** Looks up the registration of the proxy that Envoy runs as. */
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { textField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import { toRecord, type JsonRecord } from "../../client/json/shape.ts";
+import {
+  toNodeRegistrations,
+  toRegistration,
+  type Registration,
+} from "../../client/mesh/proxy-registration.ts";
 import { CommandFailure, orFail } from "../command.ts";
 
 /** Maps `-gateway` values to service kinds. */
@@ -12,9 +17,9 @@ export const gatewayKinds: Readonly<Record<string, string>> = {
   ingress: "ingress-gateway",
 };
 
-async function services(client: HttpClient, filter?: string): Promise<readonly JsonRecord[]> {
+async function services(client: HttpClient, filter?: string): Promise<readonly Registration[]> {
   const found = await call(client, "GET /v1/agent/services", { query: { filter }, to: toRecord });
-  return Object.values(found).map((one) => toRecord(one, "a service"));
+  return Object.values(found).map((one) => toRegistration(one, "a service"));
 }
 
 /** Returns the ID of a local service's only sidecar. Rejects with `CommandFailure`. */
@@ -26,9 +31,9 @@ export async function sidecarOf(client: HttpClient, service: string): Promise<st
   const ids = all
     .filter(({ Kind, Proxy }) => {
       if (Kind !== "connect-proxy") return false;
-      return textField(toRecord(Proxy), "DestinationServiceID").toLowerCase() === service.toLowerCase();
+      return (Proxy?.DestinationServiceID ?? "").toLowerCase() === service.toLowerCase();
     })
-    .map((one) => textField(one, "ID"));
+    .map((one) => one.ID);
   const [id] = ids;
   if (id === undefined) throw new CommandFailure(`No sidecar proxy registered for ${service}`);
   if (ids.length === 1) return id;
@@ -49,7 +54,7 @@ export async function gatewayOf(
   );
   const [one, ...others] = found;
   if (one === undefined) throw new CommandFailure(`No ${kind} services registered with this agent`);
-  if (others.length === 0) return { id: textField(one, "ID"), service: textField(one, "Service") };
+  if (others.length === 0) return { id: one.ID, service: one.Service };
   throw new CommandFailure(
     `Cannot lookup the ${kind}'s proxy ID because multiple are registered with the agent`,
   );
@@ -74,31 +79,30 @@ export async function proxyFacts(
 ): Promise<ProxyFacts> {
   const { service, datacenter } =
     node === "" ? await ofAgent(client, id) : await ofCatalog(client, { id, node });
-  if (service["Proxy"] === undefined || service["Proxy"] === null)
-    throw new CommandFailure("service is not a Connect proxy or gateway");
-  const proxy = toRecord(service["Proxy"], "Proxy");
+  if (service.Proxy === undefined) throw new CommandFailure("service is not a Connect proxy or gateway");
+  const proxy = service.Proxy;
   return {
-    kind: textField(service, "Kind"),
-    service: textField(service, "Service"),
-    destination: textField(proxy, "DestinationServiceName"),
-    namespace: textField(service, "Namespace"),
-    partition: textField(service, "Partition"),
+    kind: service.Kind,
+    service: service.Service,
+    destination: proxy.DestinationServiceName,
+    namespace: service.Namespace,
+    partition: service.Partition,
     datacenter,
-    config: toRecord(proxy["Config"], "Config"),
+    config: proxy.Config,
   };
 }
 
 interface Found {
-  readonly service: JsonRecord;
+  readonly service: Registration;
   readonly datacenter: string;
 }
 
 async function ofAgent(client: HttpClient, id: string): Promise<Found> {
   const service = await orFail(
-    call(client, "GET /v1/agent/service/{id}", { id, to: toRecord }),
+    call(client, "GET /v1/agent/service/{id}", { id, to: toRegistration }),
     (reason) => `failed fetch proxy config from local agent: ${reason}`,
   );
-  return { service, datacenter: textField(service, "Datacenter") };
+  return { service, datacenter: service.Datacenter };
 }
 
 async function ofCatalog(
@@ -107,11 +111,11 @@ async function ofCatalog(
 ): Promise<Found> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
   const response = await orFail(
-    call(client, "GET /v1/catalog/node-services/{node}", { node, query, to: toRecord }),
+    call(client, "GET /v1/catalog/node-services/{node}", { node, query, to: toNodeRegistrations }),
     (reason) => `failed to fetch proxy config from catalog for node ${JSON.stringify(node)}: ${reason}`,
   );
-  const [service] = toList(response["Services"], "Services");
+  const [service] = response.Services;
   if (service === undefined)
     throw new CommandFailure(`Proxy service with ID ${JSON.stringify(id)} not found`);
-  return { service: toRecord(service), datacenter: textField(toRecord(response["Node"]), "Datacenter") };
+  return { service, datacenter: response.Node.Datacenter };
 }

@@ -1,17 +1,20 @@
 /** Derives redirection ports from a proxy's registration. */
+import * as wireAgentCheck from "../../wire/definitions/agent-check.ts";
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
+import { textField, type JsonRecord } from "../../client/json/shape.ts";
 import {
-  boolField,
-  numberField,
-  textField,
-  toList,
-  toRecord,
-  type JsonRecord,
-} from "../../client/json/shape.ts";
+  toNodeRegistrations,
+  toRegistration,
+  type Registration,
+} from "../../client/mesh/proxy-registration.ts";
+import { pickOf } from "../../client/json/derive.ts";
+import { mapOf } from "../../client/json/reader.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { defaultOutboundPort, type Redirection } from "./rules.ts";
+
+const toChecks = mapOf(pickOf(wireAgentCheck.ApiHealthCheck, { ExposedPort: true }));
 
 /** The proxy does not exist, or its registration is malformed. */
 class RegisteredProxyError extends ProconsulError {
@@ -26,19 +29,16 @@ export async function registeredPorts(
   { id, node }: { readonly id: string; readonly node: string },
 ): Promise<ProxyPorts> {
   const service = node === "" ? await ofAgent(client, id) : await ofCatalog(client, { id, node });
-  if (service["Proxy"] === undefined || service["Proxy"] === null)
-    throw new RegisteredProxyError(`service ${id} is not a proxy service`);
-  const proxy = toRecord(service["Proxy"], "Proxy");
-  const settings = toRecord(proxy["Config"], "Config");
-  const expose = toRecord(proxy["Expose"], "Expose");
-  const paths = toList(expose["Paths"], "Paths").map((path) => numberField(toRecord(path), "ListenerPort"));
-  const opensChecks = boolField(expose, "Checks") && node === "";
-  const checks = opensChecks ? await checkPorts(client, textField(proxy, "DestinationServiceName")) : [];
+  if (service.Proxy === undefined) throw new RegisteredProxyError(`service ${id} is not a proxy service`);
+  const proxy = service.Proxy;
+  const settings = proxy.Config;
+  const expose = proxy.Expose;
+  const paths = expose.Paths.map((path) => path.ListenerPort);
+  const opensChecks = expose.Checks && node === "";
+  const checks = opensChecks ? await checkPorts(client, proxy.DestinationServiceName) : [];
   return {
-    inboundPort: portOf(settings, "bind_port") || numberField(service, "Port"),
-    outboundPort:
-      numberField(toRecord(proxy["TransparentProxy"], "TransparentProxy"), "OutboundListenerPort") ||
-      defaultOutboundPort,
+    inboundPort: portOf(settings, "bind_port") || service.Port,
+    outboundPort: proxy.TransparentProxy.OutboundListenerPort || defaultOutboundPort,
     exceptInboundPorts: [
       ...addressPorts(settings, ["envoy_prometheus_bind_addr", "envoy_stats_bind_addr"]),
       ...[...paths, ...checks].filter((port) => port !== 0).map(String),
@@ -46,27 +46,31 @@ export async function registeredPorts(
   };
 }
 
-async function ofAgent(client: HttpClient, id: string): Promise<JsonRecord> {
-  return call(client, "GET /v1/agent/service/{id}", { id, to: toRecord });
+async function ofAgent(client: HttpClient, id: string): Promise<Registration> {
+  return call(client, "GET /v1/agent/service/{id}", { id, to: toRegistration });
 }
 
 async function ofCatalog(
   client: HttpClient,
   { id, node }: { readonly id: string; readonly node: string },
-): Promise<JsonRecord> {
+): Promise<Registration> {
   const query = { filter: `ID == ${JSON.stringify(id)}`, "merge-central-config": "" };
-  const response = await call(client, "GET /v1/catalog/node-services/{node}", { node, query, to: toRecord });
-  const [service] = toList(response["Services"], "Services");
+  const response = await call(client, "GET /v1/catalog/node-services/{node}", {
+    node,
+    query,
+    to: toNodeRegistrations,
+  });
+  const [service] = response.Services;
   if (service === undefined)
     throw new RegisteredProxyError(`proxy service with ID ${JSON.stringify(id)} not found`);
-  return toRecord(service);
+  return service;
 }
 
 /** Returns the ports that the proxy exposes for a service's checks. */
 async function checkPorts(client: HttpClient, service: string): Promise<readonly number[]> {
   const query = { filter: `ServiceName == ${JSON.stringify(service)}` };
-  const checks = await call(client, "GET /v1/agent/checks", { query, to: toRecord });
-  return Object.values(checks).map((check) => numberField(toRecord(check), "ExposedPort"));
+  const checks = await call(client, "GET /v1/agent/checks", { query, to: toChecks });
+  return Object.values(checks).map((check) => check.ExposedPort);
 }
 
 /** Opaque config may hold numbers as strings. */

@@ -1,9 +1,12 @@
 /** Permission checks for the client's token. */
+import * as wireAclRequests from "../../wire/structs/acl-requests.ts";
+import * as wireAcl from "../../wire/structs/acl.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readRequest } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
-import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { pickOf } from "../json/derive.ts";
 
 export interface Permission {
   /** `key`, `service`, `node`, `session`, `operator` … */
@@ -16,7 +19,7 @@ export interface Permission {
 
 /** Maximum permissions per request. Source: Consul's HTTP API. */
 const permissionsPerRequestMax = 64;
-const toDecisions = listOf(objectOf({ Allow: flag }));
+const toDecisions = listOf(pickOf(wireAclRequests.AclAuthorizationResponse, { Allow: true }));
 
 /**
  * Checks each permission against the client's token. Returns all true if ACLs are disabled or the agent lacks the
@@ -54,7 +57,12 @@ async function authorizePart(
 }
 
 /** `AuthMethod` is "" unless the token came from a login. */
-const toOwnToken = objectOf({ AccessorID: text, Name: text, Description: text, AuthMethod: text });
+const toOwnToken = pickOf(wireAcl.AclToken, {
+  AccessorID: true,
+  Name: true,
+  Description: true,
+  AuthMethod: true,
+});
 /** Fields that any token may read about itself. */
 export type OwnToken = Read<typeof toOwnToken>;
 

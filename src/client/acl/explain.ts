@@ -1,7 +1,9 @@
 /** Explains why a token is allowed or denied an operation. Proconsul extension. */
+import * as wireAclExplanation from "../../wire/structs/acl-explanation.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { flag, listOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, maybe, type Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
 /** ACL resource types, such as `key`. */
 export { resources } from "../../wire/acl/permission.ts";
@@ -14,27 +16,18 @@ export type AclExplainQuery = (
 ) & { readonly accessor: string | undefined; readonly targetNamespace?: string | undefined };
 
 /** `PolicyID` is empty for the synthetic policy of an identity. */
-const toNamedRule = objectOf({ Rule: text, PolicyID: text, PolicyName: text });
+const toNamedRule = readerOf(wireAclExplanation.AclNamedRule);
 
 /** `Allowed`: `yes`, `no`, or `partly` for filtered lists. */
-const toVerdict = objectOf({
-  Right: text,
-  Name: text,
-  Names: text,
-  Allowed: text,
+const toVerdict = readerOf(wireAclExplanation.AclVerdict, {
   /** `undefined` if no rule matches and the default policy decides. */
   DecidedBy: maybe(toNamedRule),
-  MissingRules: text,
-  BeyondNamespace: flag,
-  InTheWay: listOf(toNamedRule),
 });
 export type AclVerdict = Read<typeof toVerdict>;
 
-const toExplanation = objectOf({
-  AccessorID: text,
-  Allowed: text,
-  DefaultPolicy: text,
+const toExplanation = readerOf(wireAclExplanation.AclExplanation, {
   Rights: listOf(toVerdict),
+  Asked: false,
 });
 export type AclExplanation = Read<typeof toExplanation>;
 

@@ -1,8 +1,10 @@
 /** Login and logout through auth methods. */
+import * as wireAclLogin from "../../wire/structs/acl-login.ts";
 import { call, send } from "../http/api.ts";
 import { toAclToken, type AclToken } from "./rows.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
 export interface AclLogin {
   readonly AuthMethod: string;
@@ -29,7 +31,7 @@ export interface BrowserLogin {
   readonly ClientNonce: string;
 }
 
-const toBrowserMethod = objectOf({ Name: text, DisplayName: text, Kind: text });
+const toBrowserMethod = readerOf(wireAclLogin.AclBrowserMethod);
 /** An OIDC auth method; `DisplayName` may be "". */
 export type BrowserMethod = Read<typeof toBrowserMethod>;
 
@@ -38,7 +40,7 @@ export function browserMethods(client: HttpClient): Promise<readonly BrowserMeth
   return call(client, "GET /v1/internal/ui/oidc-auth-methods", { to: listOf(toBrowserMethod) });
 }
 
-const toAuthUrl = objectOf({ AuthURL: text });
+const toAuthUrl = readerOf(wireAclLogin.AclOidcAuthUrlResponse);
 
 /** Returns the provider's login URL. The browser later returns to `RedirectURI`. */
 export async function beginBrowserLogin(

@@ -1,17 +1,13 @@
 /** Records the permissions that a token uses. Proconsul extension. */
+import * as wireAclRecording from "../../wire/structs/acl-recording.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import type { Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toRecording = objectOf({
-  Running: flag,
-  Nodes: listOf(text),
-  /** Servers that are not recording. */
-  Missing: listOf(text),
-  Dropped: number,
-  /** Least-privilege policy for the allowed requests. */
-  Rules: text,
-  Notes: listOf(objectOf({ Right: text, Name: text, Names: text, Allowed: flag })),
+const toRecording = readerOf(wireAclRecording.AclRecording, {
+  Notes: { Right: true, Name: true, Names: true, Allowed: true },
+  AccessorID: false,
 });
 export type AclRecording = Read<typeof toRecording>;
 

@@ -1,27 +1,28 @@
 /** Agent endpoints: identity, members, local services and checks. */
-import type { Infer } from "../../wire/schema/codec.ts";
-import type { Member } from "../../wire/structs/gossip.ts";
+import * as wireResponses from "../../wire/api/responses.ts";
+import * as wireGossip from "../../wire/structs/gossip.ts";
+import * as wireAgentCheck from "../../wire/definitions/agent-check.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
-import type { Check } from "../catalog/rows.ts";
-import { listOf, mapOf, number, text } from "../json/reader.ts";
-import { textField, toRecord, type JsonRecord } from "../json/shape.ts";
+import { listOf, mapOf, type Read } from "../json/reader.ts";
+import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
-import { rowOf, type Row } from "../wire-row.ts";
+import { pickOf } from "../json/derive.ts";
+
+const toIdentity = pickOf(wireResponses.AgentSelf, { Config: { NodeName: true, Datacenter: true } });
 
 /** A member of the gossip pool. `Status` is Serf's number: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
-export type AgentMember = Row<Pick<Infer<typeof Member>, "Name" | "Addr" | "Port" | "Tags" | "Status">>;
-const toMember = rowOf<AgentMember>({
-  Name: text,
-  Addr: text,
-  Port: number,
-  Tags: mapOf(text),
-  Status: number,
-});
+export type AgentMember = Read<typeof toMember>;
+const toMember = pickOf(wireGossip.Member, { Name: true, Addr: true, Port: true, Tags: true, Status: true });
 
-export type AgentCheck = Pick<Check, "CheckID" | "ServiceID" | "Notes" | "Status">;
-const toCheck = rowOf<AgentCheck>({ CheckID: text, ServiceID: text, Notes: text, Status: text });
+export type AgentCheck = Read<typeof toCheck>;
+const toCheck = pickOf(wireAgentCheck.ApiHealthCheck, {
+  CheckID: true,
+  ServiceID: true,
+  Notes: true,
+  Status: true,
+});
 
 /** Configuration, statistics and metadata of the agent, as it reports them. */
 export async function agentSelf(client: HttpClient): Promise<JsonRecord> {
@@ -32,8 +33,8 @@ export async function agentSelf(client: HttpClient): Promise<JsonRecord> {
 export async function agentIdentity(
   client: HttpClient,
 ): Promise<{ readonly nodeName: string; readonly datacenter: string }> {
-  const config = toRecord((await agentSelf(client))["Config"], "Config");
-  return { nodeName: textField(config, "NodeName"), datacenter: textField(config, "Datacenter") };
+  const config = toIdentity(await agentSelf(client)).Config;
+  return { nodeName: config.NodeName, datacenter: config.Datacenter };
 }
 
 /** Lists the gossip members, unordered. */

@@ -1,9 +1,10 @@
 /** User events. */
+import * as wireGossip from "../../wire/structs/gossip.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import { textField, toRecord } from "../json/shape.ts";
+import { listOf, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { readerOf } from "../json/derive.ts";
 
 /** An event to fire. Filters are regular expressions; "" matches everything. */
 export interface UserEvent {
@@ -14,16 +15,7 @@ export interface UserEvent {
   readonly tagFilter: string;
 }
 
-export const toEvent = objectOf({
-  ID: text,
-  Name: text,
-  /** Base64. */
-  Payload: text,
-  NodeFilter: text,
-  ServiceFilter: text,
-  TagFilter: text,
-  LTime: number,
-});
+export const toEvent = readerOf(wireGossip.UserEvent, { Version: false });
 export type ReceivedEvent = Read<typeof toEvent>;
 
 /** Lists the agent's recent events, oldest first. */
@@ -45,5 +37,5 @@ export async function eventFire(client: HttpClient, event: UserEvent): Promise<s
     },
     ...(event.payload === undefined ? {} : { body: event.payload }),
   });
-  return textField(toRecord(reply), "ID");
+  return toEvent(reply).ID;
 }

@@ -1,28 +1,12 @@
 /** Agent metrics. */
+import * as wireResponses from "../../wire/api/responses.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
-import { listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import type { Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toGauge = objectOf({ Name: text, Value: number, Labels: mapOf(text) });
-const toSample = objectOf({
-  Name: text,
-  Count: number,
-  Rate: number,
-  Sum: number,
-  Min: number,
-  Max: number,
-  Mean: number,
-  Stddev: number,
-  Labels: mapOf(text),
-});
-export const toMetrics = objectOf({
-  /** As Go prints it: `2026-12-21 23:54:10 +0000 UTC`. */
-  Timestamp: text,
-  Gauges: listOf(toGauge),
-  Counters: listOf(toSample),
-  Samples: listOf(toSample),
-});
+export const toMetrics = readerOf(wireResponses.AgentMetrics, { Points: false });
 /** The metrics of one interval. */
 export type Metrics = Read<typeof toMetrics>;
 

@@ -1,19 +1,11 @@
 /** An item of the agent's security checklist. */
+import * as wireResponses from "../../wire/api/responses.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toPoint = objectOf({
-  /** Stable ID. */
-  Name: text,
-  /** Name for display; the ID, if the agent sends none. */
-  Title: text,
-  Open: flag,
-  /** Description of the current state. */
-  Fact: text,
-  /** Setting or action that fixes it. */
-  Remedy: text,
-});
+const toPoint = readerOf(wireResponses.SecurityPoint);
 export type SecurityPoint = Read<typeof toPoint>;
 
 /** The agent's checklist, in its order. */

@@ -1,10 +1,12 @@
 /** The catalog: datacenters, nodes, services. */
+import * as wireCatalog from "../../wire/structs/catalog.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { anyValue, listOf, mapOf, maybe, objectOf, text } from "../json/reader.ts";
+import { anyValue, listOf, mapOf, maybe, text } from "../json/reader.ts";
 import { toNode, type Node } from "./rows.ts";
 import { toRecord } from "../json/shape.ts";
 import type { QueryParameters } from "../http/url.ts";
+import { pickOf } from "../json/derive.ts";
 
 /** A node, from either a node list or a service's instance list. */
 export type CatalogNode = Omit<Node, "PeerName" | "CreateIndex" | "ModifyIndex">;
@@ -56,7 +58,7 @@ export async function catalogServiceNodes(
 
 /** Names of the nodes with a healthy instance of `service`, one for each instance. */
 export async function healthServiceNodes(client: HttpClient, service: string): Promise<readonly string[]> {
-  const to = listOf(objectOf({ Node: objectOf({ Node: text }) }));
+  const to = listOf(pickOf(wireCatalog.NodeServices, { Node: { Node: true } }));
   const rows = await call(client, "GET /v1/health/service/{service}", {
     service,
     query: { passing: "1" },
@@ -80,7 +82,7 @@ export async function catalogNodeServices(
   node: string,
   options: CatalogOptions = {},
 ): Promise<ReadonlyMap<string, readonly string[]> | undefined> {
-  const to = maybe(objectOf({ Services: mapOf(objectOf({ Service: text, Tags: listOf(text) })) }));
+  const to = maybe(pickOf(wireCatalog.NodeServices, { Services: { Service: true, Tags: true } }));
   const found = await call(client, "GET /v1/catalog/node/{node}", { ...withQuery(options), node, to });
   if (found === undefined) return undefined;
   const tagsByName = new Map<string, readonly string[]>();

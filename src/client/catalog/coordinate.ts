@@ -1,20 +1,21 @@
 /** Network coordinates, which estimate round-trip times (see `domain/round-trip.ts`). */
-import type * as wire from "../../wire/structs/operator.ts";
+import * as wireOperator from "../../wire/structs/operator.ts";
+import * as wireOperatorState from "../../wire/structs/operator-state.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import { rowOf, type Row } from "../wire-row.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
 /** A position; every term is in seconds. */
-export type Coordinate = Omit<Row<wire.Coordinate>["Coord"], "Error">;
+export type Coordinate = Read<typeof toCoordinate>;
 
 /** A node's position within one network segment or area. */
-export type NodeCoordinate = Row<wire.Coordinate, { Coord: Coordinate }>;
+export type NodeCoordinate = Read<typeof toNodeCoordinates>[number];
 
-const toCoordinate = rowOf<Coordinate>({ Vec: listOf(number), Height: number, Adjustment: number });
-const toNodeCoordinates = listOf(rowOf<NodeCoordinate>({ Node: text, Segment: text, Coord: toCoordinate }));
+const toCoordinate = pickOf(wireOperator.CoordinatePoint, { Vec: true, Height: true, Adjustment: true });
+const toNodeCoordinates = listOf(readerOf(wireOperator.Coordinate, { Coord: toCoordinate }));
 
-const toDatacenter = objectOf({ Datacenter: text, AreaID: text, Coordinates: toNodeCoordinates });
+const toDatacenter = readerOf(wireOperatorState.DatacenterMap, { Coordinates: toNodeCoordinates });
 /** One datacenter's servers in the WAN pool. */
 export type DatacenterCoordinates = Read<typeof toDatacenter>;
 

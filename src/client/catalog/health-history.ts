@@ -1,22 +1,16 @@
 /** The health history and the minimum healthy share. Requires Proconsul agents and servers. */
+import * as wireHealthHistory from "../../wire/structs/health-history.ts";
+import * as wireHealthFloor from "../../wire/structs/health-floor.ts";
 import { callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders } from "../http/indexed-read.ts";
-import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, listOf, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toTransition = objectOf({
-  Node: text,
-  CheckID: text,
-  Name: text,
-  ServiceID: text,
-  ServiceName: text,
-  From: text,
-  To: text,
-  Output: text,
+const toTransition = readerOf(wireHealthHistory.HealthTransition, {
   /** Unix milliseconds; `undefined` if unknown. */
   Time: instant,
-  Index: number,
 });
 /** One status change of a check. */
 export type Transition = Read<typeof toTransition>;
@@ -66,13 +60,7 @@ export async function healthHistory(
   );
 }
 
-const toFloor = objectOf({
-  Service: text,
-  MinHealthyPercent: number,
-  Instances: number,
-  Passing: number,
-  Kept: listOf(objectOf({ Node: text, ServiceID: text, Status: text })),
-});
+const toFloor = readerOf(wireHealthFloor.HealthFloor);
 /** A service's minimum healthy share, and the failing instances that it keeps. */
 export type HealthFloor = Read<typeof toFloor>;
 

@@ -1,10 +1,12 @@
 /** An hour of each service's or node's health. Requires Proconsul agents and servers. */
+import * as wireActivityMethods from "../../wire/rpc/activity-methods.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders } from "../http/indexed-read.ts";
-import { listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toTimeline = objectOf({ Name: text, Statuses: text, RecentChanges: number });
+const toTimeline = readerOf(wireActivityMethods.HealthTimeline);
 export type HealthTimeline = Read<typeof toTimeline>;
 
 /** Lists those with a failure or their registration in the hour; `null` while no history is recorded. */

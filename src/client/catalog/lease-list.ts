@@ -1,14 +1,16 @@
+import * as wireLease from "../../wire/structs/lease.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readPage, type Page } from "../http/indexed-read.ts";
-import { instant, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, listOf, text, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
 
-const toLease = objectOf({
-  ID: text,
-  Node: text,
-  ServiceID: text,
-  ServiceName: text,
-  Status: text,
+const toLease = pickOf(wireLease.LeaseState, {
+  ID: true,
+  Node: true,
+  ServiceID: true,
+  ServiceName: true,
+  Status: true,
   TTL: text,
   LastRenewal: instant,
 });

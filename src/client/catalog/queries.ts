@@ -1,54 +1,41 @@
 /** Prepared queries. */
+import * as wirePreparedQuery from "../../wire/structs/prepared-query.ts";
+import * as wireCommon from "../../wire/structs/common.ts";
 import { call, callIndexed, send } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
 import { read } from "../http/indexed-read.ts";
 import { toInstance } from "./rows.ts";
 import { toList } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
-const texts = listOf(text);
-
-export const toQuery = objectOf({
-  ID: text,
-  Name: text,
-  /** The query is deleted with this session; "" for none. */
-  Session: text,
-  /** Token that the query executes with; "" for the caller's. */
-  Token: text,
-  Template: objectOf({ Type: text, Regexp: text, RemoveEmptyTags: flag }),
-  Service: objectOf({
-    Service: text,
-    SamenessGroup: text,
-    Failover: objectOf({
-      NearestN: number,
-      Datacenters: texts,
-      Targets: listOf(objectOf({ Peer: text, Datacenter: text })),
-    }),
-    OnlyPassing: flag,
-    IgnoreCheckIDs: texts,
-    Near: text,
-    Tags: texts,
-    NodeMeta: mapOf(text),
-    ServiceMeta: mapOf(text),
-    Connect: flag,
-    Peer: text,
-  }),
-  DNS: objectOf({ TTL: text }),
-  CreateIndex: number,
-  ModifyIndex: number,
+export const toQuery = readerOf(wirePreparedQuery.PreparedQuery, {
+  Service: {
+    Service: true,
+    SamenessGroup: true,
+    Failover: { NearestN: true, Datacenters: true, Targets: { Peer: true, Datacenter: true } },
+    OnlyPassing: true,
+    IgnoreCheckIDs: true,
+    Near: true,
+    Tags: true,
+    NodeMeta: true,
+    ServiceMeta: true,
+    Connect: true,
+    Peer: true,
+  },
 });
 /** A stored service lookup. */
 export type PreparedQuery = Read<typeof toQuery>;
 
-const toResult = objectOf({
-  Service: text,
+const toResult = pickOf(wirePreparedQuery.PreparedQueryExecuteResponse, {
+  Service: true,
   /** The datacenter that answered. */
-  Datacenter: text,
+  Datacenter: true,
   /** Peer that the instances belong to; "" for the local cluster. */
-  PeerName: text,
+  PeerName: true,
   /** Number of failover targets tried. */
-  Failovers: number,
+  Failovers: true,
   Nodes: listOf(toInstance),
 });
 export type QueryResult = Read<typeof toResult>;
@@ -85,7 +72,7 @@ export type QueryDefinition = Partial<Omit<PreparedQuery, "ID" | "CreateIndex" |
 
 /** Creates a query and returns its ID. */
 export async function queryCreate(client: HttpClient, definition: QueryDefinition): Promise<string> {
-  return (await call(client, "POST /v1/query", { json: definition, to: objectOf({ ID: text }) })).ID;
+  return (await call(client, "POST /v1/query", { json: definition, to: readerOf(wireCommon.CreatedId) })).ID;
 }
 
 /** Replaces a query. */

@@ -1,22 +1,11 @@
 /** Permanent deregistration of services from the catalog. */
+import * as wireResponses from "../../wire/api/responses.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { flag, objectOf, text, type Read } from "../json/reader.ts";
+import type { Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toExplanation = objectOf({
-  Node: text,
-  ServiceID: text,
-  InCatalog: flag,
-  /** Gossip status of the node's agent: `alive`, `failed`, …; `none` if it is not a member. */
-  Agent: text,
-  /** Owner of the registration: `agent`, `leader` or `catalog`. */
-  Owner: text,
-  /** `configuration`, `api`, `none` or `unknown`. */
-  Source: text,
-  ComesBack: flag,
-  Why: text,
-  Advice: text,
-});
+const toExplanation = readerOf(wireResponses.ServiceExplanation, { KeptByFloor: false });
 /** Owner of a registration, and whether it would be re-registered after removal. */
 export type Explanation = Read<typeof toExplanation>;
 

@@ -9,7 +9,7 @@ import { parseAddress } from "./address.ts";
 import { StatusError } from "./errors.ts";
 import { HttpClient, readAll } from "./http-client.ts";
 import { resolveClientSettings, type ClientOptions, type ClientSettings } from "./settings.ts";
-import { numberField, textField, textListField, textMapField, toList, toRecord } from "../json/shape.ts";
+import { numberField, textField, textListField, toList, toRecord } from "../json/shape.ts";
 import { renderExchangeFailure } from "./transport-text.ts";
 import type { HttpEndpoint, HttpReply, HttpRequest, HttpTransport } from "./transport.ts";
 import { escapePath, renderQuery } from "./url.ts";
@@ -353,7 +353,6 @@ describe("fields of a reply", () => {
     expect(textField({ a: null }, "a")).toBe("");
     expect(numberField({}, "a")).toBe(0);
     expect(textListField({ a: null }, "a")).toEqual([]);
-    expect(textMapField({}, "a")).toEqual({});
     expect([toRecord(null), toList(null)]).toEqual([{}, []]);
   });
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { readerPlugin } from "../../../tools/reader-plugin.ts";
 
 /** Size budget of the client. The UI's whole initial load has 60 kB. */
 const sizeMax = 10_000;
@@ -13,6 +14,7 @@ test("browsers load the client without a runtime, and it is small", async () => 
     files: { [entry]: names.map((name) => `export * from "../${name}.ts";`).join("\n") },
     target: "browser",
     minify: true,
+    plugins: [readerPlugin],
   });
   const code = (await outputs[0]?.text()) ?? "";
   const size = gzipSync(code).length;

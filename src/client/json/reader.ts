@@ -5,7 +5,7 @@
  *     type Server = Read<typeof toServer>;
  *
  * As in Go, an absent or null value decodes to the zero value, and a wrong type is an error. Agents omit empty fields;
- * a decoded row needs no presence checks. A test checks field names against the API schema.
+ * a decoded row needs no presence checks. Readers of API structs come from `derive.ts`.
  */
 import { mismatch, toList, toRecord, type JsonRecord } from "./shape.ts";
 
@@ -25,6 +25,14 @@ export const number: Reader<number> = (value, where = "the whole") => {
   if (value === null || value === undefined) return 0;
   if (typeof value !== "number") throw mismatch(where, "number", value);
   return value;
+};
+
+/** Decodes a 64-bit integer of an exactly parsed reply. */
+export const bigInteger: Reader<bigint> = (value, where = "the whole") => {
+  if (value === null || value === undefined) return 0n;
+  if (typeof value === "bigint") return value;
+  if (typeof value !== "number" || !Number.isInteger(value)) throw mismatch(where, "integer", value);
+  return BigInt(value);
 };
 
 export const flag: Reader<boolean> = (value, where = "the whole") => {

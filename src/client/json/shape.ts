@@ -44,14 +44,6 @@ export function numberField(record: JsonRecord, name: string): number {
   return value;
 }
 
-/** Field with a 64-bit integer of an exactly parsed reply, 0 if absent. Throws `DecodeError`. */
-export function bigintField(record: JsonRecord, name: string): bigint {
-  const value = record[name] ?? 0;
-  if (typeof value === "bigint") return value;
-  if (typeof value !== "number" || !Number.isInteger(value)) throw mismatch(name, "integer", value);
-  return BigInt(value);
-}
-
 /** Boolean field, false if absent. Throws `DecodeError`. */
 export function boolField(record: JsonRecord, name: string): boolean {
   const value = record[name] ?? false;
@@ -65,10 +57,4 @@ export function textListField(record: JsonRecord, name: string): readonly string
     if (typeof item !== "string") throw mismatch(`an element of ${name}`, "string", item);
     return item;
   });
-}
-
-/** String map field, empty if absent. Throws `DecodeError`. */
-export function textMapField(record: JsonRecord, name: string): Readonly<Record<string, string>> {
-  const map = toRecord(record[name], name);
-  return Object.fromEntries(Object.keys(map).map((key) => [key, textField(map, key)]));
 }

@@ -2,13 +2,17 @@
  * Batched KV changes in transactions. Check-and-set protects concurrent writes. A rejected change does not block the
  * rest.
  */
+import * as wireResponses from "../../wire/api/responses.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { kvDelete, kvPut, toPair, type KvPair } from "./kv.ts";
-import { numberField, textField, toList, toRecord } from "../json/shape.ts";
+import { toList, toRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
+
+const toFailure = pickOf(wireResponses.TxnHttpResponse, { Errors: true });
 
 /** One change. `expects` is the key's `ModifyIndex`, 0 if it must be absent, `undefined` if unconditional. */
 export type KvChange =
@@ -118,10 +122,7 @@ async function attempt(client: HttpClient, steps: readonly KvStep[]): Promise<Re
 function refusalsIn({ status, body }: StatusError): readonly { readonly at: number; readonly why: string }[] {
   if (status !== 409 && status !== 403) return [];
   if (!body.startsWith("{")) return [];
-  return toList(toRecord(parseExactJson(body))["Errors"]).map((item) => {
-    const record = toRecord(item);
-    return { at: numberField(record, "OpIndex"), why: textField(record, "What") };
-  });
+  return toFailure(parseExactJson(body)).Errors.map(({ OpIndex, What }) => ({ at: OpIndex, why: What }));
 }
 
 /** One operation. Flags are 64-bit, which `JSON.stringify` cannot write. */

@@ -1,12 +1,13 @@
 /** Key history: versions, deleted keys, revert and purge. Requires Proconsul agents and servers. */
-import { fromBase64 } from "../../lib/bytes/base64.ts";
+import * as wireKvHistory from "../../wire/structs/kv-history.ts";
 import { call, send } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { flag, instant } from "../json/reader.ts";
-import { numberField, textField, toList, toRecord } from "../json/shape.ts";
-import { flagsOf, requestKey, type KeyReadOptions, type KvReading } from "./kv.ts";
+import { toList, toRecord } from "../json/shape.ts";
+import { pickOf } from "../json/derive.ts";
+import { toBytes, toFlags, requestKey, type KeyReadOptions, type KvReading } from "./kv.ts";
 
 export interface KvChange {
   readonly Key: string;
@@ -68,21 +69,20 @@ async function read(
   };
 }
 
-function toChange(record: Fields): KvChange {
-  return {
-    Key: textField(record, "Key"),
-    Version: numberField(record, "Version"),
-    Operation: textField(record, "Operation"),
-    Time: instant(record["Time"], "Time"),
-    AccessorID: textField(record, "AccessorID"),
-    Author: textField(record, "Author"),
-    Size: numberField(record, "Size"),
-  };
-}
+const toChange = pickOf(wireKvHistory.KeyVersion, {
+  Key: true,
+  Version: true,
+  Operation: true,
+  Time: instant,
+  AccessorID: true,
+  Author: true,
+  Size: true,
+});
+const toContent = pickOf(wireKvHistory.KeyVersion, { Deleted: true, Flags: toFlags, Value: toBytes });
+const toDeletion = pickOf(wireKvHistory.DeletedKey, { LastVersion: true, Session: true, ExpiresAt: instant });
 
 function toVersion(record: Fields): KvVersion {
-  const Value = fromBase64(textField(record, "Value"));
-  return { ...toChange(record), Deleted: record["Deleted"] === true, Flags: flagsOf(record), Value };
+  return { ...toChange(record), ...toContent(record) };
 }
 
 /** Lists a key's versions, newest first. Throws `UnsupportedError` if the agent does not support key history. */
@@ -114,12 +114,7 @@ export async function kvDeletedKeys(
 ): Promise<KvHistoryReading<KvDeletedKey>> {
   const query = { deleted: "", after: options.after, limit: options.limit?.toString() };
   const reading = await read(client, prefix, { ...options, query });
-  const found = reading.found.map((row) => ({
-    ...toChange(row),
-    LastVersion: numberField(row, "LastVersion"),
-    Session: textField(row, "Session"),
-    ExpiresAt: instant(row["ExpiresAt"], "ExpiresAt"),
-  }));
+  const found = reading.found.map((row) => ({ ...toChange(row), ...toDeletion(row) }));
   return { ...reading, found };
 }
 

@@ -4,6 +4,7 @@
  * Keys are strings, since the agent's JSON cannot carry other bytes. Values are bytes. Flags are opaque 64-bit values,
  * so they are `bigint` throughout.
  */
+import * as wireKv from "../../wire/structs/kv.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -11,9 +12,10 @@ import { ClientUseError } from "../http/errors.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { readQuery, readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { mayBeFiltered } from "../http/indexed-read.ts";
-import { instant } from "../json/reader.ts";
-import { numberField, textField, toList, toRecord } from "../json/shape.ts";
+import { number, text as toText, type Reader, instant } from "../json/reader.ts";
+import { toList } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
 
 export interface KvPair {
   readonly Key: string;
@@ -55,26 +57,26 @@ export type KvDeletion =
   | { readonly kind: "tree"; readonly prefix: string }
   | { readonly kind: "cas"; readonly key: string; readonly modifyIndex: bigint };
 
-export function flagsOf(record: Readonly<Record<string, unknown>>): bigint {
-  const flags = record["Flags"];
-  return typeof flags === "bigint" ? flags : BigInt(numberField(record, "Flags"));
-}
+export const toFlags: Reader<bigint> = (value, where) =>
+  typeof value === "bigint" ? value : BigInt(number(value, where));
+export const toBytes: Reader<Uint8Array> = (value, where) => fromBase64(toText(value, where));
+
+const toEntry = pickOf(wireKv.DirEntry, {
+  Key: true,
+  Value: toBytes,
+  Flags: toFlags,
+  CreateIndex: true,
+  ModifyIndex: true,
+  LockIndex: true,
+  Session: true,
+  ExpiresAt: instant,
+  Namespace: true,
+  Partition: toText,
+});
 
 /** Reads an entry as the API and its stream show it. Throws `DecodeError`. */
 export function toPair(value: unknown): KvPair {
-  const record = toRecord(value, "an entry");
-  return {
-    Key: textField(record, "Key"),
-    Value: fromBase64(textField(record, "Value")),
-    Flags: flagsOf(record),
-    CreateIndex: numberField(record, "CreateIndex"),
-    ModifyIndex: numberField(record, "ModifyIndex"),
-    LockIndex: numberField(record, "LockIndex"),
-    Session: textField(record, "Session"),
-    ExpiresAt: instant(record["ExpiresAt"], "ExpiresAt"),
-    Namespace: textField(record, "Namespace"),
-    Partition: textField(record, "Partition"),
-  };
+  return toEntry(value, "an entry");
 }
 
 /** Result of a read and its index; "0" if the agent sent none. */

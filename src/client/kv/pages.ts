@@ -1,4 +1,5 @@
 /** Paginated KV listing: a folder may hold a hundred thousand keys. */
+import * as wireKv from "../../wire/structs/kv.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import {
   readQuery,
@@ -9,8 +10,11 @@ import {
   type ReadOptions,
 } from "../http/http-client.ts";
 import type { Page, PageOptions } from "../http/indexed-read.ts";
-import { numberField, textField, textListField, toList, toRecord } from "../json/shape.ts";
+import { textListField, toList, toRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
+
+const toSize = pickOf(wireKv.KeyState, { Key: true, Size: true });
 
 /**
  * Keys and folders right below `prefix`, in key order; a folder ends in a slash and comes once. There are none below a
@@ -53,7 +57,7 @@ export async function kvSizes(
   const body = await readText(reply.body);
   const rows = reply.status === 200 ? toList(parseExactJson(body)).map((row) => toRecord(row)) : [];
   const sized = rows.filter((row) => "Size" in row);
-  return new Map(sized.map((row) => [textField(row, "Key"), numberField(row, "Size")]));
+  return new Map(sized.map((row) => toSize(row)).map((row) => [row.Key, row.Size]));
 }
 
 /** Number of keys under a prefix. */

@@ -1,10 +1,12 @@
 /** Sends transactions, and decodes their results and rollbacks. */
+import * as wireTxn from "../../wire/structs/txn.ts";
 import { StatusError } from "../http/errors.ts";
 import { readText, type HttpClient } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
-import { listOf, number, objectOf, text } from "../json/reader.ts";
+import { listOf } from "../json/reader.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { readerOf } from "../json/derive.ts";
 
 export interface TxnReply {
   readonly body: JsonRecord;
@@ -14,7 +16,7 @@ export interface TxnReply {
   readonly index: number | undefined;
 }
 
-const toErrors = listOf(objectOf({ OpIndex: number, What: text }));
+const toErrors = listOf(readerOf(wireTxn.TxnError));
 
 /** Rejects like `HttpClient.request`, except for a rollback. */
 export async function sendTxn(client: HttpClient, json: unknown): Promise<TxnReply> {

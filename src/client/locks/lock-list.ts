@@ -1,21 +1,12 @@
 /** Reads the holders and waiters of locks. */
+import * as wireCoordination from "../../wire/structs/coordination.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, listOf, text, type Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toParties = listOf(
-  objectOf({
-    Session: text,
-    Name: text,
-    Node: text,
-    Mode: text,
-    Limit: number,
-    Index: number,
-    Since: instant,
-    LockDelay: text,
-  }),
-);
-const toLock = objectOf({ Key: text, Holders: toParties, Waiters: toParties });
+const toParties = listOf(readerOf(wireCoordination.LockParty, { Since: instant, LockDelay: text }));
+const toLock = readerOf(wireCoordination.LockState, { Holders: toParties, Waiters: toParties });
 
 export type ListedLock = Read<typeof toLock>;
 

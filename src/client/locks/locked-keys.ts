@@ -1,10 +1,12 @@
 /** The keys that sessions hold. */
+import * as wireKv from "../../wire/structs/kv.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
 import { readPage } from "../http/indexed-read.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
 
-const toLockedKey = objectOf({ Key: text, Session: text });
+const toLockedKey = pickOf(wireKv.DirEntry, { Key: true, Session: true });
 /** A key that a session holds. */
 export type LockedKey = Read<typeof toLockedKey>;
 

@@ -1,6 +1,9 @@
 /** Creates, renews and destroys sessions. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
+import * as wireSession from "../../wire/structs/session.ts";
+import * as wireCommon from "../../wire/structs/common.ts";
+import * as wireCatalog from "../../wire/structs/catalog.ts";
 import { call, send } from "../http/api.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -8,10 +11,16 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { readJson, type HttpClient } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
-import { textField, toList, toRecord } from "../json/shape.ts";
+import { toList } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
+import { listOf } from "../json/reader.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
+
+const toInstance = pickOf(wireCatalog.CheckServiceNode, { Node: { Node: true } });
+const toCreated = readerOf(wireCommon.CreatedId);
+const toRenewed = pickOf(wireSession.Session, { TTL: true });
 
 export interface NewSession {
   readonly name: string;
@@ -51,10 +60,10 @@ async function findServerNode(client: HttpClient, signal?: AbortSignal): Promise
   const [row] = await call(client, "GET /v1/health/service/{service}", {
     service: consulService,
     query: { passing: "1", ...(client.namespace === undefined ? {} : { ns: defaultNamespace }) },
-    to: toList,
+    to: listOf(toInstance),
     ...(signal === undefined ? {} : { signal }),
   });
-  return row === undefined ? undefined : textField(toRecord(toRecord(row)["Node"]), "Node");
+  return row?.Node.Node;
 }
 
 async function requestSession(
@@ -63,7 +72,7 @@ async function requestSession(
   signal?: AbortSignal,
 ): Promise<string> {
   const reply = await call(client, "PUT /v1/session/create", {
-    to: toRecord,
+    to: toCreated,
     json: {
       Name: session.name,
       TTL: session.ttl,
@@ -76,7 +85,7 @@ async function requestSession(
     },
     ...(signal === undefined ? {} : { signal }),
   });
-  return textField(reply, "ID");
+  return reply.ID;
 }
 
 /** Renews a session; its TTL, or `undefined` if it has ended. */
@@ -92,7 +101,7 @@ export async function sessionRenew(
   });
   if (reply.status === 404) return undefined;
   const [first] = toList(await readJson(reply.body));
-  return first === undefined ? undefined : textField(toRecord(first), "TTL");
+  return first === undefined ? undefined : toRenewed(first).TTL;
 }
 
 export async function sessionDestroy(client: HttpClient, id: string, signal?: AbortSignal): Promise<void> {

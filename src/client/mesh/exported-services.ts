@@ -1,7 +1,9 @@
 /** Edits the exported-services config entry. Unknown fields are preserved. */
+import * as wireGateways from "../../wire/structs/config/gateways.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { listOf, objectOf, text } from "../json/reader.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
+import { pickOf } from "../json/derive.ts";
 
 /** The cluster's single entry. */
 export const exportsEntryKey = { kind: "exported-services", name: "default" } as const;
@@ -9,7 +11,10 @@ export const exportsEntryKey = { kind: "exported-services", name: "default" } as
 /** Wildcard service name. */
 export const everyService = "*";
 
-const toExport = objectOf({ Name: text, Consumers: listOf(objectOf({ Peer: text })) });
+const toExport = objectOf({
+  Name: text,
+  Consumers: listOf(pickOf(wireGateways.ServiceConsumer, { Peer: true })),
+});
 
 const servicesOf = (entry: JsonRecord): readonly JsonRecord[] =>
   toList(entry["Services"] ?? []).map((row) => toRecord(row));

@@ -1,9 +1,11 @@
 /** Intentions: which services may connect to which. */
+import * as wireIntention from "../../wire/structs/intention.ts";
 import { call, send } from "../http/api.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { anyValue, flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { anyValue, listOf, mapOf, text, type Read } from "../json/reader.ts";
 import type { JsonRecord } from "../json/shape.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
 /** The names on both sides of a connection; `*` stands for all services. */
 export interface Connection {
@@ -25,18 +27,18 @@ export interface ShownIntention extends Connection {
   readonly createdAt: string;
 }
 
-const toRow = objectOf({
-  ID: text,
-  SourcePeer: text,
-  SourceNS: text,
-  SourceName: text,
-  DestinationNS: text,
-  DestinationName: text,
-  Action: text,
+const toRow = pickOf(wireIntention.Intention, {
+  ID: true,
+  SourcePeer: true,
+  SourceNS: true,
+  SourceName: true,
+  DestinationNS: true,
+  DestinationName: true,
+  Action: true,
   Permissions: listOf(anyValue),
-  Description: text,
-  Meta: mapOf(text),
-  Precedence: number,
+  Description: true,
+  Meta: true,
+  Precedence: true,
   CreatedAt: text,
 });
 
@@ -94,7 +96,7 @@ export async function matchIntentions(
 
 /** Reports whether a connection would be allowed. */
 export async function checkConnection(client: HttpClient, names: Connection): Promise<boolean> {
-  const given = { query: queryOf(names), to: objectOf({ Allowed: flag }) };
+  const given = { query: queryOf(names), to: readerOf(wireIntention.IntentionQueryCheckResponse) };
   return (await call(client, "GET /v1/connect/intentions/check", given)).Allowed;
 }
 

@@ -1,9 +1,10 @@
 /** Creates and deletes peerings. Apart from `peerings.ts`, which every page of the UI loads. */
+import * as wirePeering from "../../wire/peering/requests.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { objectOf, text } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toToken = objectOf({ PeeringToken: text });
+const toToken = readerOf(wirePeering.GenerateTokenResponse);
 
 /** Fields that both sides set on a new peering. */
 export interface NewPeering {

@@ -1,39 +1,39 @@
 /** Cluster peering endpoints. */
+import * as wirePeerings from "../../wire/api/peerings.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, listOf, type Read } from "../json/reader.ts";
+import { pickOf } from "../json/derive.ts";
 
-const texts = listOf(text);
-
-export const toPeering = objectOf({
-  ID: text,
+export const toPeering = pickOf(wirePeerings.PeeringResponse, {
+  ID: true,
   /** Local name of the peer. */
-  Name: text,
+  Name: true,
   /** `PENDING`, `ESTABLISHING`, `ACTIVE`, `FAILING`, `DELETING` or `TERMINATED`. */
-  State: text,
-  Meta: mapOf(text),
+  State: true,
+  Meta: true,
   /** The peer's ID for this peering; empty on the accepting side. */
-  PeerID: text,
+  PeerID: true,
   /** The peer's CA certificates. */
-  PeerCAPems: texts,
+  PeerCAPems: true,
   /** Addresses to dial; empty on the accepting side. */
-  PeerServerAddresses: texts,
+  PeerServerAddresses: true,
   /** The name in the certificates of its servers. */
-  PeerServerName: text,
+  PeerServerName: true,
   /** Information that the peer reports about itself. */
-  Remote: objectOf({ Datacenter: text }),
-  StreamStatus: objectOf({
-    ImportedServices: texts,
-    ExportedServices: texts,
+  Remote: { Datacenter: true },
+  StreamStatus: {
+    ImportedServices: true,
+    ExportedServices: true,
     LastHeartbeat: instant,
     LastReceive: instant,
     LastSend: instant,
     /** Last stream error. Proconsul extension. */
-    LastError: text,
-  }),
+    LastError: true,
+  },
   DeletedAt: instant,
-  CreateIndex: number,
-  ModifyIndex: number,
+  CreateIndex: true,
+  ModifyIndex: true,
 });
 export type PeeringRow = Read<typeof toPeering>;
 

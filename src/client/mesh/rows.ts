@@ -1,151 +1,126 @@
 /** Mesh response types: intentions, discovery chains, topology and gateways. */
-import { flag, listOf, mapOf, maybe, number, objectOf, text, type Read } from "../json/reader.ts";
+import * as wireIntentions from "../../wire/structs/config/intentions.ts";
+import * as wireIntention from "../../wire/structs/intention.ts";
+import * as wireChain from "../../wire/structs/config/chain.ts";
+import * as wireDiscoveryChain from "../../wire/structs/discovery-chain.ts";
+import * as wireOperatorState from "../../wire/structs/operator-state.ts";
+import * as wireServiceSummary from "../../wire/structs/service-summary.ts";
+import * as wireDefaults from "../../wire/structs/config/defaults.ts";
+import { listOf, mapOf, maybe, objectOf, text, type Read } from "../json/reader.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 import { toServiceSummary } from "../catalog/rows.ts";
 
-const texts = listOf(text);
-
-/** One of `Present`, `Exact`, `Prefix`, `Suffix`, `Contains` and `Regex` selects the comparison. */
-const headerMatch = {
-  Name: text,
-  Present: flag,
-  Exact: text,
-  Prefix: text,
-  Suffix: text,
-  /** Intentions only, like `IgnoreCase`. */
-  Contains: text,
-  Regex: text,
-  Invert: flag,
-  IgnoreCase: flag,
-} as const;
-const pathMatch = { PathExact: text, PathPrefix: text, PathRegex: text } as const;
-
-const toRequestMatch = objectOf({ ...pathMatch, Header: listOf(objectOf(headerMatch)), Methods: texts });
 /** HTTP match of a permission; matches everything if empty. */
-export type RequestMatch = Read<typeof toRequestMatch>;
+export type RequestMatch = IntentionPermission["HTTP"];
 
-const toPermission = objectOf({ Action: text, HTTP: toRequestMatch });
+const toPermission = pickOf(wireIntentions.IntentionPermission, {
+  Action: true,
+  HTTP: { PathExact: true, PathPrefix: true, PathRegex: true, Header: true, Methods: true },
+});
 /** An L7 permission. The first one that matches a request decides. */
 export type IntentionPermission = Read<typeof toPermission>;
 
-export const toIntention = objectOf({
-  SourceName: text,
+export const toIntention = pickOf(wireIntention.Intention, {
+  SourceName: true,
   /** Peer of the source; "" for the local cluster. */
-  SourcePeer: text,
-  DestinationName: text,
-  Description: text,
+  SourcePeer: true,
+  DestinationName: true,
+  Description: true,
   /** `allow` or `deny`; "" where `Permissions` decide. */
-  Action: text,
+  Action: true,
   Permissions: listOf(toPermission),
   /** The matching intention with the highest precedence decides. */
-  Precedence: number,
-  CreateIndex: number,
-  ModifyIndex: number,
+  Precedence: true,
+  CreateIndex: true,
+  ModifyIndex: true,
 });
 /** An intention. */
 export type IntentionRow = Read<typeof toIntention>;
 
-const toRouteMatch = objectOf({
-  ...pathMatch,
-  CaseInsensitive: flag,
-  Header: listOf(objectOf(headerMatch)),
-  QueryParam: listOf(objectOf({ Name: text, Present: flag, Exact: text, Regex: text })),
-  Methods: texts,
+const toRouteMatch = readerOf(wireChain.ServiceRouteHTTPMatch, {
+  // Reads the superset that intentions have, so that one function renders both.
+  Header: listOf(readerOf(wireIntentions.IntentionHeaderMatch)),
 });
 export type RouteMatch = Read<typeof toRouteMatch>;
 
-export const toChainNode = objectOf({
+export const toChainNode = pickOf(wireDiscoveryChain.DiscoveryGraphNode, {
   /** `router`, `splitter` or `resolver`. */
-  Type: text,
-  Name: text,
-  Routes: listOf(
-    objectOf({
-      Definition: objectOf({
-        Match: objectOf({ HTTP: toRouteMatch }),
-        Destination: objectOf({ PrefixRewrite: text, RequestTimeout: text, NumRetries: number }),
-      }),
-      NextNode: text,
-    }),
-  ),
-  Splits: listOf(objectOf({ Weight: number, NextNode: text })),
-  Resolver: objectOf({
-    ConnectTimeout: text,
-    Default: flag,
-    Target: text,
-    Failover: objectOf({ Targets: texts }),
-  }),
+  Type: true,
+  Name: true,
+  Routes: {
+    Definition: {
+      Match: { HTTP: toRouteMatch },
+      Destination: { PrefixRewrite: true, RequestTimeout: text, NumRetries: true },
+    },
+    NextNode: true,
+  },
+  Splits: { Weight: true, NextNode: true },
+  Resolver: { ConnectTimeout: text, Default: true, Target: true, Failover: { Targets: true } },
 });
 export type ChainNode = Read<typeof toChainNode>;
 
-export const toChainTarget = objectOf({
-  ID: text,
-  Service: text,
-  ServiceSubset: text,
-  Datacenter: text,
-  Peer: text,
-  External: flag,
-  Subset: objectOf({ Filter: text, OnlyPassing: flag }),
+export const toChainTarget = pickOf(wireDiscoveryChain.DiscoveryTarget, {
+  ID: true,
+  Service: true,
+  ServiceSubset: true,
+  Datacenter: true,
+  Peer: true,
+  External: true,
+  Subset: true,
 });
 /** A discovery chain target: a set of instances. */
 export type ChainTarget = Read<typeof toChainTarget>;
 
-export const toChain = objectOf({
-  ServiceName: text,
-  Datacenter: text,
-  Default: flag,
-  Protocol: text,
+export const toChain = pickOf(wireDiscoveryChain.CompiledDiscoveryChain, {
+  ServiceName: true,
+  Datacenter: true,
+  Default: true,
+  Protocol: true,
   /** Key of `Nodes`. */
-  StartNode: text,
+  StartNode: true,
   Nodes: mapOf(toChainNode),
   Targets: mapOf(toChainTarget),
 });
 /** A compiled discovery chain. */
 export type Chain = Read<typeof toChain>;
 
-export const toLinkedService = objectOf({
-  Service: objectOf({ Name: text }),
-  GatewayKind: text,
-  Port: number,
-  Protocol: text,
-  Hosts: texts,
-  CAFile: text,
-  CertFile: text,
-  KeyFile: text,
-  SNI: text,
-  FromWildcard: flag,
+export const toLinkedService = pickOf(wireOperatorState.GatewayService, {
+  Service: { Name: true },
+  GatewayKind: true,
+  Port: true,
+  Protocol: true,
+  Hosts: true,
+  CAFile: true,
+  CertFile: true,
+  KeyFile: true,
+  SNI: true,
+  FromWildcard: true,
 });
 export type LinkedService = Read<typeof toLinkedService>;
 
 export const toNeighbour = objectOf({
   ...toServiceSummary.members,
-  /** Origin of the relation: `proxy-registration`, `specific-intention`, `wildcard-intention`, `default-allow` … */
-  Source: text,
-  Intention: objectOf({
-    Allowed: flag,
-    HasPermissions: flag,
-    ExternalSource: text,
-    /** True if an intention names both services exactly. */
-    HasExact: flag,
-    DefaultAllow: flag,
-  }),
+  ...pickOf(wireServiceSummary.ServiceTopologySummary, {
+    /** Origin of the relation: `proxy-registration`, `specific-intention`, `wildcard-intention`, `default-allow` … */
+    Source: true,
+    Intention: true,
+  }).members,
 });
 /** An actual or permitted upstream or downstream. */
 export type Neighbour = Read<typeof toNeighbour>;
 
-export const toTopology = objectOf({
-  Protocol: text,
-  TransparentProxy: flag,
+export const toTopology = readerOf(wireServiceSummary.ServiceTopologyHttpResponse, {
   Upstreams: listOf(toNeighbour),
   Downstreams: listOf(toNeighbour),
-  FilteredByACLs: flag,
 });
 /** The neighbours of a service in the mesh. */
 export type Topology = Read<typeof toTopology>;
 
 /** Fields common to all config entries. */
-export const toEntryHead = objectOf({
-  Kind: text,
-  Name: text,
-  ModifyIndex: number,
+export const toEntryHead = pickOf(wireDefaults.ServiceDefaults, {
+  Kind: true,
+  Name: true,
+  ModifyIndex: true,
   Meta: maybe(mapOf(text)),
 });
 export type EntryHead = Read<typeof toEntryHead>;

@@ -1,10 +1,14 @@
 /** Lists the services that a cluster exports to its peers and imports from them. */
+import * as wireSharedServices from "../../wire/structs/shared-services.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { pickOf } from "../json/derive.ts";
 
-const toExported = listOf(objectOf({ Service: text, Consumers: objectOf({ Peers: listOf(text) }) }));
-const toImported = listOf(objectOf({ Service: text, SourcePeer: text }));
+const toExported = listOf(
+  pickOf(wireSharedServices.ResolvedExportedService, { Service: true, Consumers: true }),
+);
+const toImported = listOf(pickOf(wireSharedServices.ImportedService, { Service: true, SourcePeer: true }));
 
 export interface ListOptions extends ReadOptions {
   readonly filter: string | undefined;

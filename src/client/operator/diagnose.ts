@@ -1,23 +1,24 @@
 /** The quorum diagnosis and the restart interlock. */
+import * as wireQuorum from "../../wire/structs/quorum.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, maybe, number, objectOf, text, type Read } from "../json/reader.ts";
+import { maybe, type Read } from "../json/reader.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
-const toReport = objectOf({ Role: text, Term: number, VotedFor: text, LastIndex: number, LastTerm: number });
-const toDiagnosis = objectOf({
-  Status: text,
-  Leader: text,
-  Voters: listOf(text),
-  Quorum: number,
-  FailureTolerance: number,
-  Critical: listOf(text),
-  Findings: listOf(objectOf({ Severity: text, Fact: text, Remedy: text })),
-  Servers: listOf(
-    objectOf({ Name: text, Address: text, Gossip: text, Partial: flag, Report: maybe(toReport) }),
-  ),
+const toReport = pickOf(wireQuorum.ServerReport, {
+  Role: true,
+  Term: true,
+  VotedFor: true,
+  LastIndex: true,
+  LastTerm: true,
+});
+const toDiagnosis = readerOf(wireQuorum.QuorumDiagnosis, {
+  Findings: { Severity: true, Fact: true, Remedy: true },
+  Servers: { Name: true, Address: true, Gossip: true, Partial: true, Report: maybe(toReport) },
+  Missing: false,
 });
 export type Diagnosis = Read<typeof toDiagnosis>;
-const toVerdict = objectOf({ MayStop: flag, Reason: text });
+const toVerdict = readerOf(wireQuorum.StopVerdict);
 
 /** Returns the fields that the CLI prints, and the whole response. */
 export async function diagnoseQuorum(

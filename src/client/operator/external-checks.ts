@@ -1,10 +1,12 @@
 /** The assignment of external checks to agents. */
+import * as wireExternalChecks from "../../wire/structs/external-checks.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
-const toMonitor = objectOf({ Node: text, Problem: text });
-const toCheck = objectOf({ Node: text, CheckID: text, Status: text, Monitor: text, Reason: text });
+const toMonitor = pickOf(wireExternalChecks.ExternalMonitor, { Node: true, Problem: true });
+const toCheck = readerOf(wireExternalChecks.ExternalCheck, { ServiceID: false });
 
 export interface ExternalChecksReport {
   readonly monitors: readonly Read<typeof toMonitor>[];
@@ -12,7 +14,10 @@ export interface ExternalChecksReport {
 }
 
 export async function externalChecks(client: HttpClient): Promise<ExternalChecksReport> {
-  const to = objectOf({ Monitors: listOf(toMonitor), Checks: listOf(toCheck) });
+  const to = readerOf(wireExternalChecks.ExternalChecks, {
+    Monitors: listOf(toMonitor),
+    Checks: listOf(toCheck),
+  });
   const { Monitors, Checks } = await call(client, "GET /v1/operator/external-checks", { to });
   return { monitors: Monitors, checks: Checks };
 }

@@ -1,27 +1,14 @@
 /** Feature gate endpoints. */
+import * as wireFeatureGate from "../../wire/structs/feature-gate.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { flag, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toGate = objectOf({
-  Name: text,
-  Stage: text,
-  MinVersion: text,
-  DefaultEnabled: flag,
-  BeforeMinimumVersion: text,
-  Description: text,
-  Owner: text,
-  DesiredEnabled: flag,
-  EffectiveEnabled: flag,
-  Eligible: flag,
-  Source: text,
-  Reason: text,
-  PolicyIndex: number,
-  StatusIndex: number,
-});
+const toGate = readerOf(wireFeatureGate.FeatureGate);
 export type FeatureGateRow = Read<typeof toGate>;
 
-const toSetResponse = objectOf({ Applied: flag, Feature: toGate });
+const toSetResponse = readerOf(wireFeatureGate.FeatureGateSetResponse);
 
 export function listFeatureGates(
   client: HttpClient,

@@ -1,20 +1,20 @@
 /** Gossip keyring endpoints. Keys are base64. */
-import type { KeyringResponse } from "../../wire/structs/gossip.ts";
+import * as wireGossip from "../../wire/structs/gossip.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, mapOf, number, text } from "../json/reader.ts";
-import { rowOf, type Row } from "../wire-row.ts";
+import { listOf, type Read } from "../json/reader.ts";
+import { pickOf } from "../json/derive.ts";
 
 /** The keys of one pool. `Keys` and `PrimaryKeys` count nodes by key; `Messages` is keyed by node name. */
-export type KeyringPool = Row<Omit<KeyringResponse, "Partition" | "Error">>;
-const toPool = rowOf<KeyringPool>({
-  WAN: flag,
-  Datacenter: text,
-  Segment: text,
-  NumNodes: number,
-  Messages: mapOf(text),
-  Keys: mapOf(number),
-  PrimaryKeys: mapOf(number),
+export type KeyringPool = Read<typeof toPool>;
+const toPool = pickOf(wireGossip.KeyringResponse, {
+  WAN: true,
+  Datacenter: true,
+  Segment: true,
+  NumNodes: true,
+  Messages: true,
+  Keys: true,
+  PrimaryKeys: true,
 });
 
 export interface KeyringOptions {

@@ -1,51 +1,48 @@
 /** Operator endpoints: Raft peers, autopilot and usage. */
-import type { Infer } from "../../wire/schema/codec.ts";
-import type * as wire from "../../wire/structs/operator.ts";
+import * as wireOperator from "../../wire/structs/operator.ts";
+import * as wireOperatorState from "../../wire/structs/operator-state.ts";
+import * as wireResponses from "../../wire/api/responses.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { readJson, readQuery } from "../http/http-client.ts";
-import { anyValue, flag, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
-import {
-  bigintField,
-  boolField,
-  numberField,
-  textField,
-  toList,
-  toRecord,
-  type JsonRecord,
-} from "../json/shape.ts";
+import { anyValue, flag, listOf, mapOf, number, type Read, bigInteger, text } from "../json/reader.ts";
+import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
-import { rowOf, type Row } from "../wire-row.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
 /** A server as Raft's configuration lists it. `LastIndex` is 0 from agents that do not report it. */
-export type RaftServer = Row<Infer<typeof wire.RaftServer>>;
-const toRaftServer = rowOf<RaftServer>({
-  ID: text,
-  Node: text,
-  Address: text,
-  Leader: flag,
-  Voter: flag,
-  ProtocolVersion: text,
-  LastIndex: number,
+export type RaftServer = Read<typeof toRaftServer>;
+const toRaftServer = pickOf(wireOperator.RaftServer, {
+  ID: true,
+  Node: true,
+  Address: true,
+  Leader: true,
+  Voter: true,
+  ProtocolVersion: true,
+  LastIndex: true,
 });
 
 /** Autopilot configuration. Durations are Go duration strings. */
-export type AutopilotConfiguration = Row<
-  Omit<wire.AutopilotConfig, "CreateIndex">,
-  {
-    LastContactThreshold: string;
-    ServerStabilizationTime: string;
-    MaxTrailingLogs: bigint;
-    MinQuorum: bigint;
-  }
->;
+export type AutopilotConfiguration = Read<typeof toAutopilotConfiguration>;
+const toAutopilotConfiguration = readerOf(wireOperator.AutopilotConfig, {
+  LastContactThreshold: text,
+  MaxTrailingLogs: bigInteger,
+  MinQuorum: bigInteger,
+  ServerStabilizationTime: text,
+  CreateIndex: false,
+});
+
+const toHealth = pickOf(wireOperatorState.OperatorHealthReply, { Servers: { Leader: true, Version: true } });
 
 /** Returns the servers in Raft's configuration, and the store that holds the log in their place, or "". */
 export async function raftConfiguration(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<{ readonly servers: readonly RaftServer[]; readonly externalLog: string }> {
-  const to = objectOf({ Servers: listOf(toRaftServer), ExternalLog: text });
+  const to = pickOf(wireOperator.RaftConfigurationResponse, {
+    Servers: listOf(toRaftServer),
+    ExternalLog: true,
+  });
   const reply = await call(client, "GET /v1/operator/raft/configuration", { ...options, to });
   return { servers: reply.Servers, externalLog: reply.ExternalLog };
 }
@@ -66,7 +63,11 @@ export async function raftTransferLeader(
   client: HttpClient,
   options: ReadOptions & { readonly id?: string } = {},
 ): Promise<boolean> {
-  const given = { ...options, query: { id: options.id || undefined }, to: objectOf({ Success: flag }) };
+  const given = {
+    ...options,
+    query: { id: options.id || undefined },
+    to: readerOf(wireOperatorState.TransferLeaderResponse),
+  };
   return (await call(client, "POST /v1/operator/raft/transfer-leader", given)).Success;
 }
 
@@ -75,23 +76,12 @@ export async function autopilotConfiguration(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<AutopilotConfiguration> {
-  const record = toRecord(
+  return toAutopilotConfiguration(
     await client.exactJson({
       ...apiRoute("GET /v1/operator/autopilot/configuration"),
       query: readQuery(options),
     }),
   );
-  return {
-    CleanupDeadServers: boolField(record, "CleanupDeadServers"),
-    LastContactThreshold: textField(record, "LastContactThreshold"),
-    MaxTrailingLogs: bigintField(record, "MaxTrailingLogs"),
-    MinQuorum: bigintField(record, "MinQuorum"),
-    ServerStabilizationTime: textField(record, "ServerStabilizationTime"),
-    RedundancyZoneTag: textField(record, "RedundancyZoneTag"),
-    DisableUpgradeMigration: boolField(record, "DisableUpgradeMigration"),
-    UpgradeVersionTag: textField(record, "UpgradeVersionTag"),
-    ModifyIndex: numberField(record, "ModifyIndex"),
-  };
 }
 
 /** Writes the autopilot configuration with check-and-set on `ModifyIndex`; false on conflict. */
@@ -105,10 +95,10 @@ export async function autopilotState(client: HttpClient, options: ReadOptions = 
   return toRecord(await call(client, "GET /v1/operator/autopilot/state", { ...options, to: anyValue }));
 }
 
-const toUsage = objectOf({
-  Nodes: number,
-  Services: number,
-  BillableServiceInstances: number,
+const toUsage = pickOf(wireOperatorState.ServiceUsage, {
+  Nodes: true,
+  Services: true,
+  BillableServiceInstances: true,
   /** Mesh instance counts by kind. */
   ConnectServiceInstances: (value) => new Map(Object.entries(mapOf(number)(value))),
 });
@@ -120,7 +110,11 @@ export async function serviceUsage(
   client: HttpClient,
   options: ReadOptions & { readonly global: boolean },
 ): Promise<ReadonlyMap<string, ServiceUsage>> {
-  const given = { ...options, query: { global: options.global }, to: objectOf({ Usage: mapOf(toUsage) }) };
+  const given = {
+    ...options,
+    query: { global: options.global },
+    to: pickOf(wireResponses.UsageResponse, { Usage: mapOf(toUsage) }),
+  };
   return new Map(Object.entries((await call(client, "GET /v1/operator/usage", given)).Usage));
 }
 
@@ -131,7 +125,5 @@ export async function leaderVersion(client: HttpClient): Promise<string | undefi
     ...apiRoute("GET /v1/operator/autopilot/health"),
     accept: [200, 429],
   });
-  const servers = toList(toRecord(await readJson(reply.body))["Servers"], "Servers");
-  const leader = servers.map((value) => toRecord(value)).find((server) => boolField(server, "Leader"));
-  return leader === undefined ? undefined : textField(leader, "Version");
+  return toHealth(await readJson(reply.body)).Servers.find(({ Leader }) => Leader)?.Version;
 }

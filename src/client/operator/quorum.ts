@@ -1,14 +1,25 @@
 /** Diagnoses a leaderless cluster: its Raft servers and the time since the last leader. */
+import * as wireOperator from "../../wire/structs/operator.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readAll, readRequest } from "../http/http-client.ts";
-import { flag, listOf, objectOf, text, type Read } from "../json/reader.ts";
+import { listOf, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
 
-const toRaftServer = objectOf({ ID: text, Node: text, Address: text, Leader: flag, Voter: flag });
+const toRaftServer = pickOf(wireOperator.RaftServer, {
+  ID: true,
+  Node: true,
+  Address: true,
+  Leader: true,
+  Voter: true,
+});
 export type StaleRaftServer = Read<typeof toRaftServer>;
 
-const toRaftConfiguration = objectOf({ Servers: listOf(toRaftServer), ExternalLog: text });
+const toRaftConfiguration = pickOf(wireOperator.RaftConfigurationResponse, {
+  Servers: listOf(toRaftServer),
+  ExternalLog: true,
+});
 /** `ExternalLog` is "" if the servers form the quorum. */
 export type StaleRaftConfiguration = Read<typeof toRaftConfiguration>;
 

@@ -1,9 +1,11 @@
 /** The objects for which replication from the primary datacenter is paused. */
+import * as wireOperator from "../../wire/structs/operator.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { listOf, objectOf, text, type Read } from "../json/reader.ts";
+import type { Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toPause = objectOf({ ID: text, PrimaryDatacenter: text, Objects: listOf(text) });
+const toPause = readerOf(wireOperator.ReplicationPause, { Count: false });
 
 export function readReplicationPause(client: HttpClient): Promise<Read<typeof toPause>> {
   return call(client, "GET /v1/operator/replication", { to: toPause });

@@ -1,12 +1,10 @@
+import * as wireQuorum from "../../wire/structs/quorum.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import type { Read } from "../json/reader.ts";
+import { readerOf } from "../json/derive.ts";
 
-const toVerdict = objectOf({
-  Possible: flag,
-  Obstacles: listOf(objectOf({ Kind: text, Fact: text, Remedy: text })),
-  Total: number,
-});
+const toVerdict = readerOf(wireQuorum.RollbackVerdict);
 
 /** Asks the leader whether a server of `release` could join now. */
 export function checkRollback(client: HttpClient, release: string): Promise<Read<typeof toVerdict>> {

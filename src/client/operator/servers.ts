@@ -1,36 +1,28 @@
 /** Autopilot's view of the servers. */
+import * as wireOperatorState from "../../wire/structs/operator-state.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
-import { flag, instant, listOf, mapOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, mapOf, text, type Read } from "../json/reader.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
-export const toServerState = objectOf({
-  ID: text,
-  Name: text,
-  Address: text,
-  NodeStatus: text,
-  Version: text,
+export const toServerState = readerOf(wireOperatorState.AutopilotServer, {
   /** Time since the last contact with the leader, as a Go duration string. */
   LastContact: text,
-  LastTerm: number,
-  LastIndex: number,
-  Healthy: flag,
   StableSince: instant,
-  RedundancyZone: text,
-  ReadReplica: flag,
-  Status: text,
-  Meta: mapOf(text),
+  UpgradeVersion: false,
+  NodeType: false,
 });
 
-export const toClusterState = objectOf({
-  Healthy: flag,
+export const toClusterState = pickOf(wireOperatorState.AutopilotState, {
+  Healthy: true,
   /** Number of servers that can fail without losing quorum. */
-  FailureTolerance: number,
-  OptimisticFailureTolerance: number,
+  FailureTolerance: true,
+  OptimisticFailureTolerance: true,
   /** By id. */
   Servers: mapOf(toServerState),
   /** ID of the leader; "" if there is none. */
-  Leader: text,
-  Voters: listOf(text),
+  Leader: true,
+  Voters: true,
 });
 /** All servers of a datacenter. */
 export type ClusterState = Read<typeof toClusterState>;

@@ -1,31 +1,33 @@
 /** The activity timeline. Requires Proconsul agents and servers. */
+import * as wireReads from "../../wire/structs/activity/reads.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { readWithHeaders, type PageOptions } from "../http/indexed-read.ts";
-import { instant, listOf, number, objectOf, text, type Read } from "../json/reader.ts";
+import { instant, listOf, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+import { pickOf, readerOf } from "../json/derive.ts";
 
-const toEvent = objectOf({
-  Index: number,
+const toEvent = pickOf(wireReads.ActivityEvent, {
+  Index: true,
   /** Unix milliseconds; `undefined` if unknown. */
   Time: instant,
-  Kind: text,
-  Operation: text,
-  Name: text,
-  Node: text,
-  ServiceName: text,
-  ServiceID: text,
-  CheckID: text,
-  ConfigKind: text,
-  From: text,
-  Output: text,
-  Fields: listOf(text),
-  AccessorID: text,
-  Author: text,
+  Kind: true,
+  Operation: true,
+  Name: true,
+  Node: true,
+  ServiceName: true,
+  ServiceID: true,
+  CheckID: true,
+  ConfigKind: true,
+  From: true,
+  Output: true,
+  Fields: true,
+  AccessorID: true,
+  Author: true,
 });
 export type ActivityEvent = Read<typeof toEvent>;
 
-const toCount = objectOf({ Time: instant, Kind: text, Operation: text, Count: number });
+const toCount = readerOf(wireReads.ActivityCount, { Time: instant });
 export type ActivityCount = Read<typeof toCount>;
 
 /** Selects events; an absent or empty selector matches all. */

@@ -23,7 +23,7 @@ export type UiPack =
 
 const root = join(import.meta.dirname, "../../..");
 /** Source directories of the UI. */
-const sources = ["src/ui", "src/client", "src/domain", "src/lib"];
+const sources = ["src/ui", "src/client", "src/domain", "src/lib", "src/wire"];
 const packBytesMax = 64 * 1024 * 1024;
 
 interface Built {

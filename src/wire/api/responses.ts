@@ -55,9 +55,9 @@ export const AgentHost = struct("AgentHost", {
   Errors: list(str),
 });
 
-const MetricGauge = struct("MetricGauge", { Name: str, Value: float64, Labels: map(str) });
+export const MetricGauge = struct("MetricGauge", { Name: str, Value: float64, Labels: map(str) });
 const MetricPoint = struct("MetricPoint", { Name: str, Points: list(float64) });
-const MetricSample = struct("MetricSample", {
+export const MetricSample = struct("MetricSample", {
   Name: str,
   Count: int,
   Rate: float64,

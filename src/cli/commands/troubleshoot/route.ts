@@ -1,14 +1,15 @@
 /** Shows where requests to a service go, according to its compiled discovery chain. */
+import * as wireDiscoveryChain from "../../../wire/structs/discovery-chain.ts";
 import { callIndexed } from "../../../client/http/api.ts";
 import { toChain, type ChainTarget } from "../../../client/mesh/rows.ts";
-import { objectOf } from "../../../client/json/reader.ts";
 import { stepsOf, type Step } from "../../../client/mesh/routing.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import { clientFlags, connect, tenancyFlags } from "../../client-flags.ts";
 import { renderTable, type Inline } from "../../output/columns.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
-const toChainResponse = objectOf({ Chain: toChain });
+const toChainResponse = pickOf(wireDiscoveryChain.DiscoveryChainHttpResponse, { Chain: toChain });
 
 /** Formats a target, such as `web (v2) in dc2`. */
 function formatTarget({ Service, ServiceSubset, Datacenter, Peer }: ChainTarget, here: string): string {

@@ -1,9 +1,11 @@
 /** Sources for the KV store. */
+import * as wireSession from "../../../wire/structs/session.ts";
 import { kvRead, toPair, type KvPair } from "../../../client/kv/kv.ts";
 import { kvChildren, kvCount } from "../../../client/kv/pages.ts";
-import { listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { listOf, type Read } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { apiRoute } from "../../../client/http/route.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { PagesSource, Source } from "../live.ts";
 
 /** Lists the direct children of a folder in key order. Subfolders end in a slash. */
@@ -45,7 +47,7 @@ export function oneKey(key: string): Source<KeyState> {
   };
 }
 
-const toHolders = listOf(objectOf({ ID: text, Name: text, Node: text }));
+const toHolders = listOf(pickOf(wireSession.Session, { ID: true, Name: true, Node: true }));
 /** Session that holds a key's lock. */
 export type Holder = Read<typeof toHolders>[number];
 

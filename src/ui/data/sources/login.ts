@@ -1,19 +1,21 @@
 /** Source for the token that the user is logged in with. */
+import * as wireAcl from "../../../wire/structs/acl.ts";
 import { catalogServices } from "../../../client/catalog/catalog.ts";
 import type { Reading, ReadOptions } from "../../../client/http/http-client.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { problemOf } from "../../../client/http/problem.ts";
-import { instant, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { instant, type Read } from "../../../client/json/reader.ts";
 import { apiRoute } from "../../../client/http/route.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { AgentApi, Source } from "../live.ts";
 
-const toLogin = objectOf({
-  AccessorID: text,
-  Name: text,
-  Namespace: text,
-  Description: text,
+const toLogin = pickOf(wireAcl.AclToken, {
+  AccessorID: true,
+  Name: true,
+  Namespace: true,
+  Description: true,
   /** Empty unless the token came from an auth method. */
-  AuthMethod: text,
+  AuthMethod: true,
   ExpirationTime: instant,
 });
 export type Login = Read<typeof toLogin>;

@@ -1,4 +1,6 @@
 /** Sources for the service mesh. */
+import * as wireIntention from "../../../wire/structs/intention.ts";
+import * as wireDiscoveryChain from "../../../wire/structs/discovery-chain.ts";
 import {
   toChain,
   toEntryHead,
@@ -11,10 +13,11 @@ import {
   type LinkedService,
   type Topology,
 } from "../../../client/mesh/rows.ts";
-import { anyObject, flag, listOf, objectOf } from "../../../client/json/reader.ts";
+import { anyObject, listOf } from "../../../client/json/reader.ts";
 import { read, readExact, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { apiRoute } from "../../../client/http/route.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
 import type { Source } from "../live.ts";
 import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
@@ -83,7 +86,7 @@ export function intentionOf({ source, destination, peer = "" }: Endpoints): Sour
   };
 }
 
-const toDecision = objectOf({ Allowed: flag });
+const toDecision = pickOf(wireIntention.IntentionQueryCheckResponse, { Allowed: true });
 
 /** Checks if intentions allow a connection. */
 export function connectionOf({ source, destination }: Endpoints): Source<{ readonly Allowed: boolean }> {
@@ -97,7 +100,7 @@ export function connectionOf({ source, destination }: Endpoints): Source<{ reado
 
 /** Reads the discovery chain of a service. */
 export function chainOf(service: string): Source<Chain> {
-  const toAnswer = objectOf({ Chain: toChain });
+  const toAnswer = pickOf(wireDiscoveryChain.DiscoveryChainHttpResponse, { Chain: toChain });
   return sourceOf(`chain:${service}`, {
     topics: entryTopics,
     ...apiRoute("GET /v1/discovery-chain/{service}", { service }),

@@ -1,13 +1,15 @@
 /** Sources for the namespaces that the token may use. Consul's community edition has none. */
+import * as wireNamespaces from "../../../wire/namespaces/structs.ts";
 import { read } from "../../../client/http/indexed-read.ts";
-import { instant, listOf, mapOf, number, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { instant, listOf, mapOf, number, type Read } from "../../../client/json/reader.ts";
 import { apiRoute } from "../../../client/http/route.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { Source } from "../live.ts";
 
 /** `Quota` is empty without one, and `Usage` if the token may not count. */
-const toNamespace = objectOf({
-  Name: text,
-  Description: text,
+const toNamespace = pickOf(wireNamespaces.Namespace, {
+  Name: true,
+  Description: true,
   Quota: mapOf(number),
   Usage: mapOf(number),
   DeletedAt: instant,

@@ -1,9 +1,12 @@
 /** Sources for backups, certificates and the security checklist. They work without a leader. */
+import * as wireBackup from "../../../wire/structs/backup.ts";
+import * as wireConnectCa from "../../../wire/structs/connect-ca.ts";
 import { toMetrics } from "../../../client/agent/metrics.ts";
 import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
 import { read } from "../../../client/http/indexed-read.ts";
-import { flag, instant, listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { instant, text, type Read } from "../../../client/json/reader.ts";
 import { apiRoute } from "../../../client/http/route.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { Gauges } from "../../model/cluster/certificates.ts";
 import type { Source } from "../live.ts";
 
@@ -27,7 +30,7 @@ export const gauges: Source<Gauges> = {
   },
 };
 
-const toBackup = objectOf({ VerifiedAt: instant, MaxAge: text });
+const toBackup = pickOf(wireBackup.BackupStatus, { VerifiedAt: instant, MaxAge: text });
 
 export const lastBackup: Source<Read<typeof toBackup>> = {
   key: "last-backup",
@@ -37,7 +40,7 @@ export const lastBackup: Source<Read<typeof toBackup>> = {
     read(agent, apiRoute("GET /v1/operator/backup"), { ...options, stale: true, to: toBackup }),
 };
 
-const toRoots = objectOf({ Roots: listOf(objectOf({ Name: text, Active: flag, NotAfter: instant })) });
+const toRoots = pickOf(wireConnectCa.CaRootList, { Roots: { Name: true, Active: true, NotAfter: instant } });
 
 /** Root certificates of the service mesh. */
 export const meshRoots: Source<Read<typeof toRoots>> = {

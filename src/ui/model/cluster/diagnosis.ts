@@ -1,14 +1,16 @@
 /** The part of a quorum diagnosis that the Cluster page shows. */
-import { flag, listOf, maybe, number, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import * as wireQuorum from "../../../wire/structs/quorum.ts";
+import { maybe, type Read } from "../../../client/json/reader.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 
-const toReport = objectOf({ LastIndex: number, LastContact: text });
-export const toDiagnosis = objectOf({
-  Leader: text,
-  Voters: listOf(text),
-  FailureTolerance: number,
+const toReport = pickOf(wireQuorum.ServerReport, { LastIndex: true, LastContact: true });
+export const toDiagnosis = pickOf(wireQuorum.QuorumDiagnosis, {
+  Leader: true,
+  Voters: true,
+  FailureTolerance: true,
   /** Healthy voters that the quorum cannot spare. */
-  Critical: listOf(text),
-  Findings: listOf(objectOf({ Severity: text, Fact: text, Remedy: text })),
-  Servers: listOf(objectOf({ Name: text, Address: text, ReadReplica: flag, Report: maybe(toReport) })),
+  Critical: true,
+  Findings: { Severity: true, Fact: true, Remedy: true },
+  Servers: { Name: true, Address: true, ReadReplica: true, Report: maybe(toReport) },
 });
 export type Diagnosis = Read<typeof toDiagnosis>;

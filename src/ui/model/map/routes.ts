@@ -1,5 +1,9 @@
 /** Reads from config entries where gateways and routing send requests, without compiling a chain per service. */
+import * as wireChain from "../../../wire/structs/config/chain.ts";
+import * as wireGateways from "../../../wire/structs/config/gateways.ts";
+import * as wireGatewayRoutes from "../../../wire/structs/config/gateway-routes.ts";
 import { listOf, objectOf, text, type Read } from "../../../client/json/reader.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 
 /** A service of this datacenter, or of the named peer or datacenter. */
 export interface ServiceTarget {
@@ -11,18 +15,17 @@ export interface ServiceTarget {
 export const localTarget = (name: string): ServiceTarget => ({ name, peer: "", datacenter: "" });
 
 const named = listOf(objectOf({ Name: text }));
-const destination = { Service: text, ServiceSubset: text } as const;
 
 /** The members of routing and gateway entries that name services. Those of other kinds are empty. */
 const toMembers = objectOf({
   Kind: text,
   Name: text,
-  Routes: listOf(objectOf({ Destination: objectOf(destination) })),
-  Splits: listOf(objectOf(destination)),
-  Redirect: objectOf({ Service: text, Peer: text, Datacenter: text }),
-  Listeners: listOf(objectOf({ Services: named })),
+  Routes: listOf(pickOf(wireChain.ServiceRoute, { Destination: { Service: true, ServiceSubset: true } })),
+  Splits: listOf(pickOf(wireChain.ServiceSplit, { Service: true, ServiceSubset: true })),
+  Redirect: pickOf(wireChain.ServiceResolverRedirect, { Service: true, Peer: true, Datacenter: true }),
+  Listeners: listOf(pickOf(wireGateways.IngressListener, { Services: named })),
   Parents: named,
-  Rules: listOf(objectOf({ Services: named })),
+  Rules: listOf(pickOf(wireGatewayRoutes.HTTPRouteRule, { Services: named })),
   Services: named,
 });
 export type RoutingEntry = Read<typeof toMembers>;

@@ -2,12 +2,13 @@
  * Edits intentions whose source is in a peer cluster. They can be written only through the destination's
  * `service-intentions` config entry. Unknown fields are preserved.
  */
-import { objectOf, text } from "../../../client/json/reader.ts";
+import * as wireIntentions from "../../../wire/structs/config/intentions.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 import type { Endpoints } from "./intentions.ts";
 import { relativeName, splitRelativeName } from "./relative-names.ts";
 
-const toSource = objectOf({ Name: text, Namespace: text, Peer: text });
+const toSource = pickOf(wireIntentions.SourceIntention, { Name: true, Namespace: true, Peer: true });
 
 const sourcesOf = (entry: JsonRecord | undefined): readonly JsonRecord[] =>
   toList(entry?.["Sources"] ?? []).map((row) => toRecord(row));

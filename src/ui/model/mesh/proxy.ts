@@ -1,23 +1,20 @@
 /** Extracts display values from a sidecar's or gateway's proxy configuration. */
-import { listOf, number, objectOf, text } from "../../../client/json/reader.ts";
+import * as wireProxy from "../../../wire/definitions/proxy.ts";
 import type { Service } from "../../../client/catalog/rows.ts";
+import { pickOf } from "../../../client/json/derive.ts";
 
-const toProxy = objectOf({
-  Upstreams: listOf(
-    objectOf({
-      DestinationName: text,
-      DestinationNamespace: text,
-      DestinationPeer: text,
-      DestinationPort: text,
-      Datacenter: text,
-      LocalBindAddress: text,
-      LocalBindPort: number,
-      LocalBindSocketPath: text,
-    }),
-  ),
-  Expose: objectOf({
-    Paths: listOf(objectOf({ Path: text, ListenerPort: number, LocalPathPort: number, Protocol: text })),
-  }),
+const toProxy = pickOf(wireProxy.ConnectProxyConfig, {
+  Upstreams: {
+    DestinationName: true,
+    DestinationNamespace: true,
+    DestinationPeer: true,
+    DestinationPort: true,
+    Datacenter: true,
+    LocalBindAddress: true,
+    LocalBindPort: true,
+    LocalBindSocketPath: true,
+  },
+  Expose: { Paths: { Path: true, ListenerPort: true, LocalPathPort: true, Protocol: true } },
 });
 
 type Pairs = Readonly<Record<string, string>>;

@@ -101,7 +101,7 @@ export const LoadBalancer = struct(
 );
 export type LoadBalancer = Infer<typeof LoadBalancer>;
 
-const ServiceResolverRedirect = struct(
+export const ServiceResolverRedirect = struct(
   "ServiceResolverRedirect",
   sparse({
     Service: str,

@@ -67,7 +67,7 @@ const targetSettings = {
 const HTTPService = struct("HTTPService", { Name: str, Weight: int, ...filters, ...targetSettings });
 export type HTTPService = Infer<typeof HTTPService>;
 
-const HTTPRouteRule = struct("HTTPRouteRule", {
+export const HTTPRouteRule = struct("HTTPRouteRule", {
   ...filters,
   Matches: list(HTTPMatch),
   Services: list(HTTPService),

@@ -44,7 +44,7 @@ const IngressService = struct("IngressService", {
 });
 export type IngressService = Infer<typeof IngressService>;
 
-const IngressListener = struct("IngressListener", {
+export const IngressListener = struct("IngressListener", {
   Port: int,
   Protocol: str,
   ...sparse({ TLS: ptr(GatewayTLSConfig) }),
@@ -93,7 +93,7 @@ export const TerminatingGateway = struct("TerminatingGatewayConfigEntry", {
 });
 export type TerminatingGateway = Infer<typeof TerminatingGateway>;
 
-const ServiceConsumer = struct("ServiceConsumer", {
+export const ServiceConsumer = struct("ServiceConsumer", {
   ...sparse({ Partition: str }),
   Peer: field(str, { omitEmptyJson: true, file: "peer_name" }),
   ...sparse({ SamenessGroup: str }),

@@ -26,7 +26,7 @@ export const IntentionJWTRequirement = struct(
 );
 export type IntentionJWTRequirement = Infer<typeof IntentionJWTRequirement>;
 
-const IntentionHeaderMatch = struct("IntentionHTTPHeaderPermission", {
+export const IntentionHeaderMatch = struct("IntentionHTTPHeaderPermission", {
   ...headerMatch,
   Contains: field(str, added("1.20")),
   IgnoreCase: field(bool, added("1.20")),

@@ -1,9 +1,11 @@
 /** Sliders for the weights of a service's splitter. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { anyObject, listOf, number, objectOf, text as textOf } from "../../../../client/json/reader.ts";
+import * as wireChain from "../../../../wire/structs/config/chain.ts";
+import { anyObject, listOf, text as textOf } from "../../../../client/json/reader.ts";
 import type { JsonRecord } from "../../../../client/json/shape.ts";
 import { writeEntry } from "../../../../client/mesh/config-entries.ts";
+import { pickOf } from "../../../../client/json/derive.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
 import { writePermission } from "../../../model/mesh/entry-text.ts";
 import { withWeight } from "../../../model/mesh/split-weights.ts";
@@ -44,13 +46,13 @@ const text = messages({
   },
 });
 
-const toSplitter = objectOf({
+const toSplitter = pickOf(wireChain.ServiceSplitter, {
   Name: textOf,
-  ModifyIndex: number,
-  Splits: listOf(objectOf({ Weight: number, Service: textOf, ServiceSubset: textOf })),
+  ModifyIndex: true,
+  Splits: { Weight: true, Service: textOf, ServiceSubset: textOf },
 });
-const toRawSplits = objectOf({ Splits: listOf(anyObject) });
-const toResolver = objectOf({ DefaultSubset: textOf, Subsets: anyObject });
+const toRawSplits = pickOf(wireChain.ServiceSplitter, { Splits: listOf(anyObject) });
+const toResolver = pickOf(wireChain.ServiceResolver, { DefaultSubset: textOf, Subsets: anyObject });
 
 function useSplitter(entry: JsonRecord): ReturnType<typeof toSplitter> {
   return toSplitter(withRelativeNames(entry, { own: useUi().router.namespace, implied: "" }));

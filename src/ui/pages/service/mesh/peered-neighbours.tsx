@@ -1,9 +1,12 @@
 /** Upstreams and downstreams in peer clusters, which the agent's topology endpoint omits. */
 import type { JSX } from "preact";
+import * as wireProxy from "../../../../wire/definitions/proxy.ts";
+import * as wireCatalog from "../../../../wire/structs/catalog.ts";
 import type { IntentionRow } from "../../../../client/mesh/rows.ts";
-import { listOf, objectOf, text as textOf, type Read } from "../../../../client/json/reader.ts";
+import { listOf, text as textOf, type Read } from "../../../../client/json/reader.ts";
 import { read } from "../../../../client/http/indexed-read.ts";
 import { apiRoute } from "../../../../client/http/route.ts";
+import { pickOf } from "../../../../client/json/derive.ts";
 import type { Source } from "../../../data/live.ts";
 import { intentions } from "../../../data/sources/mesh.ts";
 import { matchesName, endpointsOf, intentionId, actionOf } from "../../../model/mesh/intentions.ts";
@@ -12,10 +15,10 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { text } from "./topology-text.ts";
 
-const toUpstream = objectOf({ DestinationName: textOf, DestinationPeer: textOf });
+const toUpstream = pickOf(wireProxy.Upstream, { DestinationName: textOf, DestinationPeer: textOf });
 type Upstream = Read<typeof toUpstream>;
 const toSidecars = listOf(
-  objectOf({ Service: objectOf({ Proxy: objectOf({ Upstreams: listOf(toUpstream) }) }) }),
+  pickOf(wireCatalog.CheckServiceNode, { Service: { Proxy: { Upstreams: listOf(toUpstream) } } }),
 );
 
 /** Lists the peered upstreams of a service's sidecars. */

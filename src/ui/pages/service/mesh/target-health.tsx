@@ -1,17 +1,12 @@
 /** Counts the healthy instances that a share of traffic would reach, and warns if there are none. */
 import type { JSX } from "preact";
+import * as wireChain from "../../../../wire/structs/config/chain.ts";
 import { read } from "../../../../client/http/indexed-read.ts";
-import {
-  anyObject,
-  listOf,
-  mapOf,
-  number,
-  objectOf,
-  text as textOf,
-} from "../../../../client/json/reader.ts";
+import { anyObject, listOf, objectOf, text as textOf } from "../../../../client/json/reader.ts";
 import type { JsonRecord } from "../../../../client/json/shape.ts";
 import { toInstance } from "../../../../client/catalog/rows.ts";
 import { apiRoute } from "../../../../client/http/route.ts";
+import { pickOf } from "../../../../client/json/derive.ts";
 import { DecodeError } from "../../../../lib/errors.ts";
 import type { Source } from "../../../data/live.ts";
 import { configEntryOf } from "../../../data/sources/mesh.ts";
@@ -34,10 +29,10 @@ const text = messages({
   },
 });
 
-const toResolver = objectOf({
+const toResolver = pickOf(wireChain.ServiceResolver, {
   DefaultSubset: textOf,
   Redirect: anyObject,
-  Subsets: mapOf(objectOf({ Filter: textOf })),
+  Subsets: { Filter: textOf },
 });
 
 /** Counts the mesh endpoints that are not critical. A subset's filter applies to them, as in the proxies. */
@@ -83,12 +78,12 @@ export function TargetHealth({
   );
 }
 
-const toTarget = objectOf({ Weight: number, Service: textOf, ServiceSubset: textOf });
+const toTarget = pickOf(wireChain.ServiceSplit, { Weight: true, Service: textOf, ServiceSubset: textOf });
 const toRouting = objectOf({
   Kind: textOf,
   Name: textOf,
   Splits: listOf(toTarget),
-  Routes: listOf(objectOf({ Destination: toTarget })),
+  Routes: listOf(pickOf(wireChain.ServiceRoute, { Destination: toTarget })),
 });
 
 /** Lists the targets of a splitter, a router or a resolver's default subset, while the entry is edited. */
