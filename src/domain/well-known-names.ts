@@ -23,3 +23,6 @@ export const backupRecordKey = "proconsul-backup";
 
 /** System metadata key of the random ID that stream positions refer to. Each restore replaces it. */
 export const historyIdKey = "proconsul-history-id";
+
+/** System metadata entry with the indexes at which the latest Raft terms began: `HISTORY,TERM:INDEX,…`. */
+export const termStartsKey = "proconsul-term-starts";

@@ -5,7 +5,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { DecodeError } from "../../lib/errors.ts";
 import { at, textAt } from "../../lib/text/json-path.ts";
-import { backupRecordKey, historyIdKey } from "../../domain/well-known-names.ts";
+import { termStartsKey, backupRecordKey, historyIdKey } from "../../domain/well-known-names.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
 import { unwrapRecord } from "../../wire/namespaces/envelope.ts";
 import { renderRecord } from "../../wire/snapshot/record-json.ts";
@@ -103,8 +103,8 @@ export function itemsOf(records: Iterable<RawRecord>, selected = anyNamespace): 
     const namespace = record.namespace ?? foldNamespace(named);
     if (selected !== anyNamespace && selected !== namespace) continue;
     const key = selected === anyNamespace && namespace !== "" ? `${name} (namespace ${namespace})` : name;
-    // Each backup renews this entry, so it would differ between any two.
-    if (kind === "system-metadata" && (key === backupRecordKey || key === historyIdKey)) continue;
+    // Backups, restores and elections renew these entries, which hold no data of users.
+    if (kind === "system-metadata" && [backupRecordKey, historyIdKey, termStartsKey].includes(key)) continue;
     items.set(kind, (items.get(kind) ?? new Map<string, RawRecord>()).set(key, record));
   }
   return items;

@@ -3,6 +3,7 @@
  *
  * Terms never decrease along a log. So if a later term began at or before a committed entry, that entry was lost.
  */
+import { termStartsKey } from "../../domain/well-known-names.ts";
 import { propose } from "../../fsm/propose.ts";
 import { commandType } from "../../fsm/command.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
@@ -14,8 +15,6 @@ import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/o
 import type { RootContext } from "../context.ts";
 import { historyIdOf } from "../leader/history-id.ts";
 
-/** Holds `HISTORY,TERM:INDEX,…`. */
-const termStartsKey = "proconsul-term-starts";
 const termsMax = 64;
 
 interface Position {
