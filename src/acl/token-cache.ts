@@ -1,7 +1,7 @@
 import type { Reservation, Retention } from "../lib/retention/retention.ts";
 
 const tokensMax = 10_000;
-/** Estimate for a token and its authorizer. It is the same for all, so that long rules evict no other tenant's token. */
+/** Estimate for a token with its authorizer. It is fixed, so that long rules evict no other tenant's token. */
 const tokenBytes = 1_536;
 /** A server of a secondary datacenter has two of these caches. */
 const budgetShare = 1 / 8;

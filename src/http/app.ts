@@ -85,7 +85,13 @@ export function createApp(options: AppOptions): App {
   const renderings = new Renderings(options.retention ?? new Retention(), options);
   const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings };
   const retained = new RetainedResponses({ ...options, context });
-  const setUp: SetUp = { options, table, checkWrite, log, contexts: new RequestContexts(context) };
+  const setUp: SetUp = {
+    options,
+    table,
+    checkWrite,
+    log,
+    contexts: new RequestContexts(context, renderings.retention),
+  };
   return (request) => {
     if (ui?.covers(request.path) === true) {
       const failed = (error: unknown): HttpResponse => headersOf.all(failure(error, request, log));

@@ -4,6 +4,7 @@
  * An RPC or a cached read of the handler is first addressed to the request's namespace, and then recorded.
  */
 import { foldNamespace } from "../domain/namespaces.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespaces.ts";
 import { DefaultNamer } from "../wire/schema/namespaced.ts";
@@ -27,9 +28,10 @@ type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
 
 export class RequestContexts {
   readonly #shared: HttpContext;
-  readonly #namer = new DefaultNamer();
+  readonly #namer: DefaultNamer;
 
-  constructor(shared: HttpContext) {
+  constructor(shared: HttpContext, retention: Retention) {
+    this.#namer = new DefaultNamer(retention);
     this.#shared = shared;
   }
 

@@ -1,5 +1,6 @@
 /** Structs of the rows that belong to a namespace. */
 import { defaultNamespace } from "../../domain/namespaces.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { Codec } from "./codec.ts";
 import { str } from "./scalars.ts";
 import {
@@ -33,13 +34,20 @@ export function namespacedStruct<const D extends Declared>(
 
 /** Writes `default` into the rows that have no namespace, at any depth of a value. */
 export class DefaultNamer {
-  /** Equal inputs give the same object, so that shared results are still rendered once. */
-  readonly #named = new WeakMap<object, unknown>();
+  readonly #retention: Retention | undefined;
 
-  name<T>({ form }: Pick<Codec<unknown>, "form">, value: T): T {
+  /** With `retention`, the same list of a reply gives the same copy, so that a shared result is still rendered once. */
+  constructor(retention?: Retention) {
+    this.#retention = retention;
+  }
+
+  name<T>(codec: Pick<Codec<unknown>, "form">, value: T, isInList = false): T {
     if (typeof value !== "object" || value === null) return value;
-    const known = this.#named.get(value);
-    if (known !== undefined) return known as T;
+    const copy = (): T => this.#copy(codec, value, isInList);
+    return isInList || this.#retention === undefined ? copy() : this.#retention.derive(value, this, copy);
+  }
+
+  #copy<T extends object>({ form }: Pick<Codec<unknown>, "form">, value: T, isInList: boolean): T {
     const fields = value as Readonly<Record<string, unknown>>;
     let copy: Record<string, unknown> | undefined;
     const set = (key: string, member: unknown): void => {
@@ -54,12 +62,13 @@ export class DefaultNamer {
       for (const { name, codec } of form.members)
         set(
           name,
-          codec === namespaceName ? fields[name] || defaultNamespace : this.name(codec, fields[name]),
+          codec === namespaceName
+            ? fields[name] || defaultNamespace
+            : this.name(codec, fields[name], isInList),
         );
     } else if ((form?.kind === "list" || form?.kind === "map") && form.item.form?.kind !== "text") {
-      for (const key of Object.keys(value)) set(key, this.name(form.item, fields[key]));
+      for (const key of Object.keys(value)) set(key, this.name(form.item, fields[key], true));
     }
-    if (copy !== undefined) this.#named.set(value, copy);
     return (copy ?? value) as T;
   }
 }
