@@ -7,8 +7,10 @@ import { run } from "./support/programs.ts";
 test("the UI build names a missing development dependency instead of failing", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ui-packages-"));
   try {
-    const tools = ["pack-ui", "build-ui", "ui-language-plugin"].map((name) => `tools/${name}.ts`);
-    for (const path of [...tools, "src/ui"]) {
+    const tools = ["pack-ui", "build-ui", "ui-language-plugin", "reader-plugin"].map(
+      (name) => `tools/${name}.ts`,
+    );
+    for (const path of [...tools, "src/ui", "src/client/json", "src/lib"]) {
       cpSync(join(import.meta.dirname, "..", path), join(folder, path), { recursive: true });
     }
     const output = await run(process.execPath, ["--no-install", join(folder, "tools/pack-ui.ts")]);
