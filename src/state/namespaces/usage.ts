@@ -22,11 +22,14 @@ const counted = [anyTable(services), anyTable(checks), ...storedTables].filter(
   ({ spec }) => spec.quota !== undefined,
 );
 
+const shares = quotaResources.flatMap((resource) =>
+  counted.filter(({ spec }) => spec.quota?.[resource] !== undefined).map((table) => ({ resource, table })),
+);
+
 /** O(1). */
 export function usageOf(scope: Scope): Amounts {
   const usage = { Keys: 0, Bytes: 0, Instances: 0, Checks: 0, Sessions: 0 };
-  for (const resource of quotaResources)
-    for (const table of counted) usage[resource] += table.usage(scope, resource);
+  for (const { resource, table } of shares) usage[resource] += table.usage(scope, resource);
   return usage;
 }
 
