@@ -125,7 +125,10 @@ describeInBrowser("access control", () => {
       const headers = { "X-Consul-Token": await shown.innerText() };
       expect(await accessibilityViolations(page)).toEqual([]);
       await page.getByLabel("Description").fill("edited");
+      // The notice of the creation may still say "Saved".
+      const saved = page.waitForResponse((response) => response.request().method() === "PUT");
       await page.getByRole("button", { name: "Save" }).click();
+      await saved;
       await page.getByText("Saved").first().waitFor();
       expect(await (await fetch(`${agent.httpUrl}/v1/acl/token/self`, { headers })).json()).toMatchObject({
         Name: "shop",
