@@ -7,11 +7,12 @@ import { isTestFile } from "./source-files.ts";
 const rawPath = /^["`}]\/(?:v1|debug\/pprof)\/[^"]/u;
 
 export function rawPathProblems(path: string, parsed: ParseResult, text: string): readonly string[] {
-  if (!/^src\/(?:cli|client|ui)\//u.test(path) || isTestFile(path)) return [];
+  if (!/^src\/(?:cli|client|sdk|ui)\//u.test(path) || path.endsWith(".schema.ts") || isTestFile(path))
+    return [];
   if (!/["`}]\/(?:v1|debug)\//u.test(text)) return [];
   const problems: string[] = [];
   const check = ({ start, end }: { readonly start: number; readonly end: number }): void => {
-    if (rawPath.test(text.slice(start, end)))
+    if (rawPath.test(text.slice(start, end)) && !text.startsWith(" satisfies Route", end))
       problems.push(
         `${path}:${lineOf(text, start)}: raw API path: name the route with call, apiRoute or apiHref`,
       );

@@ -1,4 +1,5 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
+import type { RoutePrefix } from "../client/http/route.ts";
 import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
@@ -309,7 +310,7 @@ function waitMsOf({ hash, index = hash, wait }: RouteCall["parameters"]): number
 /** Returns the time that a write may wait for a lock, a queue item or a barrier. */
 function writeWaitMs(path: string, { queue, wait = queue }: RouteCall["parameters"]): number {
   if (typeof wait === "string") return parseGoDurationMs(wait);
-  return path.startsWith("/v1/barrier/") ? agentWaitMs : 0;
+  return path.startsWith("/v1/barrier/" satisfies RoutePrefix) ? agentWaitMs : 0;
 }
 
 /** Returns "" for invalid UTF-8. Agents label every raw value as text. */

@@ -1,11 +1,12 @@
 /** Queries the healthy instances of a service. */
+import type { RoutePath } from "../client/http/route.ts";
 import type { RouteCall } from "./route-call.ts";
 import type { CheckServiceNode } from "./routes.schema.ts";
 import type { Instance, InstanceOptions } from "./service-types.ts";
 
 export function instancesCall(service: string, { tag, filter, peer }: InstanceOptions): RouteCall {
   const parameters = { service, passing: true, tag, filter, peer };
-  return { method: "GET", path: "/v1/health/service/{service}", parameters };
+  return { method: "GET", path: "/v1/health/service/{service}" satisfies RoutePath, parameters };
 }
 
 /** Converts the response to `instancesCall`. */

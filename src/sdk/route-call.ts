@@ -1,5 +1,6 @@
 /** Converts a path template and parameters into a request of the underlying client. */
 import type { ApiRequest } from "../client/http/http-client.ts";
+import type { RoutePrefix } from "../client/http/route.ts";
 import type { QueryParameters } from "../client/http/url.ts";
 import type { ApiPath } from "../wire/api/table.ts";
 import type { Method } from "./calls.ts";
@@ -23,7 +24,7 @@ export function toRequest(
   const filled = path.replaceAll(/\{(\w+)\}/gu, (_, name: string) => {
     const value = inQuery.get(name);
     inQuery.delete(name);
-    return segment(value, `${method} ${path}: ${name}`, path.startsWith("/v1/kv/"));
+    return segment(value, `${method} ${path}: ${name}`, path.startsWith("/v1/kv/" satisfies RoutePrefix));
   });
   const query: Record<string, string | readonly string[] | undefined> = {};
   if (method === "GET" && consistency !== undefined && consistency !== "default") query[consistency] = "";

@@ -1,4 +1,5 @@
 /** Converts a `Service` to the requests that register it, keep it healthy and deregister it. */
+import type { RoutePath } from "../client/http/route.ts";
 import { renderGoDurationMs } from "../lib/go/duration.ts";
 import type { Lease } from "./routes.schema.ts";
 import type { HealthStatus, Service } from "./service-types.ts";
@@ -42,9 +43,9 @@ export interface RegistrationApi {
 }
 
 const agentApi: RegistrationApi = {
-  registerPath: "/v1/agent/service/register",
-  heartbeatPath: "/v1/agent/check/update/{id}",
-  deregisterPath: "/v1/agent/service/deregister/{id}",
+  registerPath: "/v1/agent/service/register" satisfies RoutePath,
+  heartbeatPath: "/v1/agent/check/update/{id}" satisfies RoutePath,
+  deregisterPath: "/v1/agent/service/deregister/{id}" satisfies RoutePath,
   parameters: (service, id, { Status }) => {
     const { TTL, DeregisterAfter: DeregisterCriticalServiceAfter } = durationsOf(service);
     const heartbeat = {
@@ -60,9 +61,9 @@ const agentApi: RegistrationApi = {
 };
 
 const leaseApi: RegistrationApi = {
-  registerPath: "/v1/lease/register",
-  heartbeatPath: "/v1/lease/renew/{id}",
-  deregisterPath: "/v1/lease/revoke/{id}",
+  registerPath: "/v1/lease/register" satisfies RoutePath,
+  heartbeatPath: "/v1/lease/renew/{id}" satisfies RoutePath,
+  deregisterPath: "/v1/lease/revoke/{id}" satisfies RoutePath,
   parameters: (service, id, health) => {
     const { node: Node, nodeMeta: NodeMeta } = typeof service.lease === "object" ? service.lease : {};
     return {

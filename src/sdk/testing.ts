@@ -12,6 +12,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { RoutePath } from "../client/http/route.ts";
 import { Consul } from "./consul.ts";
 import { ConsulError } from "./errors.ts";
 import { freePortRun } from "./free-ports.ts";
@@ -203,10 +204,15 @@ async function healthyNodes(
 ): Promise<{ readonly count: number; readonly index: string } | undefined> {
   try {
     const alive = { state: "passing", filter: 'CheckID == "serfHealth"', index: after, wait: "2s" };
-    const { value, index } = await consul.request("GET", "/v1/health/state/{state}", alive, { retries: 0 });
+    const { value, index } = await consul.request(
+      "GET",
+      "/v1/health/state/{state}" satisfies RoutePath,
+      alive,
+      { retries: 0 },
+    );
     if (value.length > 0 || !(await isDenied(consul))) return { count: value.length, index };
     // Without permission to read nodes, fall back to checking for a leader.
-    const leader = await consul.get("/v1/status/leader");
+    const leader = await consul.get("/v1/status/leader" satisfies RoutePath);
     return { count: leader === "" ? 0 : Infinity, index: "0" };
   } catch (error) {
     if (error instanceof ConsulError) return undefined;
@@ -216,7 +222,7 @@ async function healthyNodes(
 
 async function isDenied(consul: Consul): Promise<boolean> {
   try {
-    await consul.get("/v1/agent/self");
+    await consul.get("/v1/agent/self" satisfies RoutePath);
     return false;
   } catch (error) {
     if (error instanceof ConsulError && error.code === "PERMISSION_DENIED") return true;

@@ -9,6 +9,16 @@ export type Variables<Name> = Name extends `${string}{${infer Variable}}${infer 
 type VariableArguments<Name> = Name extends `${string}{${string}` ? [variables: Variables<Name>] : [];
 type MethodOf<Name> = Name extends `${infer Method} ${string}` ? Method : never;
 
+type PathOf<Name> = Name extends `${string} ${infer Path}` ? Path : never;
+type FoldersOf<Path, Done extends string = ""> = Path extends `${infer Segment}/${infer Rest}`
+  ? `${Done}${Segment}/` | FoldersOf<Rest, `${Done}${Segment}/`>
+  : never;
+
+/** The path template of a route. The client library checks its paths with `satisfies`. */
+export type RoutePath = PathOf<RouteName>;
+/** The start of a request's target: a folder of routes, or a path with its `?`. */
+export type RoutePrefix = FoldersOf<RoutePath> | `${RoutePath}?`;
+
 /** Method and unescaped path of a request. */
 export interface ApiRoute<Method = MethodOf<RouteName>> {
   readonly method: Method;

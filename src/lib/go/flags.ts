@@ -9,7 +9,6 @@ import { escapeInline } from "../text/characters.ts";
 import { ProconsulError } from "../errors.ts";
 import { suggestWord } from "../text/near-word.ts";
 import { hidden, isSecret } from "../text/secret-text.ts";
-import { parseGoBool } from "./bool.ts";
 
 /** An invalid command line. The message matches Go's, without the usage text. */
 export class FlagError extends ProconsulError {

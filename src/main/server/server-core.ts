@@ -106,15 +106,12 @@ async function assemble(
   deps: ServerCoreDeps & Pick<ServerDeps, "external">,
   { lan, wan, federation, opened }: Transports,
 ): Promise<AgentCore> {
-  const { config, clock, log, tls } = deps;
+  const { config, clock, log, tls, retention } = deps;
   const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
   const defer = deps.host?.defer ?? afterIo;
-  const pool = new RpcPool(
-    { net, clock, defer, byName: federation?.byName, retention: deps.retention },
-    serverPoolOptions,
-  );
+  const pool = new RpcPool({ net, clock, defer, byName: federation?.byName, retention }, serverPoolOptions);
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
     pool.close();

@@ -4,6 +4,7 @@
  * All requests go to the current agent until it refuses or drops a connection, misses a ping or has no leader. A failed
  * request is sent to the next agent only if it is repeatable or was certainly not received.
  */
+import type { RoutePath } from "../../client/http/route.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { UnsupportedError } from "../../client/http/errors.ts";
@@ -107,7 +108,7 @@ export class AgentPool {
     const reply = await this.#exchange(agent, {
       ...request,
       method: "GET",
-      target: "/v1/status/coordination",
+      target: "/v1/status/coordination" satisfies RoutePath,
       body: undefined,
     });
     if (![200, 404, 501].includes(reply.status)) return reply;
@@ -163,7 +164,7 @@ export class AgentPool {
       // Any status will do.
       const ping = {
         method: "GET",
-        target: "/v1/agent/version",
+        target: "/v1/agent/version" satisfies RoutePath,
         headers,
         body: undefined,
         signal: timeout.signal,

@@ -1,10 +1,11 @@
 /** Classifies requests and failures for failover. */
+import type { RoutePrefix } from "../../client/http/route.ts";
 import type { HttpRequest } from "../../client/http/transport.ts";
 import { systemErrorOf } from "../failures.ts";
 
 /** Routes that read or change the state of the agent itself. */
 export function isNodeBound(target: string): boolean {
-  return target.startsWith("/v1/agent/");
+  return target.startsWith("/v1/agent/" satisfies RoutePrefix);
 }
 
 /** Reports whether a second delivery has the same effect and the same response as the first. */

@@ -4,6 +4,7 @@
  * Short requests queue. A request that waits keeps a connection if one is left, and polls otherwise, so that any number
  * of watches and streams stay live.
  */
+import type { RoutePrefix } from "../../client/http/route.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { TransportError } from "../../client/http/errors.ts";
@@ -51,7 +52,7 @@ export class Scheduler {
     // A stream can be sent only once.
     const request =
       body === undefined || body instanceof Uint8Array ? given : { ...given, body: await readAll(body) };
-    const isSubscription = target.startsWith("/v1/stream?");
+    const isSubscription = target.startsWith("/v1/stream?" satisfies RoutePrefix);
     if (isSubscription && !isStreamed) return this.#subscribe(request);
     const wait = isSubscription ? undefined : parseWait(request);
     if (wait !== undefined) return this.#wait(request, wait);

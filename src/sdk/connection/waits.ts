@@ -1,4 +1,5 @@
 /** Recognizes the requests that wait at the agent, and divides each into shorter ones with the same outcome. */
+import type { RoutePrefix } from "../../client/http/route.ts";
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import { coordinationWaitMsMax } from "../../domain/kv-limits.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
@@ -40,14 +41,15 @@ function parseRead(target: string, query: URLSearchParams): Wait | undefined {
 function parseWrite(target: string, query: URLSearchParams): Wait | undefined {
   const [givenMs, queueMs] = [durationMs(query, "wait"), durationMs(query, "queue")];
   if ((queueMs ?? givenMs ?? 0) > coordinationWaitMsMax) return undefined;
-  if (target.startsWith("/v1/queue/claim/"))
+  if (target.startsWith("/v1/queue/claim/" satisfies RoutePrefix))
     return {
       totalMs: givenMs ?? 0,
       target: (waitMs) => withDuration(target, "wait", waitMs),
       isPending: hasBody("[]"),
     };
   if (!/^\/v1\/(?:kv|barrier)\//u.test(target)) return undefined;
-  const stayMs = queueMs ?? (target.startsWith("/v1/kv/") ? 0 : (givenMs ?? agentWaitMs));
+  const stayMs =
+    queueMs ?? (target.startsWith("/v1/kv/" satisfies RoutePrefix) ? 0 : (givenMs ?? agentWaitMs));
   const totalMs = Math.min(stayMs, givenMs ?? stayMs);
   return {
     totalMs,

@@ -1,3 +1,4 @@
+import type { RoutePath } from "../../client/http/route.ts";
 import { kvGet } from "../../client/kv/kv.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
@@ -15,7 +16,11 @@ export async function describeHolder(exchange: Exchange, key: string, options: L
       (await exchange.query(`kv.get ${key}`, settings, (client) => kvGet(client, key)))?.Session ?? "";
     if (id === "") return "nobody holds it now; the lock delay of a lost holder may be in force";
     description = `held by session ${id}`;
-    const routeCall = { method: "GET", path: "/v1/session/info/{id}", parameters: { id } } as const;
+    const routeCall = {
+      method: "GET",
+      path: "/v1/session/info/{id}" satisfies RoutePath,
+      parameters: { id },
+    } as const;
     const [session] = ((await exchange.request(routeCall, settings)).value ?? []) as readonly Session[];
     return session === undefined
       ? description
