@@ -21,7 +21,6 @@ import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { nodes, services, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
-import { LastIndex } from "../../state/store/last-index.ts";
 
 const raftConfiguration = endpoint({
   method: methods.raftConfiguration,

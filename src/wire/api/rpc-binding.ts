@@ -1,5 +1,5 @@
 /** The link between an operation and its RPC. `rpc-operation.ts` declares it. */
-import { type ErrorCode, type StatusCode } from "../../domain/errors/code.ts";
+import type { ErrorCode, StatusCode } from "../../domain/errors/code.ts";
 import type { CacheableRequest, CacheType } from "../rpc/cache-types.ts";
 import type { RpcMethod } from "../rpc/method.ts";
 import type { FieldOf, Codec } from "../schema/codec.ts";
