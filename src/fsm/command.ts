@@ -3,6 +3,7 @@
  *
  * A command is one type byte followed by one MessagePack value. Source: protocol reference, FSM sections 1 and 3.
  */
+import type { CommandFeature } from "./features.ts";
 import type { StateStore } from "../state/store/store.ts";
 import type { Table } from "../state/store/table.ts";
 import { assert } from "../lib/assert.ts";
@@ -57,6 +58,8 @@ export interface Command<Body, Result> {
   readonly isOptional?: boolean;
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
+  /** `propose` refuses the command while a server lacks this. */
+  readonly feature?: (body: Body) => CommandFeature | undefined;
   /** Tests if the command may exceed its namespace's quota of checks. */
   readonly isMaintenance?: (body: Body) => boolean;
   /** Mutates the store at `index` and returns its result or a `Refusal`. Does not fire watches. */

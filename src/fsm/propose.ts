@@ -2,6 +2,8 @@
  * Encodes commands for the log. Each is read back first, as strictly as any server of the cluster will read it: an
  * entry that one server cannot decode stops that server at every start.
  */
+import type { CommandFeature } from "./features.ts";
+import { featureOf } from "../wire/rpc/additions.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
@@ -15,15 +17,15 @@ export type CommandOrigin = Exclude<Origin, "stored">;
 
 /** Accepts commands for the log. */
 export interface Proposer extends Pick<Consensus, "propose"> {
-  /** Throws `RpcError` if a server of the cluster would drop the field. */
-  admitField?(field: AddedField): void;
+  /** Throws `RpcError` if a server of the cluster lacks the feature. */
+  admit?(feature: CommandFeature): void;
 }
 
 type Encodable<Body> = Omit<Command<Body, unknown>, "apply">;
 
 /**
  * Proposes a command and resolves to the FSM's result once it is committed. Rejects with the errors of
- * `Consensus.propose`, `admitField` and `encodeCommand`. An FSM refusal is a result, not a rejection.
+ * `Consensus.propose`, `admit` and `encodeCommand`. An FSM refusal is a result, not a rejection.
  */
 export function propose<Body, Result>(
   proposer: Proposer,
@@ -32,8 +34,7 @@ export function propose<Body, Result>(
 ): Promise<Result> {
   let encoded: Encoded<Body>;
   try {
-    encoded = encodeChecked(command, body, "input");
-    if (encoded.addedField !== undefined) proposer.admitField?.(encoded.addedField);
+    encoded = encodeAdmitted(proposer, command, body);
   } catch (error) {
     return Promise.reject(error as Error);
   }
@@ -47,9 +48,19 @@ export async function proposeEncoded<Body>(
   command: Encodable<Body> & { readonly origin?: CommandOrigin },
   body: Body,
 ): Promise<unknown> {
-  const { bytes, addedField } = encodeChecked(command, body, command.origin ?? "input");
-  if (addedField !== undefined) proposer.admitField?.(addedField);
-  return proposer.propose(bytes);
+  return proposer.propose(encodeAdmitted(proposer, command, body).bytes);
+}
+
+function encodeAdmitted<Body>(
+  proposer: Proposer,
+  command: Encodable<Body> & { readonly origin?: CommandOrigin },
+  body: Body,
+): Encoded<Body> {
+  const feature = command.feature?.(body);
+  if (feature !== undefined) proposer.admit?.(feature);
+  const encoded = encodeChecked(command, body, command.origin ?? "input");
+  if (encoded.addedField !== undefined) proposer.admit?.(featureOf(encoded.addedField));
+  return encoded;
 }
 
 /** Encodes a command's type and body. Throws `RpcError` if the bytes could not be decoded again. */

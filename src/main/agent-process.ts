@@ -1,4 +1,5 @@
 /** Assembles a running agent from its core, local state and listeners, and manages its reload and shutdown. */
+import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
 import { createAgent, type Agent } from "../agent/agent.ts";
 import { AgentAccess } from "../agent/access/agent-access.ts";
 import type { AgentTokens } from "../agent/access/tokens.ts";
@@ -22,7 +23,7 @@ import { memoryLimitBytes } from "../runtime/host/system-facts.ts";
 import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
-import { findNonProconsulServer, parseServer } from "../wire/gossip/agent-tags.ts";
+import { parseServer, featureLevels } from "../wire/gossip/agent-tags.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openAgentFiles } from "../runtime/data/agent-files.ts";
@@ -364,7 +365,8 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
     ],
     context: {
       ...httpContext(assembly),
-      foreignServer: () => findNonProconsulServer(core.pools.lan.members(), config.datacenter),
+      foreignServer: () =>
+        new ClusterLevel(core.pools.lan, config.datacenter).findBelow(featureLevels.keyTtl),
       agentToken: () => agent.tokens.user,
       requestDeregister: (gone, target) => agent.requestDeregister(gone, target),
       ...(config.http.useCache ? { cache: agent.cache } : {}),

@@ -33,6 +33,8 @@ export interface MemberEvent {
 export interface MemberPool {
   /** Every member that is not reaped, this node included, in no particular order. */
   members(): readonly Member[];
+  /** The servers among the members, from a pool that can list them without a scan. */
+  servers?(): readonly Member[];
   /** This node. */
   localMember(): Member;
   /** Calls `listener` after each change, never in the middle of one. Dispose to unsubscribe. */

@@ -1,4 +1,6 @@
 /** The context available to server endpoints, and the endpoint declaration types. */
+import { clusterLevel } from "../wire/gossip/cluster-level.ts";
+import type { Proposer } from "../fsm/propose.ts";
 import type { Access, IntentionSettings } from "../acl/access.ts";
 import type { Authorizer } from "../acl/authorizer.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -48,7 +50,7 @@ export interface ServerContext extends RequestState {
   /** The server's own context, if this one is bound to a namespace. */
   readonly unbound?: ServerContext;
   readonly settings: ServerSettings;
-  readonly consensus: Consensus;
+  readonly consensus: Consensus & Proposer;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -235,6 +237,7 @@ export type AnyEndpoint = Endpoint<never, unknown>;
  */
 export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
   const requires = (declared.method.access.requires ?? []) as Checks<Q>;
+  const { feature } = declared.method;
   // An `async` function would add two promises to each request.
   const handle: typeof declared.handle = (server, request, caller) => {
     try {
@@ -244,6 +247,7 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       // Reading the authorizer fails for an unknown token, which matters only if a check applies.
       if (requires.some(({ when }) => when?.(request) !== false))
         enforce(caller.authorizer, requires, request);
+      if (feature !== undefined) clusterLevel(server).require(feature);
       return declared.handle(server, request, caller);
     } catch (error) {
       return Promise.reject(error as Error);

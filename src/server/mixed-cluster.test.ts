@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, mock, test } from "bun:test";
+import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
 import { propose, proposeEncoded } from "../fsm/propose.ts";
 import type { Consensus, ConsensusStatus, StateMachine } from "../ports/consensus.ts";
 import type { Member } from "../ports/members.ts";
@@ -24,7 +25,7 @@ import type { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { configEntryEndpoints } from "./endpoints/mesh/config-entry.ts";
 import { Snapshots } from "./endpoints/snapshot.ts";
 import { Reconciler } from "./leader/reconciler.ts";
-import { olderPeerProblem, refuseSnapshotAdditions, withFieldGate } from "./mixed-cluster.ts";
+import { olderPeerProblem, refuseSnapshotAdditions, withFeatureGate } from "./mixed-cluster.ts";
 import { Server } from "./server.ts";
 import { InstantConsensus, stoppedClock, testContext, testPool, testServer } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
@@ -42,7 +43,7 @@ const { ft_proconsul: _, ...consulTags } = self.tags;
 function proposeBeside(other: Partial<Member>, Fresh: string, Later = ""): Promise<unknown> {
   const consensus = new InstantConsensus({ apply: () => "applied" } as unknown as StateMachine);
   const pool = { ...testPool, members: () => [self, { ...self, name: "other", ...other }] };
-  const gated = withFieldGate(consensus, { ...testContext(new StateStore(), consensus), pool });
+  const gated = withFeatureGate(consensus, { ...testContext(new StateStore(), consensus), pool });
   return proposeEncoded(gated, { type: 1, codec: Outer }, { Items: [{ Old: "a", Fresh, Later }] });
 }
 
@@ -97,7 +98,7 @@ test.each<[string, JsonObject]>([
   ["kind file-system-certificate", certificate],
 ])("the %s of a config entry is refused beside a Consul server", async (subject, json) => {
   const { store, consensus } = open();
-  const gated = withFieldGate(consensus, { ...testContext(store, consensus), pool: mixedPool });
+  const gated = withFeatureGate(consensus, { ...testContext(store, consensus), pool: mixedPool });
   expect(await rejection(proposeConfigEntry(gated, requestOf(json)))).toThrow(`The ${subject} requires all`);
   await proposeConfigEntry(consensus, requestOf(json));
   expect(olderPeerProblem(store, consul, "dc1")).toContain(`has the ${subject}. Remove these`);
@@ -189,7 +190,7 @@ test.each<[string, (log: Consensus) => Promise<unknown>]>([
 test("a Raft peer that gossip does not know blocks only the first addition", async () => {
   const { store, consensus } = open();
   await consensus.addServer({ ...testServer, id: "unknown", address: "192.0.2.1:8300" });
-  const gated = withFieldGate(consensus, testContext(store, consensus));
+  const gated = withFeatureGate(consensus, testContext(store, consensus));
   expect(await rejection(proposeConfigEntry(gated, requestOf(mesh)))).toThrow(
     "the version of the Raft peer 192.0.2.1:8300 is not known",
   );
@@ -210,7 +211,7 @@ const sent = <R>(): Promise<R> => Promise.resolve(true as R);
 const follower = new Follower(stateMachine(new StateStore()));
 
 test.each<[string, (pool: typeof testPool) => Rpc]>([
-  ["a client", (pool) => withWriteGate({ call: sent }, { pool, datacenter: "dc1" })],
+  ["a client", (pool) => withWriteGate({ call: sent }, new ClusterLevel(pool, "dc1"))],
   [
     "a follower",
     (pool) =>
@@ -246,4 +247,12 @@ test.each([
     forwarder: () => ({ save: sent, authorize: () => Promise.resolve(), restore: sent }),
   });
   expect(await rejection(snapshots.restore(archive, target))).toThrow("too new");
+});
+
+test("among current servers, the gate neither encodes a write nor lists all members", async () => {
+  const unused = mock(() => []);
+  const method = { ...configEntryApply, request: { ...configEntryApply.request, encode: unused } };
+  const level = new ClusterLevel({ members: unused, servers: () => [self] }, "dc1");
+  expect(await withWriteGate({ call: sent }, level).call(method, requestOf(mesh))).toBe(true);
+  expect(unused).not.toHaveBeenCalled();
 });

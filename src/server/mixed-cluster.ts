@@ -2,39 +2,25 @@
  * Keeps data out of the log that another server of the datacenter does not understand. Such a server drops unknown
  * fields silently, so its state would differ, and an inverted match or a templated policy would change its meaning.
  */
+import { ClusterLevel, clusterLevel, type ServerPool } from "../wire/gossip/cluster-level.ts";
+import { appliedFeatures } from "../state/cluster/log-use.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Proposer } from "../fsm/propose.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { Member } from "../ports/members.ts";
-import {
-  featureLevelOf,
-  featureLevels,
-  findNonProconsulServer,
-  ownFeatureLevel,
-} from "../wire/gossip/agent-tags.ts";
-import { additionText, requiredLevel } from "../wire/rpc/additions.ts";
+import { featureLevelOf, ownFeatureLevel, type Feature } from "../wire/gossip/agent-tags.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
 import { replicatedAdditions, storedAdditions, type StoredAddition } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
-type Cluster = Pick<ServerContext, "settings"> & { readonly pool: Pick<ServerContext["pool"], "members"> };
+type Cluster = Pick<ServerContext, "settings"> & { readonly pool: ServerPool };
 type StoringCluster = Cluster & Pick<RootContext, "store">;
 
-/** Returns the name of a server below a feature level, if any. The default is `featureLevels.addedFields`. */
-export function findOlderServer(
-  { pool, settings }: Cluster,
-  level: number = featureLevels.addedFields,
-): string | undefined {
-  return findNonProconsulServer(pool.members(), settings.datacenter, level);
-}
-
-/** Throws `RpcError` if a server is below the feature level, as in `findOlderServer`. `subject` begins the message. */
-export function requireProconsulServers(cluster: Cluster, subject: string, level?: number): void {
-  const server = findOlderServer(cluster, level);
-  if (server === undefined) return;
-  throw new RpcError(
-    `${subject} ${codes.olderServer.text}: ${server} does not. Replace that server, or force-leave it if it is gone`,
+/** Counts only Raft peers: a stray gossip member must not discard a history. */
+export function peerLevel(server: Cluster & Pick<ServerContext, "consensus">): ClusterLevel {
+  return clusterLevel(server, ({ tags }) =>
+    server.consensus.status().servers.some(({ id }) => id === tags["id"]),
   );
 }
 
@@ -53,16 +39,15 @@ function listAdditions(additions: Iterable<StoredAddition>, serverLevel: number)
 
 /** Explains why `member` cannot be a Raft peer, if it is an older server that cannot hold the state of `scope`. */
 export function olderPeerProblem(scope: Scope, member: Member, datacenter: string): string | undefined {
-  if (findNonProconsulServer([member], datacenter, ownFeatureLevel) === undefined) return undefined;
+  if (new ClusterLevel({ members: () => [member] }, datacenter).supports(ownFeatureLevel)) return undefined;
   const additions = listAdditions(replicatedAdditions(scope), featureLevelOf(member));
   if (additions === "") return undefined;
   return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join; "proconsul operator rollback check" says how`;
 }
 
 /** Throws `RpcError` if an older server could not hold the state of a snapshot. */
-export function refuseSnapshotAdditions(restored: Scope, { pool, settings }: Cluster): void {
-  for (const member of pool.members()) {
-    if (findNonProconsulServer([member], settings.datacenter, ownFeatureLevel) === undefined) continue;
+export function refuseSnapshotAdditions(restored: Scope, cluster: Cluster): void {
+  for (const member of clusterLevel(cluster).serversBelow(ownFeatureLevel)) {
     const additions = listAdditions(storedAdditions(restored), featureLevelOf(member));
     if (additions !== "")
       throw new RpcError(
@@ -78,7 +63,7 @@ export function refuseSnapshotAdditions(restored: Scope, { pool, settings }: Clu
 function requireKnownPeers(
   consensus: Consensus,
   { pool, store }: StoringCluster,
-  { subject, level }: { readonly subject: string; readonly level: number },
+  { subject, level }: Feature,
 ): void {
   const known = new Set(pool.members().map(({ tags }) => tags["id"]));
   const peer = consensus.status().servers.find(({ id }) => !known.has(id));
@@ -88,15 +73,14 @@ function requireKnownPeers(
   );
 }
 
-/** Wraps the consensus so that `propose` rejects commands with a field or value that a server would drop. */
-export function withFieldGate(consensus: Consensus, cluster: StoringCluster): Consensus & Proposer {
+/** Wraps the consensus so that `propose` rejects a command, field or value that a server lacks. */
+export function withFeatureGate(consensus: Consensus, cluster: StoringCluster): Consensus & Proposer {
   return {
     ...delegateConsensus(consensus),
-    admitField: (field) => {
-      const subject = `The ${additionText(field)}`;
-      const level = requiredLevel(field);
-      requireProconsulServers(cluster, subject, level);
-      requireKnownPeers(consensus, cluster, { subject, level });
+    admit: (feature) => {
+      if (feature.loggedAs !== undefined && appliedFeatures.read(cluster.store).has(feature.loggedAs)) return;
+      clusterLevel(cluster).require(feature);
+      requireKnownPeers(consensus, cluster, feature);
     },
   };
 }
@@ -104,7 +88,7 @@ export function withFieldGate(consensus: Consensus, cluster: StoringCluster): Co
 /** Returns a plain object with the same methods, of which a wrapper replaces some. */
 export function delegateConsensus(consensus: Consensus & Proposer): Consensus & Proposer {
   return {
-    admitField: (field) => consensus.admitField?.(field),
+    admit: (feature) => consensus.admit?.(feature),
     status: () => consensus.status(),
     propose: (command, decoded) => consensus.propose(command, decoded),
     barrier: () => consensus.barrier(),

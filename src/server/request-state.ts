@@ -14,8 +14,6 @@ export interface RequestState {
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
   readonly restores: RestoreTracker;
-  /** The last search for a Raft peer that keeps no key history. */
-  readonly olderPeerCheck: { atMs: number; older: string | undefined };
 }
 
 export function newRequestState(): RequestState {
@@ -26,7 +24,6 @@ export function newRequestState(): RequestState {
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
     restores: new RestoreTracker(),
-    olderPeerCheck: { atMs: -Infinity, older: undefined },
   };
 }
 

@@ -6,6 +6,7 @@
  * without side effects are retried until `rpcHoldTimeoutMs`, then fail with `No cluster leader`. Source: protocol
  * reference, RPC section 5.
  */
+import { clusterLevel } from "../wire/gossip/cluster-level.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../domain/errors/match.ts";
 import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
@@ -353,8 +354,7 @@ export class Server implements RpcService {
     }
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
-    const { pool, settings } = this.#context;
-    refuseDroppedWrite({ pool, datacenter: settings.datacenter }, call);
+    refuseDroppedWrite(clusterLevel(this.#context), call);
     return this.#forwarder.forward(leader, call, caller.signal);
   }
 

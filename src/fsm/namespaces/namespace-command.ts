@@ -1,4 +1,5 @@
 /** Log command 57: creates, updates and deletes namespaces. */
+import { namespaceFeature } from "../features.ts";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
@@ -25,6 +26,7 @@ export const namespaceCommand: Command<
 > = {
   type: namespaceRecordType,
   codec: NamespaceCommand,
+  feature: ({ Op, Namespace: row }) => (Op === "upsert" ? namespaceFeature(row.Name) : undefined),
   apply: (store, index, { Op, Namespace: row, Policy }) => {
     recordLogUse(store, index, "namespace");
     if (Op === "upsert") return upsert(store, index, { Namespace: row, Policy });

@@ -1,4 +1,5 @@
 /** Log command 59: a transaction whose operations name their namespaces. It has no envelope, and admits itself. */
+import { crossNamespaceFeature } from "../features.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { handOverLocks } from "../../state/coordination/handover.ts";
@@ -15,6 +16,7 @@ export const crossNamespaceTxnCommand: Command<CrossNamespaceTxn, TxnResponse | 
   type: commandType.crossNamespaceTxn,
   codec: CrossNamespaceTxn,
   isSparse: true,
+  feature: () => crossNamespaceFeature,
   apply: (root, index, body) => {
     recordLogUse(root, index, "cross-namespace");
     const named = (body.Txn.Ops ?? []).map(({ Namespace = "" }) => foldNamespace(Namespace));

@@ -7,6 +7,7 @@
  *
  * It runs from `start` until `shutdown`. Call `leave` first for a graceful departure.
  */
+import { isServer } from "../../wire/gossip/agent-tags.ts";
 import { must } from "../../lib/assert.ts";
 import { renderMultiError } from "../../lib/go/multi-error.ts";
 import type { KeyringResult } from "../../ports/keyring-pool.ts";
@@ -25,6 +26,7 @@ const stopped = "the node was shut down";
 export class GossipNode implements MemberPool {
   readonly #deps: GossipNodeDeps;
   readonly #running: GossipDeps;
+  #listed: { readonly members: readonly Member[]; readonly servers: readonly Member[] } | undefined;
   /** Serializes joins, because `ignoreOld` applies to all joins in progress. */
   #joining: Promise<unknown> = Promise.resolve();
   #leaving: Promise<void> | undefined;
@@ -68,6 +70,12 @@ export class GossipNode implements MemberPool {
 
   members(): readonly Member[] {
     return this.#running.serf.members();
+  }
+
+  servers(): readonly Member[] {
+    const members = this.members();
+    if (this.#listed?.members !== members) this.#listed = { members, servers: members.filter(isServer) };
+    return this.#listed.servers;
   }
 
   localMember(): Member {

@@ -3,7 +3,7 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { withFieldGate, olderPeerProblem } from "../../server/mixed-cluster.ts";
+import { withFeatureGate, olderPeerProblem } from "../../server/mixed-cluster.ts";
 import { reportNamespaces } from "../../server/namespaces/metrics.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
@@ -102,7 +102,7 @@ describe("definitions", () => {
     const own = testPool.localMember();
     const older = { ...own, name: "old", tags: { ...own.tags, ft_proconsul: "6" } };
     world.members.push(older);
-    const consensus = withFieldGate(world.context.consensus, world.context);
+    const consensus = withFeatureGate(world.context.consensus, world.context);
     const send = clientOf(new Server({ ...world.context, consensus }, serverEndpoints()));
     expect((await send("PUT namespace", { Name: "b" })).text).toContain("old does not");
     expect(olderPeerProblem(world.store, older, "dc1")).toContain('namespace "a" exists');

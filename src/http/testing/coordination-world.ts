@@ -1,7 +1,7 @@
 /** One server with sessions and the leader's timeouts, for the tests of locks, queues and barriers. */
 import { silentLog } from "../../lib/log.ts";
 import { contenderTimeouts } from "../../server/coordination/timeouts.ts";
-import { withFieldGate } from "../../server/mixed-cluster.ts";
+import { withFeatureGate } from "../../server/mixed-cluster.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { clientOf, type Answer } from "./in-process.ts";
@@ -28,7 +28,7 @@ export class CoordinationWorld extends HttpWorld {
 
   private constructor() {
     super();
-    const consensus = withFieldGate(this.context.consensus, this.context);
+    const consensus = withFeatureGate(this.context.consensus, this.context);
     this.rpc = new Server({ ...this.context, consensus, uuid: () => this.#nextId }, serverEndpoints());
     this.send = clientOf(this.rpc);
     contenderTimeouts(this.context, silentLog).start();

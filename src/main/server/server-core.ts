@@ -1,4 +1,5 @@
 /** A server's core: gossip pools, Raft, endpoints and the RPC listener. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
@@ -51,7 +52,7 @@ import {
 } from "../rpc-settings.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
-import { findOlderServer, refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
+import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { startServer, type RunningServer } from "./server.ts";
@@ -223,7 +224,7 @@ function usersSnapshots(
     remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
     stateCheck: () => {
-      if (findOlderServer(context, ownFeatureLevel) === undefined) return undefined;
+      if (clusterLevel(context).supports(ownFeatureLevel)) return undefined;
       return (state) => {
         const restored = new StateStore();
         stateMachine(restored).restore(state);

@@ -1,4 +1,5 @@
 /** Builds a server: state, state machine, consensus, endpoints and the leader's duties. */
+import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
@@ -17,7 +18,7 @@ import { expireSession, reapTombstones } from "../../server/leader/leader-loop.t
 import { createLockDelays } from "../../server/leader/lock-delays.ts";
 import { leaseEndpoints } from "../../server/leases/endpoints.ts";
 import { LeaseStore } from "../../server/leases/lease-store.ts";
-import { withFieldGate } from "../../server/mixed-cluster.ts";
+import { withFeatureGate } from "../../server/mixed-cluster.ts";
 import { queryDatacenters } from "../../server/federation/query-datacenters.ts";
 import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { Server } from "../../server/server.ts";
@@ -90,7 +91,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const context: RootContext = {
     ...newRequestState(),
     settings,
-    consensus: withFieldGate(consensus, { pool, settings, store }),
+    consensus: withFeatureGate(consensus, { pool, settings, store }),
     store,
     clock,
     log: log.named("server"),
@@ -190,7 +191,7 @@ function otherDatacentersOf({ cluster }: ServerDeps): ((datacenter: string) => R
   const { wan, datacenters } = cluster ?? {};
   if (datacenters === undefined) return undefined;
   const pool = wan?.pool ?? { members: () => [] };
-  return (datacenter) => withWriteGate(datacenters.rpc(datacenter), { pool, datacenter });
+  return (datacenter) => withWriteGate(datacenters.rpc(datacenter), new ClusterLevel(pool, datacenter));
 }
 
 /** Builds the endpoints' view of other datacenters, if there is a WAN pool. */

@@ -1,4 +1,5 @@
 /** The `ACL.AuthMethod*` endpoints. Source: Consul's acl_endpoint.go. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { checkNamespaceRules, selectsNamespaces } from "../../acl/login/namespace-rules.ts";
 import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
@@ -17,7 +18,6 @@ import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
-import { requireProconsulServers } from "../mixed-cluster.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, isPrimary, timed } from "./common.ts";
@@ -89,7 +89,7 @@ async function set(
     if (selectsNamespaces(method)) {
       if (scope.namespace !== "")
         throw new RpcError("NamespaceRules and MapNamespaces are allowed only in the default namespace");
-      requireProconsulServers(server, "Selecting a namespace", featureLevels.namespaces);
+      clusterLevel(server).require({ subject: "Selecting a namespace", level: featureLevels.namespaces });
     }
     checkNamespaceRules(method, validator.bindingSchema);
     await validator.probe();

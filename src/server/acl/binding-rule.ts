@@ -1,4 +1,6 @@
 /** The `ACL.BindingRule*` endpoints. Source: Consul's acl_endpoint.go. */
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { addedBindTypes, checkBindingRule } from "../../acl/login/bind.ts";
 import { aclAuthMethods, aclBindingRules } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
@@ -8,7 +10,6 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclBindingRule } from "../../wire/structs/acl.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
-import { requireProconsulServers } from "../mixed-cluster.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
@@ -104,7 +105,10 @@ async function setRule(
   if (rule.BindType === "node" && scope.namespace !== "")
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");
   if (addedBindTypes.has(rule.BindType))
-    requireProconsulServers(server, `The BindType ${quoteGo(rule.BindType)}`);
+    clusterLevel(server).require({
+      subject: `The BindType ${quoteGo(rule.BindType)}`,
+      level: featureLevels.addedFields,
+    });
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });
   unlessRefused(refusal, "Failed to apply binding rule upsert request: ");
   return aclBindingRules.get(scope, rule.ID) ?? rule;

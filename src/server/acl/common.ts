@@ -1,4 +1,5 @@
 /** Helpers shared by the ACL endpoints. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
@@ -6,7 +7,6 @@ import { aclTokens } from "../../state/acl/tables.ts";
 import { featureLevels, findOlderAgent } from "../../wire/gossip/agent-tags.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Caller, ServerContext, ScopedContext } from "../context.ts";
-import { requireProconsulServers } from "../mixed-cluster.ts";
 
 /** Placeholder for redacted secrets. */
 export const hiddenSecret = "<hidden>";
@@ -74,7 +74,7 @@ export async function timed<T>(server: ServerContext, name: string, run: () => P
 
 /** Throws `RpcError` if a server of any datacenter would replicate ACLs without their namespace rules. */
 export function requireCurrentDatacenters(server: ServerContext, subject: string): void {
-  requireProconsulServers(server, subject, featureLevels.namespaces);
+  clusterLevel(server).require({ subject, level: featureLevels.namespaces });
   const older = findOlderAgent(server.wideAreaMembers?.() ?? [], featureLevels.namespaces);
   if (older !== undefined)
     throw new RpcError(

@@ -4,6 +4,8 @@
  * A login creates a token from the auth method's matching binding rules, and is denied if they bind nothing. Source:
  * Consul's acl_endpoint.go and auth package.
  */
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { unknownToken } from "../../acl/access.ts";
 import { evaluateBindingRules } from "../../acl/login/bind.ts";
 import type { Identity } from "../../acl/login/identity.ts";
@@ -28,7 +30,6 @@ import {
   type ServerContext,
   forStrangersToo,
 } from "../context.ts";
-import { findOlderServer } from "../mixed-cluster.ts";
 import { consensusIn } from "../namespaces/binding.ts";
 import { authMethodEndpoints, methodNamed } from "./auth-method.ts";
 import { bindingRuleEndpoints, rulesOf } from "./binding-rule.ts";
@@ -118,7 +119,7 @@ async function tokenFor(
 
 /** Returns "" rather than failing the login if the name cannot be computed or stored. */
 function tokenName(server: ServerContext, method: AclAuthMethod, identity: Identity): string {
-  if (method.TokenNameFormat === "" || findOlderServer(server) !== undefined) return "";
+  if (method.TokenNameFormat === "" || !clusterLevel(server).supports(featureLevels.addedFields)) return "";
   try {
     return loginTokenName(method, identity);
   } catch (error) {

@@ -1,8 +1,9 @@
+import { peerLevel } from "../mixed-cluster.ts";
 import { leaderCommand } from "../../fsm/activity/leader-command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { findOlderPeer, stampOf } from "../change-stamp.ts";
+import { stampOf } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
 
 /** Records an election or a restore in the activity log. Does not wait, so that it delays no request. */
@@ -11,7 +12,7 @@ export function announceLeadership(
   { isRestored }: { readonly isRestored: boolean },
 ): void {
   // Consul would log a warning for the unknown command.
-  if (findOlderPeer(server, featureLevels.activity) !== undefined) return;
+  if (!peerLevel(server).supports(featureLevels.activity)) return;
   const body = {
     Operation: isRestored ? "restore" : "elect",
     Node: server.settings.nodeName,

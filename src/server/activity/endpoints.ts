@@ -1,4 +1,5 @@
 /** Lists and counts the events of the activity timeline. Proconsul extensions. */
+import { peerLevel } from "../mixed-cluster.ts";
 import { activityPageMax } from "../../domain/activity-kinds.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { cursorOf, type Activity } from "../../state/activity/events.ts";
@@ -10,7 +11,6 @@ import type {
   ActivityPage,
   ActivityRequest,
 } from "../../wire/structs/activity/reads.ts";
-import { findOlderPeer } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { invalidQuery, selectActivity } from "./selection.ts";
 import { timelinesEndpoint } from "./timelines.ts";
@@ -38,7 +38,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
     Events,
     Total,
     Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
-    IsComplete: findOlderPeer(server, featureLevels.activity) === undefined,
+    IsComplete: peerLevel(server).supports(featureLevels.activity),
     ...meta,
   };
 }

@@ -1,20 +1,15 @@
 /** Guards Consul agents against config entries that they cannot enforce, or that crash them. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { services } from "../../state/catalog/tables.ts";
 import { readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { findNilHeaderMerge } from "../../mesh/chain/nil-headers.ts";
 import { foldName } from "../../state/store/fold-name.ts";
-import {
-  featureLevelOf,
-  featureLevels,
-  findNonProconsulServer,
-  findOlderAgent,
-} from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf, featureLevels, findOlderAgent } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { restrictionOf } from "../../wire/structs/config/restrictions.ts";
 import type { ScopedContext } from "../context.ts";
-import { findOlderServer } from "../mixed-cluster.ts";
 
 /**
  * Throws `RpcError` if the entry gains a restriction that a member would drop. An entry that already has one stays
@@ -34,7 +29,7 @@ export function refuseUnenforceable(
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
-  if (findOlderServer(server) !== undefined) return;
+  if (!clusterLevel(server).supports(featureLevels.addedFields)) return;
   const agent = findOlderAgent([...server.pool.members(), ...(server.wideAreaMembers?.() ?? [])]);
   if (agent === undefined) return;
   throw new RpcError(
@@ -48,7 +43,7 @@ export function refuseIfConsulPanics(
   entry: ConfigEntry,
 ): void {
   if (entry.Kind !== "service-splitter") return;
-  const server = findNonProconsulServer(pool.members(), settings.datacenter);
+  const server = clusterLevel({ pool, settings }).findBelow(featureLevels.keyTtl);
   if (server === undefined) return;
   const stored = findNilHeaderMerge(readEntriesOf(scope, entry.Kind), entry);
   if (stored === undefined) return;

@@ -1,4 +1,5 @@
 /** The `Coordination.*` endpoints. An agent waits by alternating `Apply` and the blocking query `Progress`. */
+import { coordinationFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { coordinationCommand } from "../../fsm/coordination/command.ts";
@@ -21,7 +22,6 @@ import { blockingRead } from "../blocking.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
-import { requireCoordination } from "./gate.ts";
 import { listLocks } from "./lock-list.ts";
 
 /** Proposals of one acquisition that race with the release of a plain lock and a change of the sessions. */
@@ -35,7 +35,7 @@ async function apply(
   const { scope } = caller;
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
-  requireCoordination({ server, scope });
+  server.consensus.admit?.(coordinationFeature);
   const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
   return request.Op === "claim" ? server.claimGate.claim(scope, request, write) : write();
 }
@@ -100,9 +100,9 @@ const readProgress = endpoint({
 
 const readStatus = endpoint({
   method: methods.coordinationStatus,
-  handle: async (server, _request, { scope }) => {
+  handle: async (server) => {
     try {
-      requireCoordination({ server, scope });
+      server.consensus.admit?.(coordinationFeature);
       return true;
     } catch (cause) {
       // The caller needs no permission, so the refusal names no server.

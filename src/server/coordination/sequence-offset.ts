@@ -1,7 +1,7 @@
+import { importedQueueFeature } from "../../fsm/features.ts";
 import { sequenceMarks } from "../../state/kv/sequence-marks.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Tenant } from "../context.ts";
-import { requireReplay } from "./gate.ts";
 
 /**
  * Returns the amount to add to the log index, so that a prefix's next key follows its imported ones. Returns 0 while a
@@ -11,7 +11,7 @@ export function sequenceOffset({ server: { consensus }, caller: { scope } }: Ten
   const mark = sequenceMarks.get(scope, prefix);
   if (mark === undefined || mark.KeyIndex <= consensus.status().appliedIndex) return 0;
   try {
-    requireReplay({ consensus, scope }, "imported-queue", { noun: "field", name: "IndexOffset" });
+    consensus.admit?.(importedQueueFeature);
   } catch (error) {
     if (error instanceof RpcError) return 0;
     throw error;

@@ -1,4 +1,5 @@
 /** `Catalog.Register` and `Catalog.Deregister`. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { isNamespaceFull } from "../../domain/errors/match.ts";
 import { registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -11,7 +12,6 @@ import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
 import { stampOf } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
-import { findOlderServer } from "../mixed-cluster.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
 
@@ -31,7 +31,7 @@ const register = endpoint({
       const isExempt =
         isNamespaceFull(error) &&
         startsMaintenance(body, scope) &&
-        findOlderServer(server, featureLevels.quotaExemption) === undefined;
+        clusterLevel(server).supports(featureLevels.quotaExemption);
       if (!isExempt) throw error;
       return propose(server.consensus, registerCommand, { ...logged, IsMaintenance: true });
     });

@@ -1,4 +1,5 @@
 /** Reads and sets the minimum healthy share of services. A Proconsul extension. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
@@ -21,7 +22,6 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { applyFloor } from "../../wire/summaries/healthy.ts";
 import { flooredService } from "../health-floor.ts";
-import { requireProconsulServers } from "../mixed-cluster.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
@@ -71,7 +71,7 @@ const set = endpoint({
     if (MinHealthyPercent > 100)
       throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
     if (MinHealthyPercent > 0)
-      requireProconsulServers(server, "A minimum healthy share", featureLevels.operations);
+      clusterLevel(server).require({ subject: "A minimum healthy share", level: featureLevels.operations });
     else if (floorPercent(scope, Service) === 0) return true;
     const upsert = (key: string, Value: string): Promise<unknown> => {
       const Entry = SystemMetadataEntry.make({ Key: metadataPrefix(scope) + key, Value });

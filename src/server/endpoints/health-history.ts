@@ -1,4 +1,5 @@
 /** Reads the health history. A Proconsul extension. */
+import { peerLevel } from "../mixed-cluster.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { isRecordingHealth, transitionsIndex, transitionsOf } from "../../state/catalog/health-history.ts";
@@ -11,7 +12,6 @@ import {
 } from "../../wire/structs/health-history.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
-import { findOlderPeer } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "./filter.ts";
 import { mayReadTransition } from "./visible-rows.ts";
@@ -35,7 +35,7 @@ async function read(
   const filter = (one: HealthTransition): boolean =>
     isSelected(request, one) && (passesFilter?.(one) ?? true);
   // An older leader that has restored a snapshot leaves recording on, and each follower holds another part.
-  const IsRecording = value.IsRecording && findOlderPeer(server, featureLevels.operations) === undefined;
+  const IsRecording = value.IsRecording && peerLevel(server).supports(featureLevels.operations);
   const visible = IsRecording ? aclFilter.rows(value.newestFirst, mayRead, { filter }) : [];
   return {
     Transitions: visible.slice(0, request.Limit),

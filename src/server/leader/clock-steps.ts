@@ -1,4 +1,5 @@
 /** Makes the expiry clock follow steps of the wall clock, so that `ExpiresAt` stays true. Runs on the leader. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -9,7 +10,6 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
 import type { RootContext } from "../context.ts";
 import { stepMinMs } from "../expiry-clock.ts";
-import { findOlderServer } from "../mixed-cluster.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
 
@@ -23,7 +23,7 @@ export function clockSteps(context: RootContext, log: Log): LeaderRoutine {
       if (Math.abs(byMs) < stepMinMs) return;
       if (!expiryClock.hasIssued && lastExpiryTimeMs(store) === undefined) return expiryClock.reset(store);
       // Keys then still expire on time, by the old clock.
-      if (findOlderServer(context, featureLevels.clockSteps) !== undefined) return;
+      if (!clusterLevel(context).supports(featureLevels.clockSteps)) return;
       const command = KeyHistoryCommand.make({ Op: "clock-step", Time, TimeBefore });
       await expiryClock.step(byMs, () => propose(consensus, kvHistoryCommand, command));
       log.warn("the clock has stepped: moved the expiry times of keys", { by: renderGoDurationMs(byMs) });

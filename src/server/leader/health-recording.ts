@@ -1,4 +1,5 @@
 /** Turns the health history on while all Raft peers keep it, and off, which discards it, while one does not. */
+import { peerLevel } from "../mixed-cluster.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -6,7 +7,6 @@ import type { Log } from "../../lib/log.ts";
 import { healthHistoryKey, isRecordingHealth } from "../../state/catalog/health-history.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
-import { findOlderPeer } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
@@ -20,7 +20,7 @@ export function healthRecording(context: RootContext, log: Log): LeaderRoutine {
       // The catalog's entry of a server changes when it joins or leaves.
       scope.dependOn(services.indexTopic("byName", "consul"));
       scope.dependOn(catalogTopics.nodesOf("consul"));
-      const older = findOlderPeer(context, featureLevels.operations);
+      const older = peerLevel(context).findBelow(featureLevels.operations);
       if (isRecordingHealth(store) === (older === undefined)) return;
       if (older !== undefined)
         log.warn("discarding the health history, because a Raft peer does not keep it", { server: older });

@@ -1,4 +1,5 @@
 /** The `Lease.*` endpoints. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -7,7 +8,6 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/rpc/lease-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
-import { requireProconsulServers } from "../mixed-cluster.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
 import type { LeaseName, LeaseStore } from "./lease-store.ts";
 import { leaseListEndpoint, leaseOf } from "./list.ts";
@@ -21,7 +21,7 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
         const Registration = { ...given, Service: scope.own(given.Service) };
         const rows = parseLease(Registration, server.settings.datacenter);
         requireServiceWrite(authorizer, rows.service);
-        requireProconsulServers(server, "A lease", featureLevels.operations);
+        clusterLevel(server).require({ subject: "A lease", level: featureLevels.operations });
         return leaseOf(await leases.register(rows, parseSiblingLease(Registration, rows), authorizer));
       },
     }),

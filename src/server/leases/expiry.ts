@@ -4,11 +4,12 @@
  * Only time in which a renewal could have arrived counts against a lease. A new leader restarts every TTL, and a leader
  * discounts its own pauses and the time in which a server without leases may have received the renewals.
  */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { hasMeta, leasedNodeMeta } from "../../wire/external/marks.ts";
-import { featureLevels, findNonProconsulServer } from "../../wire/gossip/agent-tags.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { emptyNodeOps, findLease } from "./catalog-ops.ts";
@@ -56,9 +57,8 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
   });
 }
 
-function hasOlderServer({ pool, settings }: RootContext): boolean {
-  const alive = pool.members().filter(({ status }) => status === "alive");
-  return findNonProconsulServer(alive, settings.datacenter, featureLevels.operations) !== undefined;
+function hasOlderServer(context: RootContext): boolean {
+  return !clusterLevel(context, ({ status }) => status === "alive").supports(featureLevels.operations);
 }
 
 async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<void> {

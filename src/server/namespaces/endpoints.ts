@@ -1,4 +1,5 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
+import { namespaceFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
@@ -9,7 +10,7 @@ import {
   defaultNamespace,
 } from "../../domain/namespaces.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
-import { propose, type Proposer } from "../../fsm/propose.ts";
+import { propose } from "../../fsm/propose.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { listServices } from "../../state/catalog/reads.ts";
@@ -19,7 +20,6 @@ import { countObjects, objectsIndex } from "../../state/namespaces/object-quota.
 import { getNamespace, listNamespaces, namespaces, namespaceProblem } from "../../state/namespaces/table.ts";
 import { usageOf, quotaProblem, usageIndex } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import {
   namespaceWrite,
   namespaceDelete,
@@ -72,13 +72,8 @@ async function write(
   if (changesQuota) requirePermission(authorizer, "operator:write");
   const problem = definitionProblem(row) ?? (stored === undefined ? creationProblem(scope, row) : undefined);
   if (problem !== undefined) throw new RpcError(`${codes.invalidNamespace.text}: ${problem}`);
-  const proposer: Proposer = server.consensus;
-  proposer.admitField?.({
-    noun: "namespace",
-    name: `"${row.Name}"`,
-    since: "proconsul",
-    level: featureLevels.namespaces,
-  });
+  // Comes before the errors of the default policies.
+  server.consensus.admit?.(namespaceFeature(row.Name));
   const Policy = stored === undefined ? managementPolicy(server) : null;
   const logged = {
     ...row,
@@ -86,7 +81,11 @@ async function write(
     SourceIndex: 0,
     Quota: changesQuota ? row.Quota : null,
   };
-  const written = await propose(proposer, namespaceCommand, { Op: "upsert", Namespace: logged, Policy });
+  const written = await propose(server.consensus, namespaceCommand, {
+    Op: "upsert",
+    Namespace: logged,
+    Policy,
+  });
   return withDefaultNames(scope, unlessRefused(written) as Namespace);
 }
 

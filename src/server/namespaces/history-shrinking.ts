@@ -1,4 +1,5 @@
 /** Keeps a namespace's histories within their allowance. A command cuts them, so older logs replay unchanged. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -9,15 +10,11 @@ import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
-import { findOlderServer } from "../mixed-cluster.ts";
 
 export function historyShrinking(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
     settle: async (scope) => {
-      if (
-        exceedsHistoryAllowance(scope) &&
-        findOlderServer(context, featureLevels.historyAllowance) === undefined
-      )
+      if (exceedsHistoryAllowance(scope) && clusterLevel(context).supports(featureLevels.historyAllowance))
         await propose(context.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }));
     },
     failed: (error) => log.warn("failed to shrink the histories of a namespace", { error: messageOf(error) }),

@@ -3,10 +3,8 @@ import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 import { propose, type Proposer } from "../../fsm/propose.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { crossNamespaceFeature } from "../../wire/namespaces/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { TxnRequest, TxnResponse } from "../../wire/structs/txn.ts";
-import { requireReplay } from "../coordination/gate.ts";
 
 /**
  * Proposes a transaction whose operations name their namespaces. `consensus` must add no envelope, and `scope` keeps
@@ -21,7 +19,6 @@ export async function proposeAcrossNamespaces(
     const problem = namespaceProblem(scope, Namespace);
     if (problem !== undefined) throw new RpcError(problem);
   }
-  requireReplay({ consensus, scope }, "cross-namespace", crossNamespaceFeature);
   const result = await propose(consensus, crossNamespaceTxnCommand, {
     Txn,
     ReceiptNamespace: scope.namespace,

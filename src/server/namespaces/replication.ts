@@ -2,10 +2,9 @@
 import { isUnknownMethod } from "../../domain/errors/match.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
-import { propose, type Proposer } from "../../fsm/propose.ts";
+import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { namespaceList } from "../../wire/namespaces/methods.ts";
 import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
@@ -82,12 +81,6 @@ async function replicate(
     const local = present.get(source.Name);
     const row = { ...source, SourceIndex: source.Name === defaultNamespace ? 0 : source.CreateIndex };
     if (local?.SourceIndex === row.SourceIndex && definitionOf(local) === definitionOf(row)) continue;
-    (consensus as Proposer).admitField?.({
-      noun: "namespace",
-      name: `"${row.Name}"`,
-      since: "proconsul",
-      level: featureLevels.namespaces,
-    });
     await run("upsert", { ...row, Quota: row.Quota ?? NamespaceQuota.zero });
     // The other loops skip the rows of a namespace until it exists here and follows the primary.
     if (local?.SourceIndex !== row.SourceIndex)

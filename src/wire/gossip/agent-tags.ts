@@ -41,22 +41,15 @@ export function featureLevelOf({ tags }: Pick<Member, "tags">): number {
   return Number(tags[proconsulFeatureTag]) || 0;
 }
 
-/**
- * Returns the name of a server in the datacenter that has not left and runs Consul, or a Proconsul release below the
- * feature level.
- */
-export function findNonProconsulServer(
-  members: readonly Member[],
-  datacenter: string,
-  levelMin: number = featureLevels.keyTtl,
-): string | undefined {
-  const foreign = members.find(
-    (member) =>
-      member.status !== "left" &&
-      featureLevelOf(member) < levelMin &&
-      parseServer(member)?.datacenter === datacenter,
-  );
-  return foreign?.name;
+/** Something that all servers must support: a method, a command, a field or a value. `ClusterLevel` checks it. */
+export interface Feature {
+  /** Begins the refusal, as in "A lease". */
+  readonly subject: string;
+  readonly level: number;
+}
+
+export function isServer(member: Member): boolean {
+  return parseServer(member) !== undefined;
 }
 
 /** Returns the name of a live agent that runs Consul, or a Proconsul release without the fields added after 1.16. */

@@ -29,6 +29,7 @@ export const namespaceDelete = write("Namespace.Delete", {
   access: { requires: "operator:write" },
   tenancy: "cluster",
   ignoresNamespace: true,
+  isDeletion: true,
 });
 export const namespaceList = read("Namespace.List", {
   request: NamespaceQuery,
@@ -70,6 +71,3 @@ export const txnReadAcross = read("Txn.ReadAcrossNamespaces", {
   access: txnAccess,
   tenancy: "namespace",
 });
-
-/** Follows "The" in the refusal while a server lacks these methods. */
-export const crossNamespaceFeature = { noun: "transaction", name: "across namespaces" } as const;

@@ -44,6 +44,7 @@ export const aclTokenDelete = write("ACL.TokenDelete", {
   reply: str,
   access: { requires: "acl:write" },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const aclTokenList = read("ACL.TokenList", {
   request: acl.AclTokenListRequest,
@@ -82,6 +83,7 @@ export const aclPolicyDelete = write("ACL.PolicyDelete", {
   reply: str,
   access: { requires: "acl:write" },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const aclPolicyList = read("ACL.PolicyList", {
   request: acl.AclPolicyListRequest,
@@ -120,6 +122,7 @@ export const aclRoleDelete = write("ACL.RoleDelete", {
   reply: str,
   access: { requires: "acl:write" },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const aclRoleList = read("ACL.RoleList", {
   request: acl.AclRoleListRequest,
@@ -145,6 +148,7 @@ export const aclBindingRuleDelete = write("ACL.BindingRuleDelete", {
   reply: bool,
   access: { requires: "acl:write" },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const aclBindingRuleList = read("ACL.BindingRuleList", {
   request: acl.AclBindingRuleListRequest,
@@ -171,6 +175,7 @@ export const aclAuthMethodDelete = write("ACL.AuthMethodDelete", {
   reply: bool,
   access: { requires: "acl:write" },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const aclAuthMethodList = read("ACL.AuthMethodList", {
   request: acl.AclAuthMethodListRequest,

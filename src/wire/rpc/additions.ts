@@ -1,10 +1,9 @@
 /** Keeps writes away from servers that would silently drop their fields and values from after Consul 1.16. */
-import * as codes from "../../domain/errors/codes.ts";
-import type { MemberPool } from "../../ports/members.ts";
-import { featureLevels, findNonProconsulServer } from "../gossip/agent-tags.ts";
+import type { ClusterLevel } from "../gossip/cluster-level.ts";
+import { featureLevels, ownFeatureLevel, type Feature } from "../gossip/agent-tags.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";
-import { RpcError, type Rpc, type RpcMethod } from "./method.ts";
+import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
 
 /** Names an addition in a message, without an article: `field Ports`. */
@@ -24,10 +23,8 @@ export function findAddition<T>(codec: Pick<Codec<T>, "encode">, value: T): Adde
   return writer.addedField;
 }
 
-/** The servers that may receive a request. */
-export interface Receivers {
-  readonly pool: Pick<MemberPool, "members">;
-  readonly datacenter: string;
+export function featureOf(field: AddedField): Feature {
+  return { subject: `The ${additionText(field)}`, level: requiredLevel(field) };
 }
 
 /**
@@ -35,21 +32,18 @@ export interface Receivers {
  * message names no server, because the caller's permissions are not yet checked.
  */
 export function refuseDroppedWrite<Q>(
-  { pool, datacenter }: Receivers,
+  receivers: ClusterLevel,
   { method, request }: { readonly method: RpcMethod<Q, unknown>; readonly request: Q },
 ): void {
-  const isRead = typeof request === "object" && request !== null && "AllowStale" in request;
-  if (isRead || method.grpc !== undefined || method.name.endsWith("Delete")) return;
+  if (method.kind !== "write" || method.grpc !== undefined || method.isDeletion === true) return;
+  // Finding an addition costs an encoding, so only a mixed cluster pays for it.
+  if (receivers.supports(ownFeatureLevel)) return;
   const addition = findAddition(method.request, request);
-  if (addition === undefined) return;
-  if (findNonProconsulServer(pool.members(), datacenter, requiredLevel(addition)) === undefined) return;
-  throw new RpcError(
-    `The ${additionText(addition)} ${codes.olderServer.text}: a server of ${datacenter} does not. Replace that server, or force-leave it if it is gone`,
-  );
+  if (addition !== undefined) receivers.require(featureOf(addition), `a server of ${receivers.datacenter}`);
 }
 
 /** Applies `refuseDroppedWrite` to each call. */
-export function withWriteGate(rpc: Rpc, receivers: Receivers): Rpc {
+export function withWriteGate(rpc: Rpc, receivers: ClusterLevel): Rpc {
   return {
     call: async (method, request, signal) => {
       refuseDroppedWrite(receivers, { method, request });

@@ -16,6 +16,7 @@ export const configEntryDelete = write("ConfigEntry.Delete", {
   reply: requests.ConfigEntryDeleteResponse,
   access: { checks: entryWrite },
   tenancy: "namespace",
+  isDeletion: true,
 });
 export const configEntryGet = read("ConfigEntry.Get", {
   request: requests.ConfigEntryQuery,

@@ -64,9 +64,6 @@ export const txnReadExtended = read("Txn.ReadExtended", {
   tenancy: "namespace",
 });
 
-/** Follows "The" in the refusal while a server lacks these methods. */
-export const coordinationFeature = { noun: "coordination", name: "API" } as const;
-
 export const coordinationRefusals = {
   errors: [
     codes.invalidRequest,

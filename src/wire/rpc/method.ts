@@ -1,4 +1,5 @@
 /** An RPC method: its wire name, codecs, kind, permissions and place in namespaces. */
+import type { Feature } from "../gossip/agent-tags.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { RetainedReply } from "./dependency.ts";
@@ -35,6 +36,10 @@ interface Traits<Q, R> {
    * reads through its caller's scope. `Rpc.retain` then returns a dependency for it, and its routes retain responses.
    */
   readonly isRetainable?: true;
+  /** Servers refuse the method, after its permission check, while one of them lacks this. */
+  readonly feature?: Feature;
+  /** Marks a write that stores no field of its request, so an older server may drop newer ones. */
+  readonly isDeletion?: true;
 }
 
 interface Declaration<Q, R> extends Traits<Q, R> {

@@ -49,6 +49,7 @@ export const peeringDelete = overGrpc(
     reply: requests.PeeringDone,
     access: { requires: "peering:write" },
     tenancy: "cluster",
+    isDeletion: true,
   }),
 );
 export const trustBundleRead = overGrpc(

@@ -1,4 +1,5 @@
 /** The RPC of range reads. It has its own name, so an older server refuses it instead of listing the whole prefix. */
+import { featureLevels } from "../gossip/agent-tags.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { KeyRangePage, KeyRangeRequest } from "../structs/kv.ts";
 import { read } from "./method.ts";
@@ -7,6 +8,7 @@ import { keyRead } from "../acl/row-checks.ts";
 export const kvsRange = read("KVS.Range", {
   request: KeyRangeRequest,
   reply: KeyRangePage,
+  feature: { subject: codes.rangesUnsupported.text, level: featureLevels.ranges },
   access: {
     requires: [
       { permission: "key:read", on: ({ Key }) => Key, when: ({ Rows }) => Rows === "key" },

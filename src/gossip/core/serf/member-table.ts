@@ -55,6 +55,7 @@ export class MemberTable {
   /** Deadlines of pending prunes, which wait for the leave to propagate. */
   readonly #prunes = new Map<string, MonotonicMs>();
   readonly #forget: (name: string) => void;
+  #list: readonly Member[] | undefined;
 
   /** Calls `forget` with the name of each reaped member. */
   constructor(context: SerfContext, forget: (name: string) => void) {
@@ -83,9 +84,9 @@ export class MemberTable {
     return this.#rows.get(name)?.member;
   }
 
-  /** Returns all members in insertion order. */
+  /** Returns all members in insertion order: the same array until one of them changes. */
   list(): readonly Member[] {
-    return Array.from(this.#rows.values(), ({ member }) => member);
+    return (this.#list ??= Array.from(this.#rows.values(), ({ member }) => member));
   }
 
   hasAliveOthers(): boolean {
@@ -148,7 +149,7 @@ export class MemberTable {
   nodeUpdated(node: SwimNode): void {
     const row = this.#rows.get(node.name);
     if (row === undefined) return;
-    row.member = toMember(this.#context.codec, node, row.member.status);
+    this.#setMember(row, toMember(this.#context.codec, node, row.member.status));
     this.#context.count("member.update");
     this.#context.log("info", `EventMemberUpdate: ${node.name}`);
     this.#event("update", row);
@@ -260,6 +261,9 @@ export class MemberTable {
     for (const row of [...this.#failed, ...this.#left])
       if (this.#rows.get(row.member.name) !== row)
         found.push(`${row.member.name} is gone but still listed as such`);
+    const list = this.list();
+    if (list.length !== this.size || list.some((member) => member !== this.get(member.name)))
+      found.push("the member list is outdated");
     if (this.#intents.size > this.#context.options.recentIntentsMax)
       found.push("too many intents are buffered");
     return found;
@@ -273,6 +277,7 @@ export class MemberTable {
     row.hasJoinedLeaving = intent?.kind === "leave";
     if (row.hasJoinedLeaving) this.#setStatus(row, "leaving");
     this.#rows.set(name, row);
+    this.#list = undefined;
   }
 
   #rejoin(row: Row, node: SwimNode): void {
@@ -281,12 +286,17 @@ export class MemberTable {
     if (row.member.status === "failed" && goneMs < options.flapTimeoutMs) this.#context.count("member.flap");
     this.#setStatus(row, "alive");
     row.goneAtMs = undefined;
-    row.member = toMember(this.#context.codec, node, "alive");
+    this.#setMember(row, toMember(this.#context.codec, node, "alive"));
+  }
+
+  #setMember(row: Row, member: Member): void {
+    row.member = member;
+    this.#list = undefined;
   }
 
   /** Sets a member's status and keeps the failed and left lists consistent with it (S1). */
   #setStatus(row: Row, status: MemberStatus): void {
-    row.member = { ...row.member, status };
+    this.#setMember(row, { ...row.member, status });
     this.#failed.delete(row);
     this.#left.delete(row);
     if (status === "failed") this.#failed.add(row);
@@ -322,6 +332,7 @@ export class MemberTable {
 
   #erase(row: Row): void {
     this.#rows.delete(row.member.name);
+    this.#list = undefined;
     this.#failed.delete(row);
     this.#left.delete(row);
     this.#prunes.delete(row.member.name);

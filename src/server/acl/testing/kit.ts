@@ -10,7 +10,7 @@ import { AclPolicy, AclTemplatedPolicy, AclToken } from "../../../wire/structs/a
 import * as requests from "../../../wire/structs/acl-requests.ts";
 import type { RootContext } from "../../context.ts";
 import { AclMaintenance } from "../../leader/acl-maintenance.ts";
-import { withFieldGate } from "../../mixed-cluster.ts";
+import { withFeatureGate } from "../../mixed-cluster.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext, testPool } from "../../testing/kit.ts";
 import { aclEndpoints } from "../endpoints.ts";
@@ -61,7 +61,7 @@ export class AclWorld {
       access,
       ...more,
     };
-    this.context = { ...context, consensus: withFieldGate(context.consensus, context) };
+    this.context = { ...context, consensus: withFeatureGate(context.consensus, context) };
     this.server = new Server(this.context, aclEndpoints);
     this.maintenance = new AclMaintenance({
       context: this.context,

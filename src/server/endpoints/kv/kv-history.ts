@@ -1,4 +1,5 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
+import { clusterLevel } from "../../../wire/gossip/cluster-level.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { kvsCommand } from "../../../fsm/kv-commands.ts";
 import { kvHistoryCommand } from "../../../fsm/kv-history-commands.ts";
@@ -37,7 +38,6 @@ import {
   type ServerContext,
   type ScopedContext,
 } from "../../context.ts";
-import { findOlderServer } from "../../mixed-cluster.ts";
 import { unlessRefused } from "../../refused.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
@@ -126,7 +126,7 @@ async function purge(
 ): Promise<boolean> {
   kvPreApply(server, caller, { verb: IsPrefix ? "delete-tree" : "delete", entry: DirEntry.make({ Key }) });
   const Op = IsPrefix ? "purge-tree" : "purge";
-  const SkipsCompaction = findOlderServer(server, featureLevels.format7) === undefined;
+  const SkipsCompaction = clusterLevel(server).supports(featureLevels.format7);
   await propose(server.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op, Key, SkipsCompaction }));
   return true;
 }

@@ -13,14 +13,12 @@ import {
   type KeyRange,
 } from "../../../state/kv/revisions.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { featureLevels } from "../../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvsRange } from "../../../wire/rpc/range-methods.ts";
 import type { DirEntry, KeyRangePage, KeyRangeRequest } from "../../../wire/structs/kv.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { readMeta } from "../../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
-import { requireProconsulServers } from "../../mixed-cluster.ts";
 import { permits } from "../../../acl/declared-checks.ts";
 import { keyRead } from "../../../wire/acl/row-checks.ts";
 
@@ -37,7 +35,6 @@ async function readRange(
   caller: Caller,
 ): Promise<KeyRangePage> {
   const { scope } = caller;
-  requireProconsulServers(server, codes.rangesUnsupported.text, featureLevels.ranges);
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const index = request.At === 0 ? latestRevision(scope) : request.At;
   checkIndex(server, scope, index);

@@ -1,4 +1,5 @@
 /** The `KVS.*` endpoints. Source: Consul's kvs_endpoint.go. */
+import { clusterLevel } from "../../../wire/gossip/cluster-level.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import type { ByteString } from "../../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../../lib/collections/ordered-map.ts";
@@ -8,7 +9,7 @@ import { propose } from "../../../fsm/propose.ts";
 import { kvGet, kvMaxIndex } from "../../../state/kv/kv.ts";
 import { deletionFloor } from "../../../state/kv/tombstones.ts";
 import { kvWalk } from "../../../state/kv/walk.ts";
-import { findNonProconsulServer, foreignServerText } from "../../../wire/gossip/agent-tags.ts";
+import { foreignServerText, featureLevels } from "../../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../../wire/rpc/methods.ts";
 import { KVSRequest, type DirEntry, type KeyListRequest } from "../../../wire/structs/kv.ts";
@@ -91,7 +92,7 @@ function expiresLater(
   { clock, expiryClock, pool, settings }: ServerContext,
   request: KVSRequest,
 ): KVSRequest {
-  const foreign = findNonProconsulServer(pool.members(), settings.datacenter);
+  const foreign = clusterLevel({ pool, settings }).findBelow(featureLevels.keyTtl);
   if (foreign !== undefined) throw new RpcError(foreignServerText(foreign));
   const ExpiresAt = expiryClock.expiryAfter(clock, request.TTL / millisecondNs);
   return { ...request, TTL: 0, DirEnt: { ...request.DirEnt, ExpiresAt } };

@@ -1,4 +1,5 @@
 /** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
+import { coordinationFeature } from "../../../fsm/features.ts";
 import { isTxnWrite, runBranch, txnRead } from "../../../state/txn/txn.ts";
 import { txnApply as applyMethod, txnRead as readMethod } from "../../../wire/rpc/methods.ts";
 import {
@@ -16,7 +17,6 @@ import { proposeTxn } from "../../exact-writes.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { txnApplyExtended, txnReadExtended } from "../../../wire/rpc/coordination-methods.ts";
-import { requireCoordination } from "../../coordination/gate.ts";
 import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 import { refuseHeldLocks } from "./held-locks.ts";
@@ -46,7 +46,7 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
     Stamp: changeStamp(server, caller),
   };
   const leader = { server, scope: caller.scope };
-  if (isExtendedTxn(logged)) requireCoordination(leader);
+  if (isExtendedTxn(logged)) server.consensus.admit?.(coordinationFeature);
   // Reads need no permission, so their receipts would let any caller evict those of others.
   const keyed = ops.some(isTxnWrite) ? request : logged;
   const result = await server.idempotencyGate.apply(leader, keyed, (Idempotency) =>

@@ -20,7 +20,7 @@ import { DiscoveryChainRequest } from "../../../wire/structs/discovery-chain.ts"
 import { ServiceConfigRequest } from "../../../wire/structs/service-config.ts";
 import { StreamRequest, type StreamReply } from "../../../wire/structs/stream.ts";
 import type { CaService, RootContext } from "../../context.ts";
-import { withFieldGate } from "../../mixed-cluster.ts";
+import { withFeatureGate } from "../../mixed-cluster.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext, testPool } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
@@ -36,7 +36,7 @@ function newContext(): RootContext {
 
 function open(more: Partial<RootContext> = {}): Server {
   const context = { ...newContext(), ...more };
-  return new Server({ ...context, consensus: withFieldGate(context.consensus, context) }, [
+  return new Server({ ...context, consensus: withFeatureGate(context.consensus, context) }, [
     ...configEntryEndpoints,
     ...streamEndpoints(),
     ...discoveryChainEndpoints,

@@ -5,6 +5,8 @@
  * Each kind has its own loop: run a blocking query, diff, and write the differences. A failure triggers a full
  * comparison. Source: Consul's acl_replication.go.
  */
+import { featureLevels } from "../../../wire/gossip/agent-tags.ts";
+import { clusterLevel } from "../../../wire/gossip/cluster-level.ts";
 import { anyNamespace } from "../../../domain/namespaces.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
@@ -14,7 +16,6 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { namespacedRpc } from "../../../wire/rpc/namespaces.ts";
 import type { RootContext } from "../../context.ts";
 import { reviewRound } from "../../federation/guard/guard.ts";
-import { findOlderServer } from "../../mixed-cluster.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import { unlessRefused } from "../../refused.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
@@ -156,7 +157,7 @@ export class AclReplicator {
     const { clock } = context;
     const primary = namespacedRpc(this.#deps.primary, store.namespace);
     const consensus = consensusIn(context, store.namespace);
-    const hasOlderServer = findOlderServer(context) !== undefined;
+    const hasOlderServer = !clusterLevel(context).supports(featureLevels.addedFields);
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       digests
         .filter(({ id }) => !held.has(id))
