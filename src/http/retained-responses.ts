@@ -5,6 +5,7 @@
  * reads, and its metrics. On a leader the response also gets a permit, with which a listener repeats it without calling
  * the app.
  */
+import { assert } from "../lib/assert.ts";
 import { hashText, Recurrence } from "../lib/retention/recurrence.ts";
 import { permitMsMax, type RepeatPermit, type RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { RetainedMap } from "../lib/retention/retention.ts";
@@ -88,6 +89,7 @@ export class RetainedResponses {
 
   async #record(request: HttpRequest, key: string, handle: Handle): Promise<HttpResponse> {
     const { context } = this.#deps;
+    assert(request.method === "GET", "only the response to a GET is retained");
     const reads = new RecordedReads(context.rpc);
     const vary = new Map<string, string | undefined>();
     const measurements: (() => void)[] = [];

@@ -9,6 +9,7 @@
  * rules to it. A ticket is valid on its connection only. The server may forget it at any time, which costs a full read.
  * Consul and earlier releases ignore the header and issue no ticket.
  */
+import { assert } from "../lib/assert.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import { local, RpcError } from "../wire/rpc/method.ts";
@@ -99,6 +100,7 @@ export class HeldTickets {
   }
 
   async #send(batch: Batch): Promise<void> {
+    assert(batch.size <= batchLengthMax, "a server accepts the whole batch");
     if (this.#batch === batch) this.#batch = undefined;
     let results: readonly number[] | null = null;
     try {

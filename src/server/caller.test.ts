@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { isSameResolution, TokenCaller } from "./caller.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import * as methods from "../wire/rpc/acl-methods.ts";
 import { AclPolicyListRequest } from "../wire/structs/acl-requests.ts";
@@ -21,4 +22,24 @@ test("a blocking query survives a token update and fails when the token is delet
     Token: rootSecret,
   });
   expect(await rejection(waiting)).toThrow("ACL not found");
+});
+
+test("a resolution stays the same until the token's permissions change", async () => {
+  const world = await AclWorld.open();
+  const { AccessorID, SecretID: Token } = await world.token({});
+  const { access, store: scope } = world.context;
+  const caller = new TokenCaller({ Token }, { access, scope, signal: undefined });
+  const known = caller.resolve();
+  expect(known.kind).toBe("known");
+  expect(isSameResolution(known, caller.resolve())).toBe(true);
+  await world.server.call(methods.aclTokenDelete, {
+    TokenID: AccessorID,
+    Datacenter: "dc1",
+    Token: rootSecret,
+  });
+  const denied = caller.resolve();
+  expect(denied).toEqual({ kind: "denied", text: "ACL not found" });
+  expect(isSameResolution(known, denied)).toBe(false);
+  expect(isSameResolution(denied, caller.resolve())).toBe(true);
+  expect(isSameResolution({ kind: "pending" }, { kind: "pending" })).toBe(false);
 });

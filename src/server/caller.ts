@@ -10,6 +10,21 @@ import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
 
+/** The state of a token at one moment. A `pending` one needs a leader, a remote call or a compilation of its rules. */
+export type Resolution =
+  | { readonly kind: "known"; readonly authorizer: Authorizer }
+  | { readonly kind: "denied"; readonly text: string }
+  | { readonly kind: "pending" };
+
+const pending: Resolution = { kind: "pending" };
+const withoutAcls: Resolution = { kind: "known", authorizer: allowAll };
+
+/** Tests whether the permissions, or the denial, are certain to be unchanged. */
+export function isSameResolution(before: Resolution, now: Resolution): boolean {
+  if (before.kind === "known") return now.kind === "known" && now.authorizer === before.authorizer;
+  return before.kind === "denied" && now.kind === "denied" && now.text === before.text;
+}
+
 interface CallerDeps {
   readonly access: Access | undefined;
   readonly signal: AbortSignal | undefined;
@@ -55,10 +70,10 @@ export class TokenCaller implements Caller {
   /** Skips unknown tokens, since some reads need no permission. */
   watchToken(scope: Scope): void {
     if (this.#access === undefined) return;
-    this.currentAclRevision();
-    const authorizer = (this.#firstAuthorizer ??= this.#lastAuthorizer);
+    const latest = this.latestAuthorizer();
+    const authorizer = (this.#firstAuthorizer ??= latest);
     if (authorizer === undefined) return;
-    const { accessor, links, tokenNamespace } = this.#lastAuthorizer ?? authorizer;
+    const { accessor, links, tokenNamespace } = latest ?? authorizer;
     const home = scope.in(tokenNamespace);
     home.dependOn(aclTokens.table.rowTopic(accessor));
     scope.dependOn(namespaces.rowTopic(namespaceText(tokenNamespace)));
@@ -83,35 +98,27 @@ export class TokenCaller implements Caller {
     return this.#lastAuthorizer?.accessor ?? "";
   }
 
-  /** The current permissions; `undefined` if the token does not resolve, which the endpoint then reports. */
-  get knownAuthorizer(): Authorizer | undefined {
-    this.currentAclRevision();
-    return this.#lastAuthorizer;
+  /** Returns the current permissions, or else the last known ones. The endpoint reports a token that has neither. */
+  latestAuthorizer(): Authorizer | undefined {
+    const resolution = this.resolve();
+    return resolution.kind === "known" ? resolution.authorizer : this.#lastAuthorizer;
   }
 
   get tokenNamespace(): string {
-    return this.knownAuthorizer?.tokenNamespace ?? "";
+    return this.latestAuthorizer()?.tokenNamespace ?? "";
   }
 
-  /** True if the token resolves without a remote call. */
-  get isKnown(): boolean {
-    return this.currentAclRevision() !== undefined;
-  }
-
-  /**
-   * Returns a value that stays identical while the permissions, or the denial, are unchanged. Returns `undefined` if
-   * resolution must wait.
-   */
-  currentAclRevision(): unknown {
-    if (this.#access === undefined) return allowAll;
+  /** Resolves the token without waiting. The request keeps known permissions while a later resolution is pending. */
+  resolve(): Resolution {
+    if (this.#access === undefined) return withoutAcls;
     try {
-      const now = this.#access.authorizerNow(this.secret);
-      this.#lastAuthorizer = now ?? this.#lastAuthorizer;
-      return now;
+      const authorizer = this.#access.authorizerNow(this.secret);
+      if (authorizer === undefined) return pending;
+      this.#lastAuthorizer = authorizer;
+      return { kind: "known", authorizer };
     } catch (error) {
-      if (error instanceof NoLeaderError) return undefined;
       // The error is thrown later, if an endpoint reads `authorizer`.
-      return messageOf(error);
+      return error instanceof NoLeaderError ? pending : { kind: "denied", text: messageOf(error) };
     }
   }
 
@@ -126,6 +133,6 @@ export class TokenCaller implements Caller {
   }
 
   refresh(): Promise<void> | undefined {
-    return this.#lastAuthorizer === undefined || this.isKnown ? undefined : this.learn();
+    return this.#lastAuthorizer !== undefined && this.resolve().kind === "pending" ? this.learn() : undefined;
   }
 }

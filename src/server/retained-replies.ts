@@ -4,20 +4,21 @@
  * A reply is current while no commit touches its rows or indexes, its token resolves to the same permissions, and this
  * server would still serve the request itself. A change of leadership outdates all replies.
  */
+import { assert } from "../lib/assert.ts";
 import { normalizeSecret } from "../acl/access.ts";
 import { tokenExpirationMs } from "../acl/token-expiration.ts";
 import { findTokenBySecret } from "../state/acl/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Confirmation, Dependency, Guarantee } from "../wire/rpc/dependency.ts";
-import type { TokenCaller } from "./caller.ts";
+import { type TokenCaller, isSameResolution, type Resolution } from "./caller.ts";
 import type { RootContext } from "./context.ts";
 
 /** A read that this server has just served. */
 export interface ServedRead {
   readonly watch: WatchSet;
   readonly caller: TokenCaller;
-  /** The caller's `currentAclRevision` before the read. */
-  readonly aclRevision: unknown;
+  /** The caller's token before the read. */
+  readonly resolution: Resolution;
   /** Served by a ready leader. */
   readonly isLeading: boolean;
   /** Applies the request's consistency mode to the server's present state. */
@@ -47,15 +48,15 @@ export class RetainedReplies {
 
   /** Returns `undefined` while the checks of the caller's token are being recorded. */
   dependencyOf(read: ServedRead): Dependency | undefined {
-    const { watch, caller, aclRevision, freshness } = read;
+    const { watch, caller, resolution, freshness } = read;
     const { access, store } = this.#server;
-    if (aclRevision === undefined || watch.isEmpty || caller.isMetered) return undefined;
+    if (resolution.kind === "pending" || watch.isEmpty || caller.isMetered) return undefined;
     if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
     const generation = this.#generation;
     let isUnchanged = true;
     const watching = store.watches.watchFirst(watch, () => (isUnchanged = false));
     const confirm = (): Confirmation =>
-      isUnchanged && generation === this.#generation && caller.currentAclRevision() === aclRevision
+      isUnchanged && generation === this.#generation && isSameResolution(resolution, caller.resolve())
         ? freshness()
         : undefined;
     return {
@@ -74,7 +75,9 @@ export class RetainedReplies {
   }
 
   /** Watches the token too, because nobody resolves it meanwhile. */
-  #guarantee({ watch, caller }: ServedRead, revoke: () => void): Guarantee | undefined {
+  #guarantee({ watch, caller, isLeading }: ServedRead, revoke: () => void): Guarantee | undefined {
+    assert(isLeading, "only a ready leader guarantees a reply");
+    assert(!caller.isMetered, "a read that counts against a rate is not repeated");
     const { consensus, store } = this.#server;
     const validForMs = Math.min(consensus.status().leaseMs ?? 0, this.#tokenLifetimeMs(caller.secret));
     if (validForMs <= 0) return undefined;

@@ -6,6 +6,7 @@
  * without side effects are retried until `rpcHoldTimeoutMs`, then fail with `No cluster leader`. Source: protocol
  * reference, RPC section 5.
  */
+import { assert } from "../lib/assert.ts";
 import { clusterLevel } from "../wire/gossip/cluster-level.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../domain/errors/match.ts";
@@ -82,6 +83,7 @@ export class Server implements RpcService {
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
       const { name, grpc } = known.method;
+      assert(!this.#endpoints.has(name), "a method has one endpoint");
       this.#endpoints.set(name, known);
       if (grpc !== undefined) this.#paths.set(grpc, known.method);
       this.#services.add(name.slice(0, name.lastIndexOf(".")));
@@ -132,6 +134,7 @@ export class Server implements RpcService {
       return;
     }
     if (leadership !== this.#leadership) return;
+    assert(!this.#isReady, "a leader becomes ready once for each election or restore");
     this.#isReady = true;
     this.#isRestored = false;
     this.#wakeAll();
@@ -190,7 +193,7 @@ export class Server implements RpcService {
     const watch = new WatchSet("content and indexes");
     const caller = this.#callerOf(method, request, { signal, watch });
     using reading = this.#replies.follow(watch);
-    const aclRevision = caller.currentAclRevision();
+    const resolution = caller.resolve();
     const leader = this.#otherLeader()?.id;
     let forwarded: Dependency | undefined;
     const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
@@ -209,7 +212,7 @@ export class Server implements RpcService {
     const isLeading = this.#isReady;
     return {
       reply,
-      dependency: this.#replies.dependencyOf({ watch, caller, aclRevision, isLeading, freshness }),
+      dependency: this.#replies.dependencyOf({ watch, caller, resolution, isLeading, freshness }),
     };
   }
 
@@ -239,11 +242,11 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     const { request } = call;
-    const { namespace, isFollowUp } = call.method;
-    if (!caller.isKnown && endpoint.ignoresToken?.(request) !== true) await caller.learn();
+    if (caller.resolve().kind === "pending" && endpoint.ignoresToken?.(request) !== true)
+      await caller.learn();
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
-        return await this.#namespaces.handle({ endpoint, request, caller, isFollowUp }, namespace);
+        return await this.#handle(endpoint, call, caller);
       } catch (error) {
         // The request had no effect, so it can be retried at the next leader.
         const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
@@ -252,6 +255,23 @@ export class Server implements RpcService {
       }
     }
     return this.#callLeader(endpoint, call, caller);
+  }
+
+  #handle(
+    endpoint: Endpoint<unknown, unknown>,
+    { method, request }: ForwardedCall<unknown, unknown>,
+    caller: TokenCaller,
+  ): Promise<unknown> {
+    assert(method.name === endpoint.method.name, "a call runs at the endpoint of its method");
+    assert(caller.scope.namespace === "", "only the dispatcher binds a caller to a namespace");
+    assert(
+      endpoint.readsPeers === true || caller.scope.peerName === "",
+      "only an endpoint that reads peers gets a peer's scope",
+    );
+    return this.#namespaces.handle(
+      { endpoint, request, caller, isFollowUp: method.isFollowUp },
+      method.namespace,
+    );
   }
 
   #callerOf(
@@ -347,11 +367,10 @@ export class Server implements RpcService {
     caller: TokenCaller,
   ): Promise<unknown> {
     if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
-      const { namespace, isFollowUp } = call.method;
-      const handle = (): Promise<unknown> =>
-        this.#namespaces.handle({ endpoint, request: call.request, caller, isFollowUp }, namespace);
+      const handle = (): Promise<unknown> => this.#handle(endpoint, call, caller);
       return caller.refresh()?.then(handle) ?? handle();
     }
+    assert(call.method.kind !== "local", "a local method is never forwarded");
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
     refuseDroppedWrite(clusterLevel(this.#context), call);

@@ -4,6 +4,7 @@
  * Each permit has one 32-bit word: `[ generation | uses ]`. Revoking raises the generation. One compare-and-swap both
  * validates and counts a use, so no use follows the revocation and none goes uncounted.
  */
+import { assert } from "../assert.ts";
 import type { Clock } from "../clock.ts";
 
 const slotCount = 4_096;
@@ -63,12 +64,15 @@ export class RepeatPermits {
     const slot = this.#nextSlot;
     this.#nextSlot = (slot + 1) % slotCount;
     this.#open.get(slot)?.revoke();
+    assert(!this.#open.has(slot), "a slot has one open permit");
     const generation = Atomics.load(words, slot * wordsPerSlot) >>> useBits;
     const revoke = (): void => {
       if (this.#open.get(slot) !== permit) return;
       this.#open.delete(slot);
       const next = ((generation + 1) % generationCount) << useBits;
-      ended(Atomics.exchange(words, slot * wordsPerSlot, next) & usesMax);
+      const word = Atomics.exchange(words, slot * wordsPerSlot, next);
+      assert(word >>> useBits === generation, "only a revocation changes the generation of a permit");
+      ended(word & usesMax);
     };
     const permit = { slot, generation, revoke, openedMs: this.#clock.monotonicMs() };
     this.#open.set(slot, permit);

@@ -6,6 +6,7 @@
  * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more
  * entries than fit. Sizes are estimates of what an entry keeps alive.
  */
+import { assert } from "../assert.ts";
 import { SlicedResult } from "../async/sliced-work.ts";
 import type { Clock } from "../clock.ts";
 
@@ -196,6 +197,7 @@ export class Retention {
 
   /** Never evicts `entry` itself, which its readers are about to share. */
   #charge(entry: Entry, bytes: number): void {
+    assert(entry.at >= 0, "only a retained entry is charged");
     entry.bytes += bytes;
     this.#bytes += bytes;
     this.#evict(entry);
@@ -215,6 +217,7 @@ export class Retention {
   }
 
   #unlink(entry: Entry): void {
+    assert(this.#entries[entry.at] === entry, "an entry leaves the budget once");
     const last = this.#entries.pop() as Entry;
     if (last !== entry) this.#entries[(last.at = entry.at)] = last;
     entry.at = -1;

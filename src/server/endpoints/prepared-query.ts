@@ -205,7 +205,7 @@ async function callerOf(
 ): Promise<Caller> {
   if (Token === "" || access === undefined) return caller;
   const localDatacenter = new TokenCaller({ Token }, { access, signal: caller.signal, scope: caller.scope });
-  if (!localDatacenter.isKnown) await localDatacenter.learn();
+  if (localDatacenter.resolve().kind === "pending") await localDatacenter.learn();
   return localDatacenter;
 }
 

@@ -1,4 +1,5 @@
 /** Resolves the namespace of a request, and runs its endpoint there. */
+import { assert } from "../../lib/assert.ts";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { isStranger, strangerDenied } from "../../acl/authorizer.ts";
@@ -55,6 +56,7 @@ export class NamespaceDispatcher {
       this.#admit(call, caller.tokenNamespace);
       return handleAuthorized(this.#root, { ...call, endpoint: acrossNamespaces(endpoint) });
     }
+    assert(endpoint.method.tenancy === "namespace", "only a namespaced method enters a namespace");
     const tenant = this.#enter(call, namespace);
     return handleAuthorized(tenant.server, { endpoint, request, caller: tenant.caller });
   }
@@ -115,7 +117,7 @@ export class NamespaceDispatcher {
  * true if a read must see it empty. Throws `PermissionDeniedError` for a write from another team's namespace.
  */
 function screenStranger({ endpoint, caller }: TokenCall, namespace: string): boolean {
-  const authorizer = caller.knownAuthorizer;
+  const authorizer = caller.latestAuthorizer();
   if (authorizer === undefined || endpoint.servesStrangers === true || caller.scope.peerName !== "")
     return false;
   if (endpoint.method.kind !== "write")
