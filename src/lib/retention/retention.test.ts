@@ -71,3 +71,15 @@ test("two requests that share a slot are both admitted", () => {
     for (const hash of waiting) if (recurrence.admits(hash)) waiting.delete(hash);
   expect(waiting.size).toBe(0);
 });
+
+test("a cache that cannot evict takes no more than its share from the maps", () => {
+  const retention = new Retention(40_000);
+  const reservation = retention.reserve(3 / 4);
+  const map = retention.map<number, string>();
+  for (let key = 0; key < 5; key += 1) map.set(key, "");
+  const { bytes } = retention;
+  reservation.resize(50_000);
+  expect(map.size).toBe(5);
+  reservation.resize(0);
+  expect(retention.bytes).toBe(bytes);
+});

@@ -125,12 +125,15 @@ export class Retention {
 
   /** Lets a cache use up to `share` of the budget. An agent's shares add up to at most 1. */
   reserve(share: number): Reservation {
+    const bytesMax = Math.floor(this.#bytesMax * share);
     let reserved = 0;
     return {
-      bytesMax: this.#bytesMax * share,
+      bytesMax,
       resize: (bytes) => {
-        this.#bytes += bytes - reserved;
-        reserved = bytes;
+        // Entries that requests await can exceed the share. Charging those would leave the maps a single entry.
+        const charged = Math.min(bytes, bytesMax);
+        this.#bytes += charged - reserved;
+        reserved = charged;
         this.#evict(undefined);
       },
     };
