@@ -3,13 +3,17 @@ import { nameOfEntry, rowOfKind, type ConfigEntry } from "../structs/config/entr
 import { kindRows } from "../structs/config/kinds.ts";
 import type { Checks } from "./access.ts";
 
+const isUnnamed = (permission: string): boolean => permission.startsWith("mesh:");
+
+/** At most one check applies to an entry. Routes list them in this order. */
 function checksOf(level: "read" | "write"): Checks<ConfigEntry> {
   return [...new Set(Object.values(kindRows).map(({ permissions }) => permissions[level]))]
     .filter((permission) => permission !== "public" && permission !== "controller")
+    .toSorted((a, b) => Number(isUnnamed(a)) - Number(isUnnamed(b)))
     .map((permission) => ({
       permission,
       extent: "qualified",
-      on: (entry) => (permission.startsWith("mesh:") ? "" : nameOfEntry(entry)),
+      on: (entry) => (isUnnamed(permission) ? "" : nameOfEntry(entry)),
       when: ({ Kind }) => rowOfKind(Kind).permissions[level] === permission,
     }));
 }

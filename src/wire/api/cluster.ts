@@ -1,4 +1,5 @@
 /** Cluster endpoints: status, operator, gossip keyring, snapshots and coordinates. */
+import { internalKeyringOperation } from "../rpc/gossip-methods.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import {
   autopilotGetConfiguration,
@@ -46,7 +47,7 @@ import {
 import { UsageResponse } from "./responses.ts";
 import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
-import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
+import { parsedRpc, rpc, servedBy, servedWith } from "./rpc-operation.ts";
 import { RollbackVerdict } from "../structs/quorum.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
@@ -217,10 +218,9 @@ export const operatorApi = area(
 const relay = {
   "relay-factor": integerParameter("Also relays responses through this many other nodes, 0 to 5."),
 } as const;
-const keyChange = (summary: string): Operation & { readonly permissions: readonly ["keyring:write"] } => ({
+const keyChange = (kind: string, summary: string): Operation => ({
   summary,
-  permissions: ["keyring:write"],
-  tenancy: "cluster",
+  ...servedWith(internalKeyringOperation, { Operation: kind }),
   query: relay,
   body: KeyringBody,
   response: nothing,
@@ -233,14 +233,13 @@ export const keyringApi = area(
     "/v1/operator/keyring": {
       GET: {
         summary: "Lists the keys and the number of nodes that have each.",
-        permissions: ["keyring:read"],
-        tenancy: "cluster",
+        ...servedWith(internalKeyringOperation, { Operation: "list" }),
         query: { ...relay, "local-only": choice("If `true`, queries only the local datacenter.") },
         response: list(ptr(KeyringResponse)),
       },
-      POST: keyChange("Installs a key."),
-      PUT: keyChange("Makes an installed key the primary encryption key."),
-      DELETE: keyChange("Removes a key."),
+      POST: keyChange("install", "Installs a key."),
+      PUT: keyChange("use", "Makes an installed key the primary encryption key."),
+      DELETE: keyChange("remove", "Removes a key."),
     },
   },
 );

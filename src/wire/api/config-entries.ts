@@ -1,9 +1,19 @@
 /** Config entry endpoints. */
+import {
+  configEntryApply,
+  configEntryDelete,
+  configEntryGet,
+  configEntryList,
+} from "../rpc/config-entry-methods.ts";
 import { any, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { configStructs } from "../structs/config/entry.ts";
 import { area, integerParameter, type UnionContent } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
+import { servedBy } from "./rpc-operation.ts";
+
+/** Omits `mesh:read`, since an explanation of a request demands every listed permission, whatever the kind. */
+const commonReads = servedBy(configEntryGet).permissions.filter((one) => one !== "mesh:read");
 
 const isLatest = "Check-and-set: applies only if the entry's `ModifyIndex` equals this value";
 
@@ -22,8 +32,7 @@ export const configEntryApi = area(
       PUT: {
         summary:
           "Creates or replaces a config entry. Field names may be in snake case, such as `connect_timeout`.",
-        permissions: ["service:write", "intention:write", "mesh:write"],
-        tenancy: "namespace",
+        ...servedBy(configEntryApply),
         query: { ...datacenter, cas: integerParameter(`${isLatest}; 0 only creates.`) },
         body: entry("The config entry, including `Kind` and `Name`."),
         response: bool,
@@ -34,8 +43,8 @@ export const configEntryApi = area(
     "/v1/config/{kind}": {
       GET: {
         summary: "Lists the config entries of a kind.",
-        permissions: ["service:read", "intention:read"],
-        tenancy: "namespace",
+        ...servedBy(configEntryList),
+        permissions: commonReads,
         query: { ...reads, ...filter },
         response: { ...entry("A list of config entries."), isList: true },
       },
@@ -44,15 +53,14 @@ export const configEntryApi = area(
       GET: {
         summary:
           "Reads a config entry. The name is `mesh` for the kind `mesh`, and `global` for `proxy-defaults`.",
-        permissions: ["service:read", "intention:read"],
-        tenancy: "namespace",
+        ...servedBy(configEntryGet),
+        permissions: commonReads,
         query: { ...reads, ...filter },
         response: entry("The config entry."),
       },
       DELETE: {
         summary: "Deletes a config entry.",
-        permissions: ["service:write", "intention:write", "mesh:write"],
-        tenancy: "namespace",
+        ...servedBy(configEntryDelete),
         query: {
           ...datacenter,
           cas: integerParameter(

@@ -102,6 +102,13 @@ export function servedBy({ access, tenancy, isRetainable }: AnyMethod): MethodTr
   return { permissions: listedPermissions(access), tenancy, isRetainable: isRetainable === true };
 }
 
+/** Like `servedBy`, for an operation whose fixed request fields select among the method's required permissions. */
+export function servedWith<Q, R>(method: RpcMethod<Q, R>, fields: Partial<NoInfer<Q>>): MethodTraits {
+  const request = { ...method.request.zero, ...fields } as never;
+  const requires = (method.access.requires ?? []).filter(({ when }) => when?.(request) !== false);
+  return servedBy({ ...method, access: { ...method.access, requires } });
+}
+
 function bind<Bound>(method: AnyMethod, declaration: object, hasParser: boolean): Bound {
   return { ...servedBy(method), ...declaration, rpc: { ...declaration, method, hasParser } } as Bound;
 }
