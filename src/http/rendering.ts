@@ -36,7 +36,7 @@ export class Renderings {
   constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
     const slicer = clock && slicerOf(clock);
     this.retention = retention;
-    this.pieces = new ListPieces(retention, () => slicer?.next());
+    this.pieces = new ListPieces(retention, () => slicer?.next("renderings"));
     this.gzip = gzip;
     this.#clock = clock;
     this.#memos = retention.map();

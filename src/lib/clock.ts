@@ -15,10 +15,13 @@ export function wallMs(value: number): WallMs {
   return value as WallMs;
 }
 
+/** A kind of long work with a queue of its own, so that its backlog does not delay the other kinds. */
+export type SlicerQueue = "queries" | "computations" | "renderings" | "proxies";
+
 /** Schedules the steps of long work. See `async/time-slicer.ts`. */
 export interface Slicer {
-  /** Resolves when the next step may run. Steps run in order. */
-  next(): Promise<void>;
+  /** Resolves when the next step may run. The steps of one queue run in order. */
+  next(queue: SlicerQueue): Promise<void>;
 }
 
 /** The only source of time below the composition root. */

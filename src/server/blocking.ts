@@ -155,7 +155,7 @@ export async function waitForChange(
     };
   };
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  await slicerOf(clock).next();
+  await slicerOf(clock).next("queries");
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;

@@ -70,7 +70,7 @@ export class WatchedProxy implements Disposable {
     const delayMs = this.#state === undefined ? 0 : coalesceMs;
     this.#coalesceTimer ??= this.#clock.after(delayMs, () => {
       void slicerOf(this.#clock)
-        .next()
+        .next("proxies")
         .then(() => {
           this.#coalesceTimer = undefined;
           if (!this.#isOver) this.#evaluate();

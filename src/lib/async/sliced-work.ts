@@ -56,7 +56,7 @@ export class SlicedResult<T> {
   async #finish(): Promise<T> {
     const slicer = slicerOf(this.#clock);
     while (this.now === undefined) {
-      await slicer.next();
+      await slicer.next("computations");
       this.now = turn(this.#clock, this.#work);
     }
     for (const use of this.#listeners.splice(0)) use(this.now.value);

@@ -3,7 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { monotonicMs, type Clock } from "../clock.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { SlicedResult, type SlicedWork } from "./sliced-work.ts";
-import { TimeSlicer, withSlicer } from "./time-slicer.ts";
+import { slicerOf, TimeSlicer, withSlicer } from "./time-slicer.ts";
 
 /** Returns the sizes of the groups in which queries of the given cost pass. */
 async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
@@ -15,7 +15,7 @@ async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
   });
   const slicer = new TimeSlicer(clock);
   const all = Array.from({ length: queryCount }, (_, at) => at);
-  for (const one of all) void slicer.next().then(() => passed.push(one));
+  for (const one of all) void slicer.next("queries").then(() => passed.push(one));
   const sizes: number[] = [];
   for (let before = 0; timers.timerCount > 0; timers.advance(1)) {
     await setImmediate();
@@ -35,7 +35,8 @@ test.each([
   expect(await groupsOf(queryCount, costMs)).toEqual([...sizes]);
 });
 
-test("long computations share one slice", async () => {
+/** Simulates an event loop whose time passes only through work. */
+function eventLoop() {
   const timers = new ManualClock();
   let spentMs = 0;
   const clock = withSlicer({
@@ -43,13 +44,62 @@ test("long computations share one slice", async () => {
     wallMs: () => timers.wallMs(),
     after: (_delayMs, run) => timers.after(1, run),
   });
-  function* work(): SlicedWork<void> {
-    for (;;) yield void (spentMs += 1);
+  function* work(costMs = Infinity): SlicedWork<void> {
+    for (let count = 0; count < costMs; count += 1) yield void (spentMs += 1);
   }
+  async function runSlices(count: number): Promise<void> {
+    await setImmediate();
+    for (let at = 0; at < count; at += 1) {
+      timers.advance(1);
+      await setImmediate();
+    }
+  }
+  return { clock, work, runSlices };
+}
+
+test("long computations share one slice", async () => {
+  const { clock, work, runSlices } = eventLoop();
   for (let count = 0; count < 20; count += 1) void new SlicedResult(clock, work()).done();
   await setImmediate();
-  const beforeMs = spentMs;
-  timers.advance(1);
-  await setImmediate();
-  expect(spentMs - beforeMs).toBe(4);
+  const beforeMs = clock.monotonicMs();
+  await runSlices(1);
+  expect(clock.monotonicMs() - beforeMs).toBe(4);
+});
+
+test.each(["queries", "renderings", "proxies"] as const)(
+  "a backlog of %s and a computation alternate",
+  async (queue) => {
+    const { clock, work, runSlices } = eventLoop();
+    let passed = 0;
+    for (let count = 0; count < 5_000; count += 1)
+      void slicerOf(clock)
+        .next(queue)
+        .then(() => (passed += 1));
+    const passedMeanwhile = new SlicedResult(clock, work(20)).done().then(() => passed);
+    await runSlices(40);
+    expect(await passedMeanwhile).toBeWithin(1_000, 2_000);
+    expect(passed).toBe(5_000);
+  },
+);
+
+test("a step that throws fails only its own computation", async () => {
+  const { clock, work, runSlices } = eventLoop();
+  function* failing(): SlicedWork<void> {
+    yield* work(5);
+    throw new Error("failed");
+  }
+  const outcomes = Promise.allSettled(
+    [failing(), work(20)].map((one) => new SlicedResult(clock, one).done()),
+  );
+  await runSlices(10);
+  expect(await outcomes).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
+});
+
+test("a step that arrives while a later queue is served runs in the same slice", async () => {
+  const slicer = slicerOf(eventLoop().clock);
+  const steps = slicer
+    .next("queries")
+    .then(() => slicer.next("renderings"))
+    .then(() => slicer.next("queries"));
+  expect(await Promise.race([steps, setImmediate("delayed")])).toBeUndefined();
 });

@@ -3,8 +3,11 @@
  * compilations and proxy updates. They share one slice, so together they hold the event loop no longer than one does.
  *
  * One change may wake twenty thousand queries. Running them together would cost the server its leadership.
+ *
+ * The queues begin slices round-robin, and a queue that runs empty leaves the rest of its slice to the others. With one
+ * queue, each step of a join would wait behind all those queries, and the ones that await it would resume together.
  */
-import type { Clock, Slicer } from "../clock.ts";
+import type { Clock, Slicer, SlicerQueue } from "../clock.ts";
 
 /** One query of a large service takes as long as a thousand small ones, so a slice is limited in time. */
 const sliceMs = 4;
@@ -18,14 +21,17 @@ export class TimeSlicer implements Slicer {
   /** The steps released since the event loop last ran its timers. */
   #slice: { readonly endMs: number; count: number } | undefined;
   #isReleasing = false;
-  readonly #waiting = new Set<() => void>();
+  /** In order of priority. */
+  readonly #queues = new Map<SlicerQueue, Set<() => void>>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  next(): Promise<void> {
-    const turn = new Promise<void>((resolve) => void this.#waiting.add(resolve));
+  next(queue: SlicerQueue): Promise<void> {
+    const waiting = this.#queues.get(queue) ?? new Set();
+    this.#queues.set(queue, waiting);
+    const turn = new Promise<void>((resolve) => void waiting.add(resolve));
     if (!this.#isReleasing) void this.#release();
     return turn;
   }
@@ -33,12 +39,12 @@ export class TimeSlicer implements Slicer {
   async #release(): Promise<void> {
     const clock = this.#clock;
     this.#isReleasing = true;
-    for (const proceed of this.#waiting) {
+    for (const { queue, waiting, proceed } of this.#steps()) {
       const slice = (this.#slice ??= { endMs: clock.monotonicMs() + sliceMs, count: 0 });
-      if (slice.count === 0) clock.after(0, () => this.#endSlice());
+      if (slice.count === 0) clock.after(0, () => this.#endSlice(queue, waiting));
       if (slice.count >= stepsMax || (slice.count > 0 && clock.monotonicMs() >= slice.endMs)) break;
       slice.count += 1;
-      this.#waiting.delete(proceed);
+      waiting.delete(proceed);
       proceed();
       // Lets the step get ahead, so that the clock shows its cost before many more have started.
       for (let count = 0; count < headStartCount; count += 1) await Promise.resolve();
@@ -46,7 +52,17 @@ export class TimeSlicer implements Slicer {
     this.#isReleasing = false;
   }
 
-  #endSlice(): void {
+  /** Yields the steps queue by queue, including those that arrive meanwhile. The caller removes each one, or stops. */
+  *#steps(): Generator<{ queue: SlicerQueue; waiting: Set<() => void>; proceed: () => void }> {
+    while ([...this.#queues.values()].some(({ size }) => size > 0))
+      for (const [queue, waiting] of this.#queues)
+        for (const proceed of waiting) yield { queue, waiting, proceed };
+  }
+
+  /** Gives the lowest priority to the queue that began the slice. */
+  #endSlice(queue: SlicerQueue, waiting: Set<() => void>): void {
+    this.#queues.delete(queue);
+    this.#queues.set(queue, waiting);
     this.#slice = undefined;
     if (!this.#isReleasing) void this.#release();
   }
@@ -75,7 +91,7 @@ export async function mapChunks<T, U>(
   const slicer = slicerOf(clock);
   const results: U[] = [];
   for (let at = 0; at < rows.length; at += chunkRows) {
-    await slicer.next();
+    await slicer.next("queries");
     results.push(map(rows.slice(at, at + chunkRows)));
   }
   return results;

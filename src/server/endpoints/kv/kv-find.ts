@@ -21,7 +21,7 @@ export function kvFindEndpoints(): readonly AnyEndpoint[] {
     const { authorizer } = caller;
     const search = new KeySearch(caller.scope, request, { authorizer, limits: defaultSearchLimits });
     const slicer = slicerOf(clock);
-    while (!search.step() && caller.signal?.aborted !== true) await slicer.next();
+    while (!search.step() && caller.signal?.aborted !== true) await slicer.next("computations");
     return { ...search.found(), ...meta };
   }
 
