@@ -31,6 +31,7 @@ test("reports an unknown field, and a time without a reader", async () => {
 });
 
 test.each([
+  ["readerOf(AclToken);", "import * as wireName"],
   ["wireAcl.AclToken.make({});", "cannot evaluate"],
   ["pickOf(wireAcl.AclToken, fields);", "must be an object literal"],
   ["pickOf(wireAcl.AclToken, { ...fields });", 'expected "Name: value"'],

@@ -12,6 +12,7 @@ import type { Codec } from "../src/wire/schema/codec.ts";
 const structImport = /^import \* as (wire\w+) from "(.+)";$/gmu;
 const deriveImport = /^import \{[^}]*\} from "(.+\/json)\/derive\.ts";$/mu;
 const derivation = /\b(readerOf|pickOf)\(\s*(wire\w+)\.(\w+),?\s*/gu;
+const usage = 'Use `import * as wireName from "..."`, and pass `wireName.Struct` only to readerOf or pickOf';
 /** A comment, a string, or one character. */
 const token = /\/\*[^]*?\*\/|\/\/.*|"(?:[^"\\]|\\.)*"|[^]/gu;
 
@@ -67,7 +68,7 @@ export async function inlineReaders(
   const leftover = new RegExp(`\\b(?:${["readerOf", "pickOf", ...modules.keys()].join("|")})[.(]`, "u").exec(
     text,
   );
-  assert(leftover === null, `${path}: cannot evaluate ${leftover?.[0]} at build time`);
+  assert(leftover === null, `${path}: cannot evaluate ${leftover?.[0]} at build time. ${usage}`);
   return text;
 }
 

@@ -99,7 +99,7 @@ interface Vector {
 }
 
 describe("the protocol's methods", () => {
-  test("are registered, or named here", async () => {
+  test("are registered, or named here (add a new one to `ownMethods`)", async () => {
     const page = readFileSync(join(import.meta.dirname, "../../docs/internals/protocol/rpc.md"), "utf8");
     const table = [...page.matchAll(/^\| ([A-Za-z]+\.[A-Za-z]+) \| \S+ \| \S+ \|$/gm)].map(
       (match) => match[1] ?? "",

@@ -24,7 +24,7 @@ const bounds: Readonly<Record<Bound, string>> = {
   constant: "modes globalEntryChange appliedFeatures tally",
 };
 
-test("every table states its bound", () => {
+test("every table states its bound (add it to `bounds` in this file)", () => {
   const folder = join(import.meta.dirname, "../../src/state");
   const declaration = /^(?:export )?const (\w+)\b[^=;]*=\s+(?:new (?:\w*Table|Cell)\b|slot\()/gmu;
   const declared = readdirSync(folder, { recursive: true, encoding: "utf8" })

@@ -129,7 +129,7 @@ async function isAllowed({ method, path }: Entry, one: AccessCase, token: string
   return one.shows === undefined || reply.text.includes(one.shows);
 }
 
-test("exactly the routes that require permissions have a test case", () => {
+test("exactly the routes that require permissions have a case in test/support/access-cases.ts", () => {
   const named = guarded.map(({ method, path }) => `${method} ${path}`);
   expect(Object.keys(accessCases).sort()).toEqual(named.sort());
 });

@@ -176,14 +176,16 @@ function probeOf(entry: Entry, path: string): Probe {
 }
 
 function targetsOf({ path, operation }: Entry, { at, always = "", filter, queries = [] }: Sample): string[] {
-  if (at === undefined && path.includes("{")) throw new Error(`${path} needs a sample of its path`);
+  if (at === undefined && path.includes("{"))
+    throw new Error(`${path} needs a sample of its path in test/wake-ups/probes.ts`);
   const filtered = filter === undefined ? queries : [...queries, `filter=${encodeURIComponent(filter)}`];
   const given = new URLSearchParams([always, ...filtered].join("&"));
   const shared = Object.keys(operation.query ?? {})
     .filter((name) => !neutral.has(name) && !given.has(name))
     .flatMap((name) => {
       const found = sharedQueries[name];
-      if (found === undefined) throw new Error(`${path} needs a sample of ?${name}`);
+      if (found === undefined)
+        throw new Error(`${path} needs a sample of ?${name} in test/wake-ups/probes.ts`);
       return found;
     });
   const plain = given.has("node-meta") ? ["", "node-meta=env:prod"] : [""];

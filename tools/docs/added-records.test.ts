@@ -18,3 +18,10 @@ test("the added record types are those that the tables declare", () => {
   if (process.env["UPDATE_DOCS"] === "1") writeFileSync(path, text);
   expect(readFileSync(path, "utf8")).toBe(text);
 });
+
+test("added record types are from 44 to 63, between those of Consul and of Consul Enterprise", () => {
+  const outside = storedTables.flatMap(({ spec: { name, added, record } }) =>
+    added && record && (record.type < 44 || record.type > 63) ? `${name}: ${record.type}` : [],
+  );
+  expect(outside).toEqual([]);
+});

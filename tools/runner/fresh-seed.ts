@@ -46,8 +46,9 @@ async function runLane(name: string, waiting: string[]): Promise<void> {
       console.log(`to repeat this failure, run: TEST_SEED=${seed} npm test -- ${path}`);
     }
   }
+  const advice = passed + failed === 0 ? "; none finished in time, so raise --seconds" : "";
   console.log(
-    `fresh seed ${seed}, ${name}: ran ${passed + failed} of ${total} files, ${failed} with a failure`,
+    `fresh seed ${seed}, ${name}: ran ${passed + failed} of ${total} files, ${failed} with a failure${advice}`,
   );
 }
 

@@ -34,7 +34,7 @@ export function conclude(outcomes: readonly GroupOutcome[]): number {
   const failures = outcomes.filter(({ failed }) => failed > 0);
   if (failures.length > 0) console.log("\n── failures");
   for (const { name, output } of failures) {
-    const lines = output.match(/^(?:error:|\(fail\)|.*fatal error).{0,300}/gmu) ?? [];
+    const lines = output.match(/^(?:error:|\w*Error:|\(fail\)|.*fatal error).{0,300}/gmu) ?? [];
     console.log([name, ...[...new Set(lines)].slice(0, 10)].join("\n  "));
   }
   const reasons = outcomes.flatMap(({ output }) => output.match(/^skipped: .*$/gmu) ?? []);
