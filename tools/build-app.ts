@@ -77,13 +77,18 @@ export async function buildApp({ root, entry, folder, mayLackUi = false, ui }: A
   return join(folder, name);
 }
 
-/** Reports whether the current build began after the last change of a source or a build tool. */
-export function isAppCurrent({ root, folder }: Pick<AppOptions, "root" | "folder">): boolean {
+/** Reports whether the current build began after the last change of a source, a build tool or one of `others`. */
+export function isAppCurrent(
+  { root, folder }: Pick<AppOptions, "root" | "folder">,
+  others: readonly string[] = [],
+): boolean {
   const begun = statSync(join(folder, currentBuild(folder) ?? "", "begun"), { throwIfNoEntry: false });
   const files = [...filesBelow(root, "src"), ...filesBelow(root, "tools")];
   // A deletion changes only the folder.
-  const inputs = ["package.json", "package-lock.json", ...files, ...new Set(files.map(dirname))];
-  return begun !== undefined && inputs.every((path) => statSync(join(root, path)).mtimeMs <= begun.mtimeMs);
+  const inputs = ["package.json", "package-lock.json", ...others, ...files, ...new Set(files.map(dirname))];
+  const changedMs = (path: string): number =>
+    statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return begun !== undefined && inputs.every((path) => changedMs(path) <= begun.mtimeMs);
 }
 
 const minify = { syntax: true, whitespace: true, identifiers: false } as const;
@@ -185,10 +190,10 @@ if (import.meta.main) {
   // Written later, the generated file would make this build look stale.
   writeClientTypes();
   const root = join(import.meta.dirname, "..");
-  await buildApp({
-    root,
-    entry: join(root, "src/main.ts"),
-    folder: join(root, "dist/app"),
-    mayLackUi: process.argv.includes("--may-lack-ui"),
-  });
+  const app = { root, entry: join(root, "src/main.ts"), folder: join(root, "dist/app") };
+  // npm runs `prepare` after `prepack`, and twice when it installs from git.
+  const isRepeated =
+    process.argv.includes("--if-stale") &&
+    isAppCurrent(app, ["node_modules", "node_modules/.package-lock.json"]);
+  if (!isRepeated) await buildApp({ ...app, mayLackUi: process.argv.includes("--may-lack-ui") });
 }
