@@ -4,6 +4,7 @@
  */
 import { test } from "bun:test";
 import { spawnSync } from "node:child_process";
+import { quickGoEnv, quickGoFlags } from "../../tools/packages/go-build.ts";
 
 const inCi = !["", "0", "false"].includes(process.env["CI"] ?? "");
 
@@ -35,10 +36,10 @@ export function haveGoProgram(
   what: string,
   build: { readonly cwd: string; readonly program: string; readonly argv: readonly string[] },
 ): boolean {
-  // Stripping debug information halves the link time.
-  const argv = ["build", "-ldflags=-s -w", "-o", build.program, ...build.argv];
+  const argv = ["build", ...quickGoFlags, "-o", build.program, ...build.argv];
   const { error, status, stderr } = spawnSync("go", argv, {
     cwd: build.cwd,
+    env: { ...process.env, ...quickGoEnv },
     encoding: "utf8",
     timeout: 240_000,
   });

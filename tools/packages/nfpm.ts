@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { quickGoEnv, quickGoFlags } from "./go-build.ts";
 
 const version = "2.48.0";
 
@@ -30,9 +31,9 @@ export function findNfpm(cacheFolder: string): string {
   const cached = join(folder, "nfpm");
   if (existsSync(cached)) return cached;
   mkdirSync(folder, { recursive: true });
-  const argv = ["install", `github.com/goreleaser/nfpm/v2/cmd/nfpm@v${version}`];
+  const argv = ["install", ...quickGoFlags, `github.com/goreleaser/nfpm/v2/cmd/nfpm@v${version}`];
   const { error, status, stderr } = spawnSync("go", argv, {
-    env: { ...process.env, GOBIN: folder },
+    env: { ...process.env, ...quickGoEnv, GOBIN: folder },
     encoding: "utf8",
   });
   if (error !== undefined) throw new Error("packages need nfpm, or Go to build it");
