@@ -159,6 +159,8 @@ test(
     symlinkSync(join(root, "node_modules"), join(builds, "node_modules"));
     writeFileSync(join(user, "package.json"), "{}");
     run(repository, "git", "init");
+    run(repository, "git", "config", "core.compression", "0");
+    run(repository, "git", "config", "pack.window", "0");
     run(repository, "git", "add", ".");
     run(
       repository,

@@ -2,7 +2,9 @@
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
 
-async function bundled(entry: string): Promise<string> {
+/** Returns the value of `threadProgram` in a build. */
+export async function bundledThreadProgram(): Promise<{ source: string; isCode: true }> {
+  const entry = join(import.meta.dirname, "../src/runtime/http/threads/entry.ts");
   const { outputs } = await Bun.build({
     entrypoints: [entry],
     target: "node",
@@ -12,13 +14,12 @@ async function bundled(entry: string): Promise<string> {
   });
   const [output] = outputs;
   if (output === undefined) throw new Error(`the bundler wrote nothing for ${entry}`);
-  return output.text();
+  return { source: await output.text(), isCode: true };
 }
 
 /** Bundles the program first: a build inside a plugin's callback never finishes. */
 export async function threadPlugin(): Promise<BunPlugin> {
-  const source = await bundled(join(import.meta.dirname, "../src/runtime/http/threads/entry.ts"));
-  const contents = `export const threadProgram = ${JSON.stringify({ source, isCode: true })};`;
+  const contents = `export const threadProgram = ${JSON.stringify(await bundledThreadProgram())};`;
   return {
     name: "threads",
     setup(build) {

@@ -41,6 +41,7 @@ export class SystemRoot implements Disposable {
   readonly folder: string = mkdtempSync(join(tmpdir(), "proconsul-root-"));
 
   readonly #launcher: readonly string[];
+  readonly #copiedLibraries = new Set<string>();
 
   /** An empty `programs` gives a chroot without a shell. `launcher` prefixes each command, to enter namespaces. */
   constructor(programs: readonly string[] = basePrograms, launcher: readonly string[] = []) {
@@ -109,8 +110,11 @@ export class SystemRoot implements Disposable {
     const listed = execFileSync("ldd", [path], { encoding: "utf8" });
     const found = Array.from(listed.matchAll(/\/\S+/gu), ([library]) => library);
     const libc = found.find((library) => library.endsWith("/libc.so.6"));
-    for (const library of found) this.#copy(library);
-    if (libc !== undefined) for (const name of libraries) this.#copy(join(dirname(libc), name));
+    if (libc !== undefined) found.push(...libraries.map((name) => join(dirname(libc), name)));
+    for (const library of found) {
+      if (!this.#copiedLibraries.has(library)) this.#copy(library);
+      this.#copiedLibraries.add(library);
+    }
   }
 
   #copy(path: string, to: string = path): void {

@@ -62,6 +62,8 @@ const repeatedValues: Readonly<Record<string, (at: number) => string>> = {
   "node-meta": (at) => `k${at}:v`,
   topic: (at) => `kv:own/${at}`,
 };
+/** By the name of a repeated parameter, which many routes share. */
+const longestQueries = new Map<string, string>();
 
 function queriesOf(
   name: string,
@@ -75,8 +77,10 @@ function queriesOf(
   }
   if (parameter.isRepeated === true) {
     const value = repeatedValues[name] ?? ((at) => `v${at}`);
+    const longest = longestQueries.get(name) ?? repeated(headBytes, (at) => `${name}=${value(at)}`, "&");
+    longestQueries.set(name, longest);
     return {
-      repeated: repeated(headBytes, (at) => `${name}=${value(at)}`, "&"),
+      repeated: longest,
       "repeated alike": `${name}=${value(0)}&`.repeat(1_000),
       "repeated 1,000 times": Array.from({ length: 1_000 }, (_, at) => `${name}=${value(at)}`).join("&"),
       "repeated 200 times": Array.from({ length: 200 }, (_, at) => `${name}=${value(at)}`).join("&"),

@@ -29,6 +29,14 @@ function saved(name: string, text: string): string {
   return join(scratch, name);
 }
 
+/** The validator's command line, with caches: it would parse its files again for each manifest and version. */
+const validatorScript = `
+import functools, sys
+from kubernetes_validate import utils, __main__ as cli
+for name in ["all_versions", "schema_contents", "resources_from_file"]:
+    setattr(utils, name, functools.cache(getattr(utils, name)))
+sys.exit(cli.main())`;
+
 /** Runs kubernetes-validate, which pip installs once. Returns its warnings; rejects if a manifest is invalid. */
 async function validate(text: string): Promise<string> {
   const folder = join(toolCache, `kubernetes-validate-${validatorVersion}`);
@@ -43,8 +51,8 @@ async function validate(text: string): Promise<string> {
     "env",
     `PYTHONPATH=${folder}`,
     "python3",
-    "-m",
-    "kubernetes_validate",
+    "-c",
+    validatorScript,
     ...flags,
     saved("all.yaml", text),
   );

@@ -15,6 +15,9 @@ export type DamageKind = (typeof damageKinds)[number];
 const blockBytes = 4_096;
 /** Headers are a small part of a block, and where damage does the most harm. */
 const headerBytes = 64;
+const zeroBlock = Buffer.alloc(blockBytes);
+
+const isZero = (block: Uint8Array): boolean => zeroBlock.subarray(0, block.length).equals(block);
 
 /** Damages a file in place, mostly where it has data. Returns a description. */
 export function damageFile(path: string, kind: DamageKind, rng: Rng): string {
@@ -24,7 +27,7 @@ export function damageFile(path: string, kind: DamageKind, rng: Rng): string {
     { length: Math.ceil(bytes.length / blockBytes) },
     (_, block) => block * blockBytes,
   );
-  const used = starts.filter((at) => blockAt(at).some((byte) => byte !== 0));
+  const used = starts.filter((at) => !isZero(blockAt(at)));
   const pick = (): number => used[rng.below(used.length)] ?? 0;
   const start = pick();
   const { length } = blockAt(start);

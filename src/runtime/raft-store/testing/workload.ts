@@ -1,5 +1,5 @@
 /** A seeded workload for the real log store. It injects no damage, so any report of damage is a false alarm. */
-import { rmSync, statfsSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { appendFileSync, rmSync, statfsSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { assert, must } from "../../../lib/assert.ts";
 import { silentLog } from "../../../lib/log.ts";
@@ -181,11 +181,13 @@ class Workload {
 
   /** Leaves a few pages free, or many. */
   #fillDisk(): void {
-    rmSync(this.#filler, { force: true });
     const { bavail, bsize } = statfsSync(this.#path);
     const leftBytes = pageBytes * this.#rng.below(2 ** this.#rng.below(11));
+    const fillerBytes = statSync(this.#filler, { throwIfNoEntry: false })?.size ?? 0;
+    const addedBytes = Math.max(-fillerBytes, bavail * bsize - leftBytes);
     try {
-      writeFileSync(this.#filler, new Uint8Array(Math.max(0, bavail * bsize - leftBytes)));
+      if (addedBytes < 0) truncateSync(this.#filler, fillerBytes + addedBytes);
+      else appendFileSync(this.#filler, new Uint8Array(addedBytes));
     } catch (error) {
       // A checkpoint has taken the space meanwhile.
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
