@@ -39,12 +39,14 @@ interface Pair {
 }
 
 const hash = /("Hash": ?)"?[^",]*"?/gu;
+/** Consul refuses to list a kind of a later version, so it holds no such entry. */
+const unknownKind = /^invalid config entry kind: .*/u;
 const held = ["/v1/connect/intentions?stale", ...configKinds.map((kind) => `/v1/config/${kind}?stale`)];
 
 async function stateOf(server: MixedServer): Promise<string> {
   const responses = await Promise.all(held.map((path) => server.send("GET", path)));
   // The two implementations compute different hashes.
-  return responses.map(({ text }) => text.replaceAll(hash, "$1")).join("\n");
+  return responses.map(({ text }) => text.replace(unknownKind, "[]").replaceAll(hash, "$1")).join("\n");
 }
 
 /** Waits until the follower's state equals the leader's. */
