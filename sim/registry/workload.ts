@@ -158,7 +158,8 @@ function registration(
       [`service ${id}`]: version,
       [`check service:${id}`]: `${version} of ${id}`,
       ...(hasSidecar ? { [`service ${id}-sidecar-proxy`]: version } : {}),
-      ...(replaces ? withoutOtherChecks(id) : {}),
+      // Maintenance mode stays.
+      ...(replaces ? { [`check extra:${id}`]: absent } : {}),
     },
     mayWrite: replaces ? { [`check ${roamingId}`]: absent } : {},
   };
