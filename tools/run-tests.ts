@@ -127,11 +127,11 @@ async function runAll(
   return outcomes;
 }
 
-/** Returns a function that reports the idle CPU fraction since its previous call. Low-priority work counts as idle. */
+/** Returns a function that reports the idle CPU fraction since its previous call. */
 function idleMeter(): () => number {
   const read = (): { readonly idle: number; readonly all: number } => {
     const times = cpus().map((one) => one.times);
-    const idle = times.reduce((total, one) => total + one.idle + one.nice, 0);
+    const idle = times.reduce((total, one) => total + one.idle, 0);
     const all = times.reduce((total, one) => total + one.user + one.nice + one.sys + one.idle + one.irq, 0);
     return { idle, all };
   };
