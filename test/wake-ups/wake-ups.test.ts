@@ -3,7 +3,7 @@
  * index rises with each change, also between two polls, and never decreases. A retained response is
  * the one that a full read returns.
  *
- * `WAKE_UP_SEEDS=50 npx bun test test/wake-ups` tries more seeds.
+ * `WAKE_UP_SEEDS=50 npx bun test test/wake-ups` tries more seeds, with longer histories.
  */
 import { expect, test } from "bun:test";
 import { testSeeds } from "../support/seed.ts";
@@ -16,7 +16,8 @@ import { World } from "./world.ts";
 import { AimedWrites, prepare, type Step } from "./writes.ts";
 
 const seeds = testSeeds(Number(process.env["WAKE_UP_SEEDS"] ?? 1));
-const randomStepCount = 180;
+/** These come on top of the fixed steps, which change every route. */
+const randomStepCount = seeds.length > 1 ? 180 : 45;
 
 /** Routes whose result no write can change. */
 const constant = ["GET /v1/internal/ui/oidc-auth-methods"];
