@@ -68,9 +68,7 @@ function requestWith(body: unknown): RoutedRequest {
   // Only the body and its namespace are read here.
   return {
     tenancy: "namespace",
-    setNamespace(namespace: string) {
-      Object.assign(this, { namespace });
-    },
+    in: (namespace: string) => ({ namespace }),
     body: () => Promise.resolve(bytes),
   } as unknown as RoutedRequest;
 }
@@ -89,8 +87,10 @@ test("a service means the same in files and in both spellings over HTTP", async 
   const [service] = fromFile({ services: [written] }).services;
   const fromFiles = ServiceDefinition.fromJson(JSON.parse(JSON.stringify(service)), "");
   const spoken = { ...(sample(ServiceDefinition, inJson) as object), Kind: kind.kind };
-  for (const request of [requestWith(spoken), requestWith(written)])
-    expect<unknown>({ ...(await serviceBody(request)), Namespace: request.namespace }).toEqual(fromFiles);
+  for (const body of [spoken, written]) {
+    const { request, value } = await serviceBody(requestWith(body));
+    expect<unknown>({ ...value, Namespace: request.namespace }).toEqual(fromFiles);
+  }
 });
 
 test("a check means the same in files and in both spellings over HTTP", async () => {
@@ -98,8 +98,8 @@ test("a check means the same in files and in both spellings over HTTP", async ()
   const [check] = fromFile({ checks: [written] }).checks;
   const type = CheckType.fromJson(JSON.parse(JSON.stringify(check)), "");
   const expected = { type, serviceId: "x" };
-  expect(await checkBody(requestWith(sample(CheckDefinition, inJson)))).toEqual(expected);
-  expect(await checkBody(requestWith(written))).toEqual(expected);
+  expect((await checkBody(requestWith(sample(CheckDefinition, inJson)))).value).toEqual(expected);
+  expect((await checkBody(requestWith(written))).value).toEqual(expected);
 });
 
 /** Returns the names of the fields present in `json`, including nested ones. */
@@ -157,6 +157,6 @@ test.each([
   const { tree } = decodeSettings(fileSchema, { services: [definition] });
   buildDefinitions({ settings: new Settings(tree), problems, network: testHost().network });
   expect(() => problems.throwIfAny()).toThrow(problem);
-  const service = await serviceBody(requestWith(definition));
+  const service = (await serviceBody(requestWith(definition))).value;
   expect(() => parseServiceRequest(service, "")).toThrow(problem);
 });

@@ -11,7 +11,7 @@ import { displayText } from "../lib/bytes/byte-string.ts";
 import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
-import { withIdempotentRemovals } from "./namespaces/tenancy.ts";
+import { admitTenancy, withIdempotentRemovals } from "./namespaces/tenancy.ts";
 import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -152,6 +152,8 @@ interface SetUp {
 interface Target {
   readonly route: Route;
   readonly recording: Recording | undefined;
+  /** Overrides the namespace of the query and the header. */
+  readonly namespace?: string;
 }
 
 /** Returns a function that adds headers to a response, overriding the handler's. */
@@ -222,12 +224,9 @@ function targetsExistingResource({ method, path }: HttpRequest): boolean {
   return method === "PUT" && !namingPrefixes.some((prefix) => path.startsWith(prefix));
 }
 
-function dispatch(
-  request: HttpRequest,
-  target: Target,
-  { options, checkWrite, log, contexts }: SetUp,
-): Promise<HttpResponse> | HttpResponse {
-  const { route, recording } = target;
+function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<HttpResponse> | HttpResponse {
+  const { options, checkWrite, log } = setUp;
+  const { route } = target;
   const { path, method } = request;
   const problem = malformedQuery.exec(request.search);
   if (problem !== null) {
@@ -238,8 +237,8 @@ function dispatch(
     throw new HttpError(403, "Endpoint is blocked by agent configuration");
   if (route.methods.length > 0 && !route.methods.includes(method)) return otherMethod(method, route);
   checkWrite(request);
-  const routed = new Routed(request, target, options);
-  return route.handle(routed, contexts.build(routed, route, recording));
+  const routed = new Routed(request, target, setUp);
+  return route.handle(routed, routed.context);
 }
 
 function findRoute({ exact, prefixes }: RouteTable, path: string): Route | undefined {
@@ -249,33 +248,33 @@ function findRoute({ exact, prefixes }: RouteTable, path: string): Route | undef
 /** The request as a route sees it. A class with lazy getters, so hot paths pay only for what they read. */
 class Routed implements RoutedRequest {
   readonly #request: HttpRequest;
-  readonly #options: AppOptions;
-  readonly #recording: Recording | undefined;
+  readonly #target: Target;
+  readonly #setUp: SetUp;
   readonly rest: string;
   readonly tenancy: Tenancy;
-  #namespace = "";
+  readonly namespace: string;
+  readonly context: HttpContext;
   #query: QueryParams | undefined;
 
-  readonly #admitBody: Route["admitBody"];
-  constructor(request: HttpRequest, { route, recording }: Target, options: AppOptions) {
-    this.tenancy = route.tenancy ?? "default-only";
-    this.#recording = recording;
-    this.#admitBody = route.admitBody;
+  /** Throws `HttpError` 400 if the route refuses the request's namespace or partition. */
+  constructor(request: HttpRequest, target: Target, setUp: SetUp) {
+    const { route, recording } = target;
     this.#request = request;
-    this.#options = options;
+    this.#target = target;
+    this.#setUp = setUp;
+    this.tenancy = route.tenancy ?? "default-only";
     this.rest = request.path.slice(route.pattern.length);
-  }
-  get namespace(): string {
-    return this.#namespace;
+    this.namespace = target.namespace ?? admitTenancy(this, route);
+    if (this.namespace !== "" || target.namespace !== undefined) request.namespace = this.namespace;
+    this.context = setUp.contexts.build(this, route, recording);
   }
 
   auditNamespaces(names: readonly string[]): void {
     this.#request.namespace = names.join(",");
   }
 
-  setNamespace(name: string): void {
-    this.#namespace = name;
-    this.#request.namespace = name;
+  in(namespace: string): RoutedRequest {
+    return new Routed(this.#request, { ...this.#target, namespace }, this.#setUp);
   }
 
   get method(): string {
@@ -298,20 +297,22 @@ class Routed implements RoutedRequest {
     return (this.#query ??= search === "" ? QueryParams.none : new QueryParams(search));
   }
   get isPretty(): boolean {
-    return this.#options.alwaysPretty === true || this.query.has("pretty");
+    return this.#setUp.options.alwaysPretty === true || this.query.has("pretty");
   }
   get agentToken(): string {
-    return this.#options.context.agentToken?.() ?? "";
+    return this.#setUp.options.context.agentToken?.() ?? "";
   }
   header(name: string): string | undefined {
     const value = this.#request.header(name);
-    this.#recording?.vary.set(name, value);
+    this.#target.recording?.vary.set(name, value);
     return value;
   }
-  body(bytesMax: number = this.#options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
+  body(bytesMax: number = this.#setUp.options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
     const reading = this.#request.body(bytesMax);
-    const admit = this.#admitBody;
-    return admit === undefined ? reading : reading.then((body) => admit(this, body, this.#options.context));
+    const admit = this.#target.route.admitBody;
+    return admit === undefined
+      ? reading
+      : reading.then((body) => admit(this, body, this.#setUp.options.context));
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Builds the context of a request, once, before its route runs.
+ * Builds the context of a request, once. Neither changes: a body that names a namespace yields a new request.
  *
  * An RPC or a cached read of the handler is first addressed to the request's namespace, and then recorded.
  */
@@ -10,7 +10,7 @@ import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespace
 import { DefaultNamer } from "../wire/schema/namespaced.ts";
 import { tokenOf } from "./read-params.ts";
 import type { Route, RoutedRequest, HttpContext, HttpCache } from "./types.ts";
-import { admitTenancy, namesDefault } from "./namespaces/tenancy.ts";
+import { namesDefault } from "./namespaces/tenancy.ts";
 import type { RecordedReads } from "../wire/rpc/retained.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -35,18 +35,23 @@ export class RequestContexts {
     this.#shared = shared;
   }
 
-  /** Throws `HttpError` 400 if the route refuses the request's namespace or partition. */
   build(request: RoutedRequest, route: Route, recording: Recording | undefined): HttpContext {
     const shared = this.#shared;
     const recorded = recording === undefined ? shared : recordingSources(shared, recording);
-    const sources = admitTenancy(request, route)
+    const sources = mayLeaveDefault(request, route)
       ? addressedSources(recorded, request, this.#namer)
       : recorded;
     return sources === shared ? shared : { ...shared, ...sources };
   }
 }
 
-/** Reads the request's namespace at each call, because its body is not yet parsed. */
+function mayLeaveDefault(request: RoutedRequest, { pattern }: Route): boolean {
+  if (request.tenancy === "cluster" || request.tenancy === "default-only") return false;
+  // The handler of a JSON body may address its RPCs itself, and they still count as one request.
+  const mayHaveJsonBody = request.method !== "GET" && pattern !== "/v1/kv/";
+  return request.namespace !== "" || mayHaveJsonBody || tokenOf(request) !== "";
+}
+
 function addressedSources(
   { rpc, cache, metrics }: Sources,
   request: RoutedRequest,

@@ -14,23 +14,30 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 import { listResponse, type SharedList } from "./list-response.ts";
 import { cursorOf } from "./paging.ts";
 import { assert } from "../lib/assert.ts";
+import { Addressed } from "./namespaces/tenancy.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
-export type Parser<Parsed> = (request: RoutedRequest, context: HttpContext) => Promise<Parsed> | Parsed;
+export type Parser<Parsed> = (
+  request: RoutedRequest,
+  context: HttpContext,
+) => Promise<Parsed | Addressed<Parsed>> | Parsed | Addressed<Parsed>;
 
 export function rpcHandler(entry: Entry, rpc: RpcBinding, parser?: Parser<Fields>): Route["handle"] {
   const parse = parser ?? declaredFields(entry, rpc);
   const selectors = Object.values(entry.operation.query ?? {}).flatMap((one) => listSelectors.get(one) ?? []);
   let hasCommonFields: boolean | undefined;
-  return async (request, context) => {
+  return async (received) => {
     const args = { ...rpc.method.request.zero };
-    const common = commonFields(entry, request, context);
+    const common = commonFields(entry, received, received.context);
     // One copy is much faster than a store for each field.
     hasCommonFields ??= Object.keys(common).every((name) => name in args);
     if (hasCommonFields) Object.assign(args, common);
     else for (const name in common) if (name in args) args[name] = common[name];
-    for (const select of selectors) Object.assign(args, select(request, context));
-    Object.assign(args, await parse(request, context));
+    for (const select of selectors) Object.assign(args, select(received, received.context));
+    const parsed = await parse(received, received.context);
+    Object.assign(args, parsed instanceof Addressed ? parsed.value : parsed);
+    const request = parsed instanceof Addressed ? parsed.request : received;
+    const { context } = request;
     const result = await send(request, context, { rpc, args }).catch((error: unknown) => {
       throw httpErrorOf(rpc, error);
     });

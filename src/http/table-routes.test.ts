@@ -146,7 +146,8 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
       isPretty: false,
       namespace: "",
       tenancy: "namespace",
-      setNamespace: () => undefined,
+      context,
+      in: (namespace) => ({ ...request, namespace }),
       auditNamespaces: () => undefined,
       agentToken: "",
     };

@@ -221,8 +221,10 @@ export interface RoutedRequest extends HttpRequest {
   /** The namespace that the request names, in lower case; "" for none. May be `*`. */
   readonly namespace: string;
   readonly tenancy: Tenancy;
-  /** Replaces the namespace before the first RPC, since a body can name it too. `selectNamespace` validates it. */
-  setNamespace(name: string): void;
+  /** Addresses RPCs and cached reads to `namespace`. Handlers also receive it as their second argument. */
+  readonly context: HttpContext;
+  /** Returns this request in another namespace, which the audit log records. `selectNamespace` validates the name. */
+  in(namespace: string): RoutedRequest;
   /** Gives the audit log the namespaces of a request that spans several. */
   auditNamespaces(names: readonly string[]): void;
 }

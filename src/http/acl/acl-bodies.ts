@@ -4,13 +4,17 @@ import type { Codec, JsonValue } from "../../wire/schema/codec.ts";
 import { isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { assertKnownFields, fieldsOf } from "../known-fields.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 
 /** Throws `HttpError` 400, with `failed` as the message prefix. */
-export async function parseAclBody<T>(request: RoutedRequest, codec: Codec<T>, failed: string): Promise<T> {
+export async function parseAclBody<T>(
+  request: RoutedRequest,
+  codec: Codec<T>,
+  failed: string,
+): Promise<Addressed<T>> {
   return decodeAclBody({ request, body: await request.body() }, codec, failed);
 }
 
@@ -19,12 +23,12 @@ export async function parseAclObject<T extends { readonly ID: string }>(
   request: RoutedRequest,
   codec: Codec<T>,
   what: string,
-): Promise<T> {
+): Promise<Addressed<T>> {
   const given = await parseAclBody(request, codec, `${what} decoding failed`);
   const ID = pathSuffix(request);
-  if (given.ID !== "" && given.ID !== ID)
+  if (given.value.ID !== "" && given.value.ID !== ID)
     throw new HttpError(400, `${what} ID in URL and payload do not match`);
-  return { ...given, ID };
+  return given.map((value) => ({ ...value, ID }));
 }
 
 /** Like `parseAclBody`, for a body that was already read. */
@@ -32,15 +36,16 @@ export function decodeAclBody<T>(
   { request, body }: { readonly request: RoutedRequest; readonly body: Uint8Array },
   codec: Codec<T>,
   failed: string,
-): T {
+): Addressed<T> {
   try {
     const parsed = withoutHash(parseJson(body));
     // Each item of a list names its own namespace.
-    const json = isJsonArray(parsed) ? parsed : takeNamespace(request, parsed);
+    const given = isJsonArray(parsed) ? new Addressed(request, parsed) : takeNamespace(request, parsed);
+    const json = given.value;
     const value = json === null ? codec.zero : fromJsonValue(codec, json);
     const known = fieldsOf(codec);
     if (known !== undefined) assertKnownFields(json, known);
-    return value;
+    return new Addressed(given.request, value);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
 

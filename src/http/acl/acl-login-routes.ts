@@ -10,14 +10,15 @@ import { parseAclBody, parseAclObject } from "./acl-bodies.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type Route, type RoutedRequest } from "../types.ts";
+import type { Addressed } from "../namespaces/tenancy.ts";
 
 const undecoded = "Failed to decode request body";
 
 /** Login needs no token, so one that the client sends anyway is ignored. */
 async function parseLogin(
   request: RoutedRequest,
-): Promise<{ readonly Auth: typeof AclLoginParams.zero; readonly Token: "" }> {
-  return { Auth: await parseAclBody(request, AclLoginParams, undecoded), Token: "" };
+): Promise<Addressed<{ readonly Auth: typeof AclLoginParams.zero; readonly Token: "" }>> {
+  return (await parseAclBody(request, AclLoginParams, undecoded)).map((Auth) => ({ Auth, Token: "" }));
 }
 
 function parseLogout(request: RoutedRequest): object {
@@ -26,22 +27,29 @@ function parseLogout(request: RoutedRequest): object {
 }
 
 function oidcParser<T>(codec: Codec<T>): Parser<T> {
-  return async (request, context) => ({
-    ...(await parseAclBody(request, codec, undecoded)),
-    Datacenter: datacenterOf(request, context),
-  });
+  return async (request, context) =>
+    (await parseAclBody(request, codec, undecoded)).map((given) => ({
+      ...given,
+      Datacenter: datacenterOf(request, context),
+    }));
 }
 
-async function parseAuthMethod(request: RoutedRequest): Promise<{ readonly AuthMethod: AclAuthMethod }> {
+async function parseAuthMethod(
+  request: RoutedRequest,
+): Promise<Addressed<{ readonly AuthMethod: AclAuthMethod }>> {
   const name = pathSuffix(request);
   const body = await parseAclBody(request, AclAuthMethod, "AuthMethod decoding failed");
-  if (name !== "" && body.Name !== "" && body.Name !== name)
+  if (name !== "" && body.value.Name !== "" && body.value.Name !== name)
     throw new HttpError(400, "AuthMethod Name in URL and payload do not match");
-  return { AuthMethod: { ...body, Name: body.Name || name } };
+  return body.map((given) => ({ AuthMethod: { ...given, Name: given.Name || name } }));
 }
 
-async function parseBindingRule(request: RoutedRequest): Promise<{ readonly BindingRule: AclBindingRule }> {
-  return { BindingRule: await parseAclObject(request, AclBindingRule, "BindingRule") };
+async function parseBindingRule(
+  request: RoutedRequest,
+): Promise<Addressed<{ readonly BindingRule: AclBindingRule }>> {
+  return (await parseAclObject(request, AclBindingRule, "BindingRule")).map((BindingRule) => ({
+    BindingRule,
+  }));
 }
 
 export const aclLoginRoutes: readonly Route[] = routesOf(aclLoginApi, {

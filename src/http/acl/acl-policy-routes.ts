@@ -6,6 +6,7 @@ import { parseAclBody, parseAclObject } from "./acl-bodies.ts";
 import { requiredPathName } from "../catalog/discovery.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, HttpError, type Route, type RoutedRequest } from "../types.ts";
+import type { Addressed } from "../namespaces/tenancy.ts";
 
 /** A policy name may contain a slash, which Consul's client escapes twice. */
 function parsePolicyName(request: RoutedRequest): { readonly PolicyName: string } {
@@ -13,18 +14,18 @@ function parsePolicyName(request: RoutedRequest): { readonly PolicyName: string 
   return { PolicyName: displayText(decodePath(name)) };
 }
 
-async function parseNewPolicy(request: RoutedRequest): Promise<{ readonly Policy: AclPolicy }> {
-  const Policy = await parseAclBody(request, AclPolicy, "Policy decoding failed");
-  if (Policy.ID !== "") throw new HttpError(400, "Cannot specify the ID when creating a new policy");
-  return { Policy };
+async function parseNewPolicy(request: RoutedRequest): Promise<Addressed<{ readonly Policy: AclPolicy }>> {
+  const body = await parseAclBody(request, AclPolicy, "Policy decoding failed");
+  if (body.value.ID !== "") throw new HttpError(400, "Cannot specify the ID when creating a new policy");
+  return body.map((Policy) => ({ Policy }));
 }
 
-async function parsePolicy(request: RoutedRequest): Promise<{ readonly Policy: AclPolicy }> {
-  return { Policy: await parseAclObject(request, AclPolicy, "Policy") };
+async function parsePolicy(request: RoutedRequest): Promise<Addressed<{ readonly Policy: AclPolicy }>> {
+  return (await parseAclObject(request, AclPolicy, "Policy")).map((Policy) => ({ Policy }));
 }
 
-async function parseRole(request: RoutedRequest): Promise<{ readonly Role: AclRole }> {
-  return { Role: await parseAclObject(request, AclRole, "Role") };
+async function parseRole(request: RoutedRequest): Promise<Addressed<{ readonly Role: AclRole }>> {
+  return (await parseAclObject(request, AclRole, "Role")).map((Role) => ({ Role }));
 }
 
 export const aclPolicyRoutes: readonly Route[] = routesOf(aclPolicyApi, {

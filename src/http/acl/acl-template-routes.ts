@@ -54,7 +54,7 @@ async function preview(request: RoutedRequest): Promise<HttpResponse> {
   const TemplateVariables =
     body.length === 0
       ? null
-      : decodeAclBody({ request, body }, AclTemplateVariables, "Failed to decode request body");
+      : decodeAclBody({ request, body }, AclTemplateVariables, "Failed to decode request body").value;
   const use = { TemplateName, TemplateVariables };
   const problem = templateUseProblem(use);
   if (problem !== undefined)

@@ -27,16 +27,18 @@ import {
   type Route,
   type RoutedRequest,
 } from "../types.ts";
+import { Addressed } from "../namespaces/tenancy.ts";
 
 const requestsMax = 64;
 const cloneEnd = "/clone";
 
-async function bootstrap(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await request.body();
-  const given =
+async function bootstrap(received: RoutedRequest): Promise<HttpResponse> {
+  const body = await received.body();
+  const { request, value: given } =
     body.length === 0
-      ? AclBootstrapBody.zero
-      : decodeAclBody({ request, body }, AclBootstrapBody, "Request decoding failed");
+      ? new Addressed(received, AclBootstrapBody.zero)
+      : decodeAclBody({ request: received, body }, AclBootstrapBody, "Request decoding failed");
+  const { context } = request;
   const args = requests.AclBootstrapRequest.make({ ...given, Datacenter: context.datacenter });
   try {
     const token = await context.rpc.call(methods.aclBootstrap, args, request.signal);
@@ -94,22 +96,25 @@ const decodingFailed = "Token decoding failed";
 
 type TokenChange = Pick<typeof requests.AclTokenSetRequest.zero, "ACLToken" | "Create">;
 
-async function parseCreation(request: RoutedRequest): Promise<TokenChange> {
-  return { ACLToken: await parseAclBody(request, AclToken, decodingFailed), Create: true };
+async function parseCreation(request: RoutedRequest): Promise<Addressed<TokenChange>> {
+  return (await parseAclBody(request, AclToken, decodingFailed)).map((ACLToken) => ({
+    ACLToken,
+    Create: true,
+  }));
 }
 
-async function parseUpdate(request: RoutedRequest): Promise<TokenChange> {
+async function parseUpdate(request: RoutedRequest): Promise<Addressed<TokenChange>> {
   const given = await parseAclBody(request, AclToken, decodingFailed);
   const AccessorID = pathSuffix(request);
-  if (given.AccessorID !== "" && given.AccessorID !== AccessorID)
+  if (given.value.AccessorID !== "" && given.value.AccessorID !== AccessorID)
     throw new HttpError(400, "Token Accessor ID in URL and payload do not match");
-  return { ACLToken: { ...given, AccessorID }, Create: false };
+  return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: false }));
 }
 
-async function parseClone(request: RoutedRequest): Promise<TokenChange> {
+async function parseClone(request: RoutedRequest): Promise<Addressed<TokenChange>> {
   const given = await parseAclBody(request, AclToken, decodingFailed);
   const AccessorID = displayText(decodePath(request.rest.slice(0, -cloneEnd.length)));
-  return { ACLToken: { ...given, AccessorID }, Create: true };
+  return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: true }));
 }
 
 async function authorize(
@@ -118,7 +123,7 @@ async function authorize(
   context: HttpContext,
 ): Promise<HttpResponse> {
   const RequestList = list(requests.AclAuthorizationRequest);
-  const Requests = (await parseAclBody(request, RequestList, "Failed to decode request body")) ?? [];
+  const Requests = (await parseAclBody(request, RequestList, "Failed to decode request body")).value ?? [];
   if (Requests.length > requestsMax)
     throw new HttpError(400, `Refusing to process more than ${requestsMax} authorizations at once`);
   const Datacenter = datacenterOf(request, context);

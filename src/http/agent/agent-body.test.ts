@@ -20,8 +20,9 @@ describe("H2PING checks use TLS by default", () => {
     { check: { H2PING: "h:1", h2ping_use_tls: true }, tls: true },
     { check: { HTTP: "http://h" }, tls: false },
   ])("$check", async ({ check, tls }) => {
-    expect((await checkBody(requestWith({ Name: "c", ...check }))).type.H2PingUseTLS).toBe(tls);
-    const { Check, Checks } = await serviceBody(requestWith({ Name: "s", Check: check, Checks: [check] }));
+    expect((await checkBody(requestWith({ Name: "c", ...check }))).value.type.H2PingUseTLS).toBe(tls);
+    const { Check, Checks } = (await serviceBody(requestWith({ Name: "s", Check: check, Checks: [check] })))
+      .value;
     expect([Check, ...(Checks ?? [])].map((one) => one?.H2PingUseTLS)).toEqual([tls, tls]);
   });
 });

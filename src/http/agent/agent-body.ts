@@ -5,7 +5,7 @@ import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { CheckDefinition, CheckType } from "../../wire/definitions/check.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import { LeaseRegistration } from "../../wire/structs/lease.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { parseJson } from "../respond.ts";
 import type { RoutedRequest } from "../types.ts";
 
@@ -29,36 +29,42 @@ export interface CheckBody {
 }
 
 /** Parses a check definition. Throws `DecodeError`. */
-export async function checkBody(request: RoutedRequest): Promise<CheckBody> {
+export async function checkBody(request: RoutedRequest): Promise<Addressed<CheckBody>> {
   return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "check");
-    assertKnown(takeNamespace(request, body), checkNames);
-    return {
-      type: fromJsonValue(CheckType, withCheckDefaults(body)),
-      serviceId: stringField(body, "serviceid"),
-    };
+    return takeNamespace(request, body).map((fields) => {
+      assertKnown(fields, checkNames);
+      return {
+        type: fromJsonValue(CheckType, withCheckDefaults(fields)),
+        serviceId: stringField(fields, "serviceid"),
+      };
+    });
   });
 }
 
 /** Parses a service definition. Throws `DecodeError`. */
-export async function serviceBody(request: RoutedRequest): Promise<ServiceDefinition> {
+export async function serviceBody(request: RoutedRequest): Promise<Addressed<ServiceDefinition>> {
   return decodeObject(await request.body(), (body) => {
     assertNoFile(body, "service");
-    assertKnown(takeNamespace(request, body), serviceNames);
-    return fromJsonValue(ServiceDefinition, mapFields(body, checkMember));
+    return takeNamespace(request, body).map((fields) => {
+      assertKnown(fields, serviceNames);
+      return fromJsonValue(ServiceDefinition, mapFields(fields, checkMember));
+    });
   });
 }
 
 /** Parses a lease registration. Throws `DecodeError`. */
-export function leaseBody(request: RoutedRequest, bytes: Uint8Array): LeaseRegistration {
+export function leaseBody(request: RoutedRequest, bytes: Uint8Array): Addressed<LeaseRegistration> {
   const serviceMember = (name: string, member: JsonValue): JsonValue => {
     if (fold(name) !== "service" || !isObject(member)) return member;
     assertKnown(member, serviceNames);
     return mapFields(member, checkMember);
   };
   return decodeObject(bytes, (body) => {
-    assertKnown(takeNamespace(request, body), leaseNames);
-    return fromJsonValue(LeaseRegistration, mapFields(body, serviceMember));
+    return takeNamespace(request, body).map((fields) => {
+      assertKnown(fields, leaseNames);
+      return fromJsonValue(LeaseRegistration, mapFields(fields, serviceMember));
+    });
   });
 }
 

@@ -13,12 +13,12 @@ import { done, doneAfter, throwRegistrarError } from "./agent-path.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import type { HttpResponse, Route, RoutedRequest, HttpContext } from "../types.ts";
+import type { HttpResponse, Route, RoutedRequest } from "../types.ts";
 
 export function agentCheckRoutes(agent: Agent, compile: FilterCompiler | undefined): readonly Route[] {
   return routesOf(agentCheckApi, {
     "/v1/agent/checks": { GET: (request) => listChecks(agent, request, compile) },
-    "/v1/agent/check/register": { PUT: (request, context) => register(agent, request, context) },
+    "/v1/agent/check/register": { PUT: (request) => register(agent, request) },
     "/v1/agent/check/deregister/{id}": { PUT: (request) => deregister(agent, request) },
     "/v1/agent/check/pass/{id}": { PUT: (request) => report(agent, request, "passing") },
     "/v1/agent/check/warn/{id}": { PUT: (request) => report(agent, request, "warning") },
@@ -76,13 +76,13 @@ function reportTtl(
   }
 }
 
-async function register(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await checkBody(request);
+async function register(agent: Agent, received: RoutedRequest): Promise<HttpResponse> {
+  const { request, value: body } = await checkBody(received);
   return doneAfter(
     agent.registrar.registerCheck({
       ...body,
       namespace: namedNamespace(request),
-      requireRoom: (growth) => requireRoom(request, context, growth),
+      requireRoom: (growth) => requireRoom(request, growth),
       token: tokenOf(request),
     }),
   );

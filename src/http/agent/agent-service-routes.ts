@@ -17,7 +17,7 @@ import { doneAfter, enableParam } from "./agent-path.ts";
 import { waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { HttpError, type HttpResponse, type Route, type RoutedRequest, type HttpContext } from "../types.ts";
+import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
@@ -30,7 +30,7 @@ export function agentServiceRoutes(agent: Agent, compile: FilterCompiler | undef
   return routesOf(agentServiceApi, {
     "/v1/agent/services": { GET: (request) => listServices(agent, request, compile) },
     "/v1/agent/service/{id}": { GET: (request) => readService(agent, request) },
-    "/v1/agent/service/register": { PUT: (request, context) => register(agent, request, context) },
+    "/v1/agent/service/register": { PUT: (request) => register(agent, request) },
     "/v1/agent/service/deregister/{id}": { PUT: (request) => deregister(agent, request) },
     "/v1/agent/service/maintenance/{id}": { PUT: (request) => maintain(agent, request) },
     "/v1/agent/health/service/id/{id}": { GET: (request) => healthById(agent, request) },
@@ -99,12 +99,12 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
   }
 }
 
-async function register(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const definition = await serviceBody(request);
+async function register(agent: Agent, received: RoutedRequest): Promise<HttpResponse> {
+  const { request, value: definition } = await serviceBody(received);
   const replace = request.query.all("replace-existing-checks")[0];
   const options: ServiceOptions = {
     namespace: namedNamespace(request),
-    requireRoom: (growth) => requireRoom(request, context, growth),
+    requireRoom: (growth) => requireRoom(request, growth),
     // Not `definition.Token`: users submit files that contain one and expect their own token to apply.
     token: tokenOf(request),
     replaceExistingChecks: replace === "" || replace === "true",

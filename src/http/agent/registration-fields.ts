@@ -2,7 +2,7 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { snakeCase } from "../../lib/text/snake-case.ts";
 import { inputProblem } from "../../wire/definitions/input-rules.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 import type { Codec, Infer, JsonValue } from "../../wire/schema/codec.ts";
 import { str } from "../../wire/schema/scalars.ts";
@@ -30,8 +30,11 @@ const registerFields: KnownFields = {
 };
 
 /** Parses a registration. Throws `DecodeError`, or `HttpError` 500 if it has a `PeerName`. */
-export async function parseRegistration(request: RoutedRequest): Promise<RegisterRequest> {
-  const json = takeNamespace(request, parseJson(await request.body()));
+export async function parseRegistration(request: RoutedRequest): Promise<Addressed<RegisterRequest>> {
+  return takeNamespace(request, parseJson(await request.body())).map(decodeRegistration);
+}
+
+function decodeRegistration(json: JsonValue): RegisterRequest {
   const registration = decode(RegisterRequest, json, registerFields);
   if (parsePeerName(json) !== "") throw new HttpError(500, "cannot register requests with PeerName in them");
   const problem = registration.Service === null ? undefined : inputProblem(registration.Service);
@@ -46,10 +49,12 @@ function parsePeerName(json: JsonValue): string {
 }
 
 /** Parses a deregistration request. Throws `DecodeError`. */
-export async function parseDeregistration(request: RoutedRequest): Promise<DeregisterRequest> {
+export async function parseDeregistration(request: RoutedRequest): Promise<Addressed<DeregisterRequest>> {
   const names = [...DeregisterRequest.fieldNames, "PeerName", "Address"];
-  const json = takeNamespace(request, parseJson(await request.body()));
-  return { ...decode(DeregisterRequest, json, { names }), PeerName: parsePeerName(json) };
+  return takeNamespace(request, parseJson(await request.body())).map((json) => ({
+    ...decode(DeregisterRequest, json, { names }),
+    PeerName: parsePeerName(json),
+  }));
 }
 
 /** Parses a coordinate update. Throws `DecodeError`. */

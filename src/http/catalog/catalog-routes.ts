@@ -18,17 +18,20 @@ import { jsonResponse, metaHeaders, renderJson } from "../respond.ts";
 import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
+import { Addressed } from "../namespaces/tenancy.ts";
 
 const Services = map(list(str));
 
-async function register(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await parseRegistration(request);
+async function register(received: RoutedRequest): Promise<HttpResponse> {
+  const { request, value: body } = await parseRegistration(received);
+  const { context } = request;
   await context.rpc.call(methods.catalogRegister, withDefaults(body, request, context), request.signal);
   return jsonResponse(request, "true");
 }
 
-async function deregister(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const body = await parseDeregistration(request);
+async function deregister(received: RoutedRequest): Promise<HttpResponse> {
+  const { request, value: body } = await parseDeregistration(received);
+  const { context } = request;
   const args = withDefaults(body, request, context);
   // Notify the owning agent first, or anti-entropy would restore the entry. Servers authorize the event like the
   // deregistration itself, and reject deregistering an imported entry.
@@ -64,9 +67,8 @@ async function datacenters(request: RoutedRequest, context: HttpContext): Promis
 }
 
 /** All namespaces share the nodes. */
-function ignoreWildcard(request: RoutedRequest): object {
-  if (request.namespace === anyNamespace) request.setNamespace("");
-  return {};
+function ignoreWildcard(request: RoutedRequest): Addressed<object> {
+  return new Addressed(request.namespace === anyNamespace ? request.in("") : request, {});
 }
 
 async function services(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

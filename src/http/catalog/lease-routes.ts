@@ -5,14 +5,16 @@ import { leaseBody, updateBody } from "../agent/agent-body.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { routesOf } from "../table-routes.ts";
 import type { Route, RoutedRequest } from "../types.ts";
+import type { Addressed } from "../namespaces/tenancy.ts";
 
 const bodyBytesMax = 64 * 1024;
 
-async function parseRegistration(request: RoutedRequest): Promise<Partial<typeof LeaseRegisterRequest.zero>> {
-  const given = leaseBody(request, await request.body(bodyBytesMax));
-  return {
+async function parseRegistration(
+  request: RoutedRequest,
+): Promise<Addressed<Partial<typeof LeaseRegisterRequest.zero>>> {
+  return leaseBody(request, await request.body(bodyBytesMax)).map((given) => ({
     Registration: { ...given, Address: given.Address || given.Service.Address || request.remoteAddress },
-  };
+  }));
 }
 
 async function parseRenewal(request: RoutedRequest): Promise<Partial<LeaseRequest>> {

@@ -8,7 +8,7 @@ import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
 import { Session, type SessionRequest, type SessionSpecificRequest } from "../../wire/structs/session.ts";
 import { requiredPathName } from "../catalog/discovery.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { readParams } from "../read-params.ts";
 import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -21,12 +21,14 @@ const lockDelaySecondsMax = 1000;
 async function parseCreation(
   request: RoutedRequest,
   { nodeName }: HttpContext,
-): Promise<Partial<SessionRequest>> {
-  return { Op: "create", Session: givenSession(request, await request.body(), nodeName) };
+): Promise<Addressed<Partial<SessionRequest>>> {
+  const body = await request.body();
+  const given = body.length === 0 ? new Addressed(request, null) : takeNamespace(request, parseJson(body));
+  return given.map((json) => ({ Op: "create", Session: givenSession(json, nodeName) }));
 }
 
 /** Parses a session and applies defaults. Throws `DecodeError`. */
-function givenSession(request: RoutedRequest, body: Uint8Array, nodeName: string): Session {
+function givenSession(json: JsonValue, nodeName: string): Session {
   const defaults = Session.make({
     Node: nodeName,
     NodeChecks: [gossipCheckId],
@@ -34,8 +36,6 @@ function givenSession(request: RoutedRequest, body: Uint8Array, nodeName: string
     LockDelay: lockDelayNsDefault,
     Behavior: "release",
   });
-  if (body.length === 0) return withChecks(defaults);
-  const json = takeNamespace(request, parseJson(body));
   return withChecks(json === null ? defaults : merged(defaults, asObject(json, "", "structs.Session")));
 }
 

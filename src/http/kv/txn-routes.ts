@@ -3,7 +3,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
 import { kvWriteVerbs } from "../../wire/structs/kv.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import {
   isExtendedTxn,
   TxnResponse,
@@ -26,14 +26,16 @@ import { isJsonObject } from "../../wire/schema/codec.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
-async function handle(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  refuseTtl(request);
-  const IdempotencyKey = parseIdempotencyKey(request);
-  const { Ops, Branches } = await givenOps(request, context);
+async function handle(received: RoutedRequest): Promise<HttpResponse> {
+  refuseTtl(received);
+  const IdempotencyKey = parseIdempotencyKey(received);
+  const { request, value } = await givenOps(received, received.context);
+  const { context } = request;
+  const { Ops, Branches } = value;
   const isExtended = isExtendedTxn({ Ops, Branches });
   if (Ops?.some(isWrite) !== true) {
     const params = readParams(request, context);
-    const reply = await callTxn(request, context.rpc, {
+    const reply = await callTxn(request, {
       within: isExtended ? txnReadExtended : txnRead,
       across: txnReadAcross,
       args: { ...params, Ops, Branches },
@@ -42,7 +44,7 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
     return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
-  const reply = await callTxn(request, context.rpc, {
+  const reply = await callTxn(request, {
     within: isExtended ? txnApplyExtended : txnApply,
     across: txnApplyAcross,
     args: {
@@ -58,14 +60,14 @@ async function handle(request: RoutedRequest, context: HttpContext): Promise<Htt
   return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });
 }
 
-async function givenOps(request: RoutedRequest, context: HttpContext): Promise<TxnOperations> {
+async function givenOps(request: RoutedRequest, context: HttpContext): Promise<Addressed<TxnOperations>> {
   const bytesMax = Math.max(context.txnBytesMax, context.kvValueBytesMax);
   checkBodyLength(request, bytesMax, limitHelp);
   const body = await request.body(bytesMax);
   try {
     const json = parseJson(body);
-    if (isJsonObject(json)) takeNamespace(request, json);
-    return parseTxn(json, context);
+    const given = isJsonObject(json) ? takeNamespace(request, json) : new Addressed(request, json);
+    return given.map((ops) => parseTxn(ops, context));
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);
     throw error;

@@ -16,13 +16,13 @@ import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { withStoredNamespace } from "../../wire/structs/config/references.ts";
 import { ConfigEntryQuery, type ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
 import { callServer } from "../catalog/discovery.ts";
-import { namesDefault, selectNamespace, takeWildcard } from "../namespaces/tenancy.ts";
+import { Addressed, namesDefault, selectNamespace, takeWildcard } from "../namespaces/tenancy.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { parseBody, pathSuffix } from "../request-fields.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
-import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
 /** Parses the kind and the optional name from the path. */
 function parseKindAndName(request: RoutedRequest): {
@@ -35,10 +35,14 @@ function parseKindAndName(request: RoutedRequest): {
   return { kind, name: at < 0 ? undefined : rest.slice(at + 1) };
 }
 
-async function read(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const params = readParams(request, context);
-  const { kind, name } = parseKindAndName(request);
-  const AllNamespaces = (name === undefined || kind === "service-intentions") && takeWildcard(request);
+async function read(received: RoutedRequest): Promise<HttpResponse> {
+  const params = readParams(received, received.context);
+  const { kind, name } = parseKindAndName(received);
+  const { request, value: AllNamespaces } =
+    name === undefined || kind === "service-intentions"
+      ? takeWildcard(received)
+      : new Addressed(received, false);
+  const { context } = request;
   const args = ConfigEntryQuery.make({ ...params, Kind: kind, Name: name ?? "", AllNamespaces });
   const shown = (entry: ConfigEntry): ConfigEntry =>
     namesDefault(request) ? { ...entry, Namespace: namespaceText(entry.Namespace) } : entry;
@@ -57,12 +61,8 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
 type Change = "upsert" | "delete";
 
 /** Returns a builder for upsert or delete requests. `?cas=` makes them check-and-set. */
-function changeOf(
-  request: RoutedRequest,
-  context: HttpContext,
-  change: Change,
-): (entry: ConfigEntry) => ConfigEntryRequest {
-  const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
+function changeOf(request: RoutedRequest, change: Change): (entry: ConfigEntry) => ConfigEntryRequest {
+  const common = { Datacenter: datacenterOf(request, request.context), Token: tokenOf(request) };
   const cas = request.query.get("cas");
   return (Entry) => {
     if (cas === "") return { ...common, Entry, Op: change };
@@ -74,24 +74,25 @@ function changeOf(
   };
 }
 
-async function write(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const change = changeOf(request, context, "upsert");
-  const args = change(addressed(request, await entryOf(request)));
+async function write(received: RoutedRequest): Promise<HttpResponse> {
+  const change = changeOf(received, "upsert");
+  const { request, value: args } = addressed(received, await entryOf(received)).map(change);
   return jsonResponse(
     request,
-    String(await context.rpc.call(methods.configEntryApply, args, request.signal)),
+    String(await request.context.rpc.call(methods.configEntryApply, args, request.signal)),
   );
 }
 
 /** Addresses the request to the entry's namespace. Only the wildcard namespace of intentions stays in the entry. */
-function addressed(request: RoutedRequest, entry: ConfigEntry): ConfigEntry {
-  selectNamespace(request, entry.Namespace);
-  const isWildcard = entry.Kind === "service-intentions" && takeWildcard(request);
+function addressed(request: RoutedRequest, entry: ConfigEntry): Addressed<ConfigEntry> {
+  const selected = selectNamespace(request, entry.Namespace);
+  const wildcard =
+    entry.Kind === "service-intentions" ? takeWildcard(selected) : new Addressed(selected, false);
   // The mark of references to other namespaces keeps the entry from servers that would ignore them.
-  return {
+  return wildcard.map((isWildcard) => ({
     ...entry,
     Namespace: isWildcard ? anyNamespace : withStoredNamespace({ ...entry, Namespace: "" }).Namespace,
-  };
+  }));
 }
 
 /** Throws `HttpError`. */
@@ -101,12 +102,12 @@ function entryOf(request: RoutedRequest): Promise<ConfigEntry> {
   return parseBody(request, decode, { prefix: "Request decoding failed" });
 }
 
-async function remove(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const change = changeOf(request, context, "delete");
-  const { kind, name } = parseKindAndName(request);
+async function remove(received: RoutedRequest): Promise<HttpResponse> {
+  const change = changeOf(received, "delete");
+  const { kind, name } = parseKindAndName(received);
   if (name === undefined) throw new HttpError(404, "Must provide both a kind and name to delete");
   if (!isConfigKind(kind)) throw new HttpError(400, `invalid config entry kind: ${kind}`);
-  const args = change(addressed(request, emptyEntry(kind, name)));
+  const { request, value: args } = addressed(received, emptyEntry(kind, name)).map(change);
   if (args.Entry.Namespace === anyNamespace) {
     // A server without namespaces would delete the default namespace's entry of this name.
     const query = ConfigEntryQuery.make({
@@ -116,10 +117,10 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
       Name: name,
       AllNamespaces: true,
     });
-    const { Entry } = await context.rpc.call(methods.configEntryGet, query, request.signal);
+    const { Entry } = await request.context.rpc.call(methods.configEntryGet, query, request.signal);
     if (Entry?.Namespace === "") throw new HttpError(501, `A namespace ${codes.olderServer.text}`);
   }
-  const { Deleted } = await context.rpc.call(methods.configEntryDelete, args, request.signal);
+  const { Deleted } = await request.context.rpc.call(methods.configEntryDelete, args, request.signal);
   return jsonResponse(request, args.Op === "delete" ? "{}" : String(Deleted));
 }
 

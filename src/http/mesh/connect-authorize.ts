@@ -21,7 +21,7 @@ import {
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { cacheHeaders } from "../cache-headers.ts";
 import { agentNamespace } from "../namespaces/agent-namespace.ts";
-import { takeNamespace } from "../namespaces/tenancy.ts";
+import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse, parseJson, renderJson } from "../respond.ts";
 import { HttpError, type Route, type RoutedRequest } from "../types.ts";
@@ -29,9 +29,11 @@ import { HttpError, type Route, type RoutedRequest } from "../types.ts";
 const problem = (text: string): HttpError => new HttpError(400, text);
 
 /** Throws `HttpError` 400. */
-async function parseAuthorizeRequest(request: RoutedRequest): Promise<ConnectAuthorizeRequest> {
+async function parseAuthorizeRequest(request: RoutedRequest): Promise<Addressed<ConnectAuthorizeRequest>> {
   try {
-    return fromJsonValue(ConnectAuthorizeRequest, takeNamespace(request, parseJson(await request.body())));
+    return takeNamespace(request, parseJson(await request.body())).map((json) =>
+      fromJsonValue(ConnectAuthorizeRequest, json),
+    );
   } catch (error) {
     if (error instanceof DecodeError) throw problem(`Request decode failed: ${error.message}`);
     throw error;
@@ -82,8 +84,9 @@ async function peerOf(
 
 /** Authorizes a connection from the target's intentions in the agent cache. */
 export function authorizeRoute(agent: Agent): Route["handle"] {
-  return async (request) => {
-    const { Target, ClientCertURI } = await parseAuthorizeRequest(request);
+  return async (received) => {
+    const { request, value } = await parseAuthorizeRequest(received);
+    const { Target, ClientCertURI } = value;
     if (Target === "") throw problem("Target service must be specified");
     const client = parseClientId(ClientCertURI);
     const namespace = await agentNamespace(agent, request);

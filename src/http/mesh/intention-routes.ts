@@ -163,7 +163,7 @@ function parseCheck(request: RoutedRequest): Partial<IntentionQueryRequest> {
 export function createIntentionRoutes(agent: Agent): readonly Route[] {
   return routesOf(intentionApi, {
     "/v1/connect/intentions": {
-      GET: { parse: (request) => ({ AllNamespaces: takeWildcard(request) }) },
+      GET: { parse: (request) => takeWildcard(request).map((AllNamespaces) => ({ AllNamespaces })) },
       POST: { parse: parseCreation },
     },
     "/v1/connect/intentions/exact": {

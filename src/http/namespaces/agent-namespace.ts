@@ -13,7 +13,7 @@ import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import type { Guard } from "../table-routes.ts";
 import { tokenOf } from "../read-params.ts";
-import { type RoutedRequest, type HttpContext, HttpError } from "../types.ts";
+import { type RoutedRequest, HttpError } from "../types.ts";
 import { namesDefault } from "./tenancy.ts";
 
 /** Returns `undefined` for the token's namespace. Throws `HttpError` 400 for the wildcard. */
@@ -59,11 +59,8 @@ export function shownRow<Row extends { readonly Namespace?: string }>(request: R
  * Throws `RpcError` if the namespace is missing or full. Without an answer from the servers the registration proceeds,
  * as it does in the default namespace.
  */
-export async function requireRoom(
-  request: RoutedRequest,
-  { rpc, datacenter }: HttpContext,
-  { namespace, ...added }: Growth,
-): Promise<void> {
+export async function requireRoom(request: RoutedRequest, { namespace, ...added }: Growth): Promise<void> {
+  const { rpc, datacenter } = request.context;
   const ask = async (AllowStale: boolean): Promise<string> => {
     const args = AdmissionRequest.make({
       ...added,

@@ -6,17 +6,18 @@ import { decodeStrictly, pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { type Route, type RoutedRequest, HttpError } from "../types.ts";
-import { takeNamespace } from "./tenancy.ts";
+import { Addressed, takeNamespace } from "./tenancy.ts";
 
-async function parse(request: RoutedRequest): Promise<Partial<NamespaceWriteRequest>> {
-  const given = decodeStrictly(Namespace, takeNamespace(request, parseJson(await request.body())));
+async function parse(received: RoutedRequest): Promise<Addressed<Partial<NamespaceWriteRequest>>> {
+  const { request, value } = takeNamespace(received, parseJson(await received.body()));
+  const given = decodeStrictly(Namespace, value);
   const Name = pathSuffix(request) || given.Name;
   if (given.Name !== "" && given.Name.toLowerCase() !== Name.toLowerCase())
     throw new HttpError(
       codes.invalidNamespace.status,
       `${codes.invalidNamespace.text}: the names in the URL and in the body differ`,
     );
-  return { Namespace: { ...given, Name } };
+  return new Addressed(request, { Namespace: { ...given, Name } });
 }
 
 export const namespaceRoutes: readonly Route[] = routesOf(namespaceApi, {

@@ -10,27 +10,35 @@ import {
 import { metricsProxyPath } from "../../wire/api/catalog.ts";
 import { type JsonValue, isJsonObject, isJsonArray } from "../../wire/schema/codec.ts";
 import { str } from "../../wire/schema/scalars.ts";
-import { tokenOf } from "../read-params.ts";
 import { requestNamespace } from "../request-token.ts";
 import { jsonResponse } from "../respond.ts";
 import { type Route, type RoutedRequest, HttpError, type HttpResponse } from "../types.ts";
 
-/**
- * Selects the namespace of the query or the header. Returns false if the request is certain to stay in the default
- * one. Throws `HttpError` 400.
- */
-export function admitTenancy(request: RoutedRequest, { pattern }: Route): boolean {
+/** A parsed value, with the request in the namespace that the value named. Handlers continue with that request. */
+export class Addressed<T> {
+  readonly request: RoutedRequest;
+  readonly value: T;
+
+  constructor(request: RoutedRequest, value: T) {
+    this.request = request;
+    this.value = value;
+  }
+
+  map<U>(convert: (value: T) => U): Addressed<U> {
+    return new Addressed(this.request, convert(this.value));
+  }
+}
+
+/** Returns the namespace of the query or the header; "" for none. Throws `HttpError` 400. */
+export function admitTenancy(request: RoutedRequest, { pattern }: Route): string {
   const { query, tenancy } = request;
   // The query of the metrics proxy belongs to the metrics server.
   if (pattern !== metricsProxyPath)
     requireDefaultPartition(
       query.get("partition") || query.get("ap") || request.header("x-consul-partition"),
     );
-  if (tenancy === "cluster") return false;
-  selectNamespace(request, requestNamespace(request, query));
-  if (tenancy === "default-only") return false;
-  const mayHaveJsonBody = request.method !== "GET" && pattern !== "/v1/kv/";
-  return request.namespace !== "" || mayHaveJsonBody || tokenOf(request) !== "";
+  const given = tenancy === "cluster" ? undefined : requestNamespace(request, query);
+  return given ? validName(request, given) : "";
 }
 
 /** Lets the route's removals succeed in a deleted namespace. */
@@ -59,9 +67,12 @@ export function requireDefaultPartition(given: string | undefined): void {
   if (problem) throw new HttpError(400, problem);
 }
 
-/** Addresses the request's further RPCs to a namespace, unless `given` is empty. Throws `HttpError` 400. */
-export function selectNamespace(request: RoutedRequest, given: string | undefined): void {
-  if (!given) return;
+/** Returns the request in a namespace, or unchanged if `given` is empty. Throws `HttpError` 400. */
+export function selectNamespace(request: RoutedRequest, given: string | undefined): RoutedRequest {
+  return given ? request.in(validName(request, given)) : request;
+}
+
+function validName(request: RoutedRequest, given: string): string {
   const name = given.toLowerCase();
   const problem = name === anyNamespace ? undefined : namespaceNameProblem(name);
   if (problem !== undefined) throw new HttpError(400, problem);
@@ -70,14 +81,13 @@ export function selectNamespace(request: RoutedRequest, given: string | undefine
   // Cursors name a row within one namespace.
   if (name === anyNamespace && (request.query.has("limit") || request.query.has("after")))
     throw new HttpError(400, "Cannot use a wildcard namespace with ?limit or ?after");
-  request.setNamespace(name);
+  return name;
 }
 
 /** Reports whether the request has `ns=*`, and leaves that to the handler: its RPC then names no namespace. */
-export function takeWildcard(request: RoutedRequest): boolean {
-  if (request.namespace !== anyNamespace) return false;
-  request.setNamespace(defaultNamespace);
-  return true;
+export function takeWildcard(request: RoutedRequest): Addressed<boolean> {
+  const isWildcard = request.namespace === anyNamespace;
+  return new Addressed(isWildcard ? request.in(defaultNamespace) : request, isWildcard);
 }
 
 /** Members of registrations and transactions that may name a namespace again. */
@@ -98,9 +108,8 @@ const mixedText = `${codes.invalidNamespace.text}: all parts of a registration o
  * Selects the namespace that a parsed body names, and returns the body after deleting its `Namespace` and `Partition`
  * members. Throws `HttpError` 400 if they disagree.
  */
-export function takeNamespace<Body extends JsonValue>(request: RoutedRequest, body: Body): Body {
-  selectNamespace(request, extractNamespace(body));
-  return body;
+export function takeNamespace<Body extends JsonValue>(request: RoutedRequest, body: Body): Addressed<Body> {
+  return new Addressed(selectNamespace(request, extractNamespace(body)), body);
 }
 
 /** Like `takeNamespace`, but only returns the name, unchecked and in lower case; "" if there is none. */

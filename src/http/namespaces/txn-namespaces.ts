@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, originalText } from "../../domain/errors/match.ts";
 import { anyNamespace, defaultNamespace, namespaceNameProblem } from "../../domain/namespaces.ts";
-import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { DefaultNamer } from "../../wire/schema/namespaced.ts";
 import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/structs/txn.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
@@ -18,32 +18,25 @@ interface TxnCall<Q, R> {
   readonly signal?: AbortSignal;
 }
 
-/** `rpc` must follow the request's namespace. Rejects with `HttpError` 400 for a bad name, 501 for older servers. */
-export function callTxn<Q extends TxnOperations, R>(
-  request: RoutedRequest,
-  rpc: Rpc,
-  call: TxnCall<Q, R>,
-): Promise<R> {
+/** Rejects with `HttpError` 400 for a bad name, 501 for older servers. */
+export function callTxn<Q extends TxnOperations, R>(request: RoutedRequest, call: TxnCall<Q, R>): Promise<R> {
   return namesNamespaces(call.args)
-    ? callNamed(request, rpc, call)
-    : rpc.call(call.within, call.args, call.signal);
+    ? callNamed(request, call)
+    : request.context.rpc.call(call.within, call.args, call.signal);
 }
 
 async function callNamed<Q extends TxnOperations, R>(
   request: RoutedRequest,
-  rpc: Rpc,
   { within, across, args, signal }: TxnCall<Q, R>,
 ): Promise<R> {
-  const callWithin = (namespace: string | undefined): Promise<R> => {
-    selectNamespace(request, namespace);
-    return rpc.call(within, withoutNamespaces(args), signal);
-  };
+  const callWithin = (namespace: string | undefined): Promise<R> =>
+    selectNamespace(request, namespace).context.rpc.call(within, withoutNamespaces(args), signal);
   const names = namespacesOf(request, args);
   if (names.length === 1) return callWithin(names[0]);
   const named = names.filter((name) => name !== "");
   request.auditNamespaces(named);
   try {
-    return new DefaultNamer().name(across.reply, await rpc.call(across, args, signal));
+    return new DefaultNamer().name(across.reply, await request.context.rpc.call(across, args, signal));
   } catch (error) {
     if (hasCode(error, codes.crossNamespaceUnsupported))
       throw new HttpError(codes.crossNamespaceUnsupported.status, originalText(error));

@@ -55,7 +55,8 @@ async function send(
     isPretty: false,
     namespace: "",
     tenancy: "namespace",
-    setNamespace: () => undefined,
+    context: {} as HttpContext,
+    in: () => request,
     auditNamespaces: () => undefined,
     agentToken: "",
     header: (name) => given[name],
@@ -63,7 +64,7 @@ async function send(
     signal: new AbortController().signal,
     remoteAddress: "127.0.0.1",
   };
-  return { answer: await route.handle(request, {} as HttpContext), requests };
+  return { answer: await route.handle(request, request.context), requests };
 }
 
 test("forwards the path and query, with the configured headers", async () => {
