@@ -57,3 +57,12 @@ test("a bundle has no struct, and reads as the sources do", async () => {
     "cannot unmarshal number into Protocol of type string",
   );
 });
+
+test.each(["acl", "api"])("a bundle has the %s shapes without their structs", async (area) => {
+  const path = join(root, `src/client/go/${area}-shapes.ts`);
+  const { outputs } = await Bun.build({ entrypoints: [path], format: "cjs", plugins: [readerPlugin] });
+  const code = (await outputs[0]?.text()) ?? "";
+  expect(code).not.toContain("src/wire/");
+  const built = runInThisContext(`((module) => { ${code}\nreturn module.exports; })({})`) as object;
+  expect({ ...built }).toEqual({ ...((await import(path)) as object) });
+});

@@ -12,6 +12,7 @@ import type { Codec } from "../src/wire/schema/codec.ts";
 const structImport = /^import \* as (wire\w+) from "(.+)";$/gmu;
 const deriveImport = /^import \{[^}]*\} from "(.+\/json)\/derive\.ts";$/mu;
 const derivation = /\b(readerOf|pickOf)\(\s*(wire\w+)\.(\w+),?\s*/gu;
+const shapesModule = /[\\/]go[\\/]\w+-shapes\.ts$/u;
 const usage = 'Use `import * as wireName from "..."`, and pass `wireName.Struct` only to readerOf or pickOf';
 /** A comment, a string, or one character. */
 const token = /\/\*[^]*?\*\/|\/\/.*|"(?:[^"\\]|\\.)*"|[^]/gu;
@@ -37,12 +38,32 @@ export const readerPlugin: BunPlugin = {
     build.onLoad(
       { filter: /[\\/]src[\\/](?:cli|client)[\\/](?!.*\ball\.ts$).*\.ts$/u },
       async ({ path }) => ({
-        contents: await inlineReaders(path, readFileSync(path, "utf8")),
+        contents: shapesModule.test(path)
+          ? await inlineShapes(path)
+          : await inlineReaders(path, readFileSync(path, "utf8")),
         loader: "ts",
       }),
     );
   },
 };
+
+/** Returns a module with the same exports as plain data. Equal parts share a constant. */
+async function inlineShapes(path: string): Promise<string> {
+  const names = new Map<string, string>();
+  const sourceOf = (value: unknown): string => {
+    if (typeof value !== "object" || value === null) return JSON.stringify(value);
+    if (Array.isArray(value)) return `[${value.map(sourceOf).join(",")}]`;
+    const members = Object.entries(value).map(([key, member]) => `${key}:${sourceOf(member)}`);
+    const literal = `{${members.join(",")}}`;
+    const name = names.get(literal) ?? `$${names.size}`;
+    names.set(literal, name);
+    return name;
+  };
+  const exported = Object.entries((await import(path)) as object).map(
+    ([name, shape]) => `export const ${name} = ${sourceOf(shape)};`,
+  );
+  return [...[...names].map(([literal, name]) => `const ${name} = ${literal};`), ...exported].join("\n");
+}
 
 /** Returns the source without its struct imports. Throws if it uses a struct in any other way. */
 export async function inlineReaders(

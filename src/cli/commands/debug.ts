@@ -6,7 +6,6 @@
  */
 import { agentSelf } from "../../client/agent/agent.ts";
 import { servesProfiles } from "../../client/agent/debug.ts";
-import { boolField, textField, toRecord } from "../../client/json/shape.ts";
 import { tarGz } from "../../client/operator/archive-tools.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { renderGoDuration } from "../../lib/go/duration.ts";
@@ -16,6 +15,12 @@ import { CommandFailure, defineCommand, type CommandContext } from "../command.t
 import { Capture, isTarget, targets, type Target } from "./debug-capture.ts";
 import { boolFlag, durationFlag, listFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { Progress, withProgress } from "../output/progress.ts";
+import * as wireResponses from "../../wire/api/responses.ts";
+import { pickOf } from "../../client/json/derive.ts";
+import { flag, objectOf } from "../../client/json/reader.ts";
+
+const toVersion = pickOf(wireResponses.AgentSelf, { Config: { Version: true } });
+const toDebugConfig = pickOf(wireResponses.AgentSelf, { DebugConfig: objectOf({ EnableDebug: flag }) });
 
 const secondNs = 1_000_000_000n;
 const durationMinNs = 10n * secondNs;
@@ -84,13 +89,13 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
     const reason = `${error.message}. verify connectivity and agent address`;
     throw new CommandFailure(`error querying target agent: ${reason}`);
   }
-  const version = textField(toRecord(self["Config"], "Config"), "Version");
+  const version = toVersion(self).Config.Version;
   const wanted = given.capture.length === 0 ? targets : given.capture;
   const unknown = wanted.find((name) => !isTarget(name));
   if (unknown !== undefined) throw new CommandFailure(`target not found: ${unknown}`);
   let capture = wanted.filter(isTarget);
   if (capture.includes("pprof")) {
-    const isOn = boolField(toRecord(self["DebugConfig"], "DebugConfig"), "EnableDebug");
+    const isOn = toDebugConfig(self).DebugConfig.EnableDebug;
     const reason = !isOn
       ? "Set enable_debug to true on target agent to enable profiling."
       : (await servesProfiles(client))

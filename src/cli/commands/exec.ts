@@ -8,12 +8,15 @@ import {
   type RemoteJob,
   type RemoteExecEvent,
 } from "../../client/agent/remote-exec.ts";
-import { textField, toRecord } from "../../client/json/shape.ts";
 import { Interrupts } from "../child.ts";
 import { clientFlags, connect, serverFlags } from "../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { boolFlag, durationFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { compileRegexp } from "../go-regexp.ts";
+import * as wireResponses from "../../wire/api/responses.ts";
+import { pickOf } from "../../client/json/derive.ts";
+
+const toSelf = pickOf(wireResponses.AgentSelf, { Config: { Datacenter: true } });
 
 const flags = {
   ...clientFlags,
@@ -55,7 +58,7 @@ async function checkFilters({ flags: given }: Context): Promise<void> {
 async function foreignNode(context: Context, client: HttpClient): Promise<string | undefined> {
   const self = await orFail(agentSelf(client), (reason) => `Error querying Consul agent: ${reason}`);
   const datacenter = context.flags.datacenter ?? "";
-  if (datacenter === "" || datacenter === textField(toRecord(self["Config"]), "Datacenter")) return undefined;
+  if (datacenter === "" || datacenter === toSelf(self).Config.Datacenter) return undefined;
   if (context.flags.verbose) context.out("Remote exec in foreign datacenter, using Session TTL");
   const missing = "Failed to create session: Failed to find Consul server in remote datacenter";
   const [server] = await orFail(healthServiceNodes(client, "consul"), (reason) => `${missing}: ${reason}`);

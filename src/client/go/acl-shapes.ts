@@ -1,101 +1,64 @@
-/** JSON output shapes of the `acl` commands: the structs of Consul's Go client. Source: its `api` package, observed. */
-import { goAny, goFlag, goList, goNumber, goPointer, goStruct, goText } from "./go-shape.ts";
+/**
+ * JSON output of the `acl` commands: the differences of Consul's Go client from our structs. Source: its `api` package,
+ * observed. Builds replace this module with its values.
+ */
+import { AclTokenExpanded } from "../../wire/structs/acl-requests.ts";
+import * as acl from "../../wire/structs/acl.ts";
+import { goList, goShapeOf, goStructOf, goText } from "./go-shape.ts";
 
-const links = goList(goStruct({ ID: goText, Name: goText }));
-const variables = goPointer(goStruct({ Name: goText }));
-const identities = {
-  "ServiceIdentities?": goList(goStruct({ ServiceName: goText, "Datacenters?": goList(goText) })),
-  "NodeIdentities?": goList(goStruct({ NodeName: goText, Datacenter: goText })),
-  "TemplatedPolicies?": goList(
-    goStruct({ TemplateName: goText, "TemplateVariables?": variables, "Datacenters?": goList(goText) }),
-  ),
-} as const;
-const indexes = { CreateIndex: goNumber, ModifyIndex: goNumber } as const;
-const tenancy = { "Namespace?": goText, "Partition?": goText } as const;
+const rest = { "...": true } as const;
+const indexes = { CreateIndex: true, ModifyIndex: true } as const;
+const tenancy = { "Namespace?": true, "Partition?": goText } as const;
+const hashedTail = { Hash: goText, ...indexes, ...tenancy } as const;
+const templatedPolicies = goList(goStructOf(acl.AclTemplatedPolicy, { ...rest, TemplateID: false }));
 
 const tokenHead = {
   ...indexes,
-  "Name?": goText,
-  AccessorID: goText,
-  SecretID: goText,
-  Description: goText,
-  "Policies?": links,
-  "Roles?": links,
-  ...identities,
-  Local: goFlag,
-  "AuthMethod?": goText,
-  "ExpirationTime?": goText,
-  CreateTime: goText,
+  "Name?": true,
+  ...rest,
+  "TemplatedPolicies?": templatedPolicies,
+  Local: true,
+  "AuthMethod?": true,
+  "ExpirationTime?": true,
+  CreateTime: true,
 } as const;
-const token = { ...tokenHead, "Hash?": goText, ...tenancy, "AuthMethodNamespace?": goText } as const;
-
-export const aclTokenShape = goStruct(token);
-/** In a list. */
-export const aclTokenEntryShape = goStruct({
+const tokenTail = { ...tenancy, "AuthMethodNamespace?": true } as const;
+const token = { ...tokenHead, ExpirationTTL: false, "Hash?": goText, ...tokenTail } as const;
+export const aclTokenShape = goStructOf(acl.AclToken, token);
+export const aclTokenEntryShape = goStructOf(acl.AclTokenListStub, {
   ...tokenHead,
   Hash: goText,
-  ...tenancy,
-  "AuthMethodNamespace?": goText,
+  ...tokenTail,
 });
 
-const policyHead = { ID: goText, Name: goText, Description: goText } as const;
-const policyTail = { Datacenters: goList(goText), Hash: goText, ...indexes, ...tenancy } as const;
-export const aclPolicyShape = goStruct({ ...policyHead, Rules: goText, ...policyTail });
-export const aclPolicyEntryShape = goStruct({ ...policyHead, ...policyTail });
+export const aclPolicyShape = goStructOf(acl.AclPolicy, { ...rest, Datacenters: true, ...hashedTail });
+export const aclPolicyEntryShape = goStructOf(acl.AclPolicyListStub, { ...rest, ...hashedTail });
+export const aclPolicyTemplateShape = goShapeOf(acl.AclPolicyTemplate);
 
-export const aclPolicyTemplateShape = goStruct({
-  TemplateName: goText,
-  Schema: goText,
-  Template: goText,
-  Description: goText,
+export const aclRoleShape = goStructOf(acl.AclRole, {
+  ...rest,
+  "TemplatedPolicies?": templatedPolicies,
+  ...hashedTail,
 });
 
-export const aclRoleShape = goStruct({
-  ...policyHead,
-  "Policies?": links,
-  ...identities,
-  Hash: goText,
-  ...indexes,
-  ...tenancy,
-});
-
-export const expandedAclTokenShape = goStruct({
+export const expandedAclTokenShape = goStructOf(AclTokenExpanded, {
   ExpandedPolicies: goList(aclPolicyShape),
   ExpandedRoles: goList(aclRoleShape),
-  NamespaceDefaultPolicyIDs: goList(goText),
-  NamespaceDefaultRoleIDs: goList(goText),
-  AgentACLDefaultPolicy: goText,
-  AgentACLDownPolicy: goText,
-  ResolvedByAgent: goText,
+  NamespaceDefaultPolicyIDs: true,
+  NamespaceDefaultRoleIDs: true,
+  AgentACLDefaultPolicy: true,
+  AgentACLDownPolicy: true,
+  ResolvedByAgent: true,
   ...token,
 });
 
-export const aclBindingRuleShape = goStruct({
-  ID: goText,
-  Description: goText,
-  AuthMethod: goText,
-  Selector: goText,
-  BindType: goText,
-  BindName: goText,
-  "BindVars?": variables,
-  ...indexes,
-  ...tenancy,
-});
+export const aclBindingRuleShape = goStructOf(acl.AclBindingRule, { ...rest, ...tenancy });
 
-const methodHead = {
-  "MaxTokenTTL?": goText,
-  Name: goText,
-  Type: goText,
-  "DisplayName?": goText,
-  "Description?": goText,
-  "TokenLocality?": goText,
-} as const;
-export const aclAuthMethodShape = goStruct({
+const methodHead = { "MaxTokenTTL?": goText, ...rest } as const;
+export const aclAuthMethodShape = goStructOf(acl.AclAuthMethod, {
   ...methodHead,
-  Config: goAny,
-  ...indexes,
-  "NamespaceRules?": goList(goStruct({ "Selector?": goText, "BindNamespace?": goText })),
+  "NamespaceRules?": true,
   ...tenancy,
-  "TokenNameFormat?": goText,
+  "TokenNameFormat?": true,
 });
-export const aclAuthMethodEntryShape = goStruct({ ...methodHead, ...indexes, ...tenancy });
+export const aclAuthMethodEntryShape = goStructOf(acl.AclAuthMethodListStub, { ...methodHead, ...tenancy });

@@ -1,45 +1,36 @@
-/** Structs of Consul's Go client that watches emit. Source: its `api` package, observed. */
+/**
+ * Output of watches: the differences of Consul's Go client from our structs. Source: its `api` package, observed.
+ * Builds replace this module with its values.
+ */
 import { ApiHealthCheck } from "../../wire/definitions/agent-check.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
-import {
-  goBytes,
-  goFlag,
-  goList,
-  goMap,
-  goNumber,
-  goPointer,
-  goShapeOf,
-  goStruct,
-  goText,
-} from "./go-shape.ts";
+import { goStructOf, goList, goPointer, goShapeOf, goStruct, goText } from "./go-shape.ts";
+import { DirEntry } from "../../wire/structs/kv.ts";
+import { Node } from "../../wire/structs/catalog.ts";
+import { UserEvent } from "../../wire/structs/gossip.ts";
+import { CaRoot, CaRootList, IssuedCert } from "../../wire/structs/connect-ca.ts";
+
+const indexes = { CreateIndex: true, ModifyIndex: true } as const;
 
 /** A key and its value. */
-export const kvPairShape = goStruct({
-  Key: goText,
-  CreateIndex: goNumber,
-  ModifyIndex: goNumber,
-  LockIndex: goNumber,
-  Flags: goNumber,
-  Value: goBytes,
-  Session: goText,
-  "Namespace?": goText,
+export const kvPairShape = goStructOf(DirEntry, {
+  Key: true,
+  ...indexes,
+  "...": true,
+  Session: true,
+  ExpiresAt: false,
+  "Namespace?": true,
   "Partition?": goText,
 });
 
+/** Unlike ours, it prints empty fields. */
 const locality = goPointer(goStruct({ Region: goText, Zone: goText }));
 
 /** A node of the catalog. */
-export const nodeShape = goStruct({
-  ID: goText,
-  Node: goText,
-  Address: goText,
-  Datacenter: goText,
-  TaggedAddresses: goMap(goText),
-  Meta: goMap(goText),
-  CreateIndex: goNumber,
-  ModifyIndex: goNumber,
+export const nodeShape = goStructOf(Node, {
+  "...": true,
   "Partition?": goText,
-  "PeerName?": goText,
+  "PeerName?": true,
   "Locality?": locality,
 });
 
@@ -49,7 +40,7 @@ export const agentServiceShape = goShapeOf(AgentService);
 /** A check in the catalog. */
 export const healthCheckShape = goShapeOf(ApiHealthCheck);
 
-/** An instance of a service with its node and checks. */
+/** An instance of a service with its node and checks. Each member has another type than in the catalog. */
 export const serviceEntryShape = goStruct({
   Node: goPointer(nodeShape),
   Service: goPointer(agentServiceShape),
@@ -57,42 +48,22 @@ export const serviceEntryShape = goStruct({
 });
 
 /** A user event. */
-export const userEventShape = goStruct({
-  ID: goText,
-  Name: goText,
-  Payload: goBytes,
-  NodeFilter: goText,
-  ServiceFilter: goText,
-  TagFilter: goText,
-  Version: goNumber,
-  LTime: goNumber,
-});
+export const userEventShape = goShapeOf(UserEvent);
 
 /** CA roots of the mesh. */
-export const caRootsShape = goStruct({
-  ActiveRootID: goText,
-  TrustDomain: goText,
-  Roots: goList(
-    goStruct({
-      ID: goText,
-      Name: goText,
-      RootCert: goText,
-      Active: goFlag,
-      CreateIndex: goNumber,
-      ModifyIndex: goNumber,
-    }),
-  ),
+export const caRootsShape = goStructOf(CaRootList, {
+  "...": true,
+  Roots: goList(goStructOf(CaRoot, { ID: true, Name: true, RootCert: true, Active: true, ...indexes })),
 });
 
 /** A service's leaf certificate. */
-export const leafCertShape = goStruct({
-  SerialNumber: goText,
-  "CertPEM?": goText,
-  "PrivateKeyPEM?": goText,
-  Service: goText,
-  ServiceURI: goText,
-  ValidAfter: goText,
-  ValidBefore: goText,
-  CreateIndex: goNumber,
-  ModifyIndex: goNumber,
+export const leafCertShape = goStructOf(IssuedCert, {
+  SerialNumber: true,
+  "CertPEM?": true,
+  "PrivateKeyPEM?": true,
+  Service: true,
+  ServiceURI: true,
+  ValidAfter: true,
+  ValidBefore: true,
+  ...indexes,
 });

@@ -1,5 +1,5 @@
 /** Reshapes agent responses as Consul's Go client would: same fields, order, zero values and `omitempty`. */
-import { must, unreachable } from "../../lib/assert.ts";
+import { assert, must, unreachable } from "../../lib/assert.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { parseGoDuration, renderGoDuration } from "../../lib/go/duration.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
@@ -33,10 +33,9 @@ export interface GoField {
 
 /** Scalar shapes. */
 export const goText: GoShape = { kind: "text" };
-export const goNumber: GoShape = { kind: "number" };
-export const goFlag: GoShape = { kind: "flag" };
-export const goBytes: GoShape = { kind: "bytes" };
-export const goAny: GoShape = { kind: "any" };
+const goNumber: GoShape = { kind: "number" };
+const goFlag: GoShape = { kind: "flag" };
+const goAny: GoShape = { kind: "any" };
 
 /** A list of `of`. */
 export function goList(of: GoShape): GoShape {
@@ -96,6 +95,28 @@ export function goShapeOf(codec: Codec<unknown>): GoShape {
     default:
       return unreachable(form);
   }
+}
+
+/**
+ * Derives a struct of Consul's Go client from ours. `layout` lists fields in Go's order, with "?" as in `goStruct`:
+ * `true` takes the declared type, `false` omits the field, and a shape replaces or adds it. The key "..." stands for
+ * all other declared fields.
+ */
+export function goStructOf(
+  codec: Codec<unknown>,
+  layout: Readonly<Record<string, GoShape | boolean>>,
+): GoShape {
+  const declared = goShapeOf(codec);
+  assert(declared.kind === "struct", "only a struct has fields");
+  const fields = Object.entries(layout).flatMap(([key, choice]): readonly GoField[] => {
+    if (key === "...") return declared.fields.filter(({ name }) => !(name in layout || `${name}?` in layout));
+    const name = key.replace(/\?$/u, "");
+    const shape =
+      typeof choice === "boolean" ? declared.fields.find((one) => one.name === name)?.shape : choice;
+    assert(shape !== undefined, `${name} is not declared`);
+    return choice === false ? [] : [{ name, shape, omitEmpty: key !== name }];
+  });
+  return { kind: "struct", fields };
 }
 
 /** Converts an agent's JSON value to `shape`. Throws `DecodeError`. */

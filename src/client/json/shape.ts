@@ -44,13 +44,6 @@ export function numberField(record: JsonRecord, name: string): number {
   return value;
 }
 
-/** Boolean field, false if absent. Throws `DecodeError`. */
-export function boolField(record: JsonRecord, name: string): boolean {
-  const value = record[name] ?? false;
-  if (typeof value !== "boolean") throw mismatch(name, "boolean", value);
-  return value;
-}
-
 /** String list field, empty if absent. Throws `DecodeError`. */
 export function textListField(record: JsonRecord, name: string): readonly string[] {
   return toList(record[name], name).map((item) => {

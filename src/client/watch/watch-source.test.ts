@@ -5,7 +5,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { runWatch, type WatchCursor } from "../../domain/watches/watch-plan.ts";
 import type { WatchSpec } from "../../domain/watches/watch-spec.ts";
 import { renderGoJson, toGoJson } from "../go/go-json.ts";
-import { goFlag, goList, goMap, goNumber, goPointer, goStruct, goText, shapeGo } from "../go/go-shape.ts";
+import { goList, goMap, goPointer, goStruct, goText, shapeGo } from "../go/go-shape.ts";
 import { HttpClient } from "../http/http-client.ts";
 import { watchSource } from "./watch-source.ts";
 
@@ -196,7 +196,7 @@ test("checks include Go's zero values", async () => {
 describe("JSON as Go prints it", () => {
   test("maps are sorted by bytes, structs are not", () => {
     expect(renderGoJson(toGoJson({ b: 1, "10": 2, "-": 3, a: [] }))).toBe(`{"-":3,"10":2,"a":[],"b":1}`);
-    expect(renderGoJson(shapeGo(goStruct({ b: goNumber, "1": goText }), {}))).toContain(`"b":0`);
+    expect(renderGoJson(shapeGo(goStruct({ b: { kind: "number" }, "1": goText }), {}))).toContain(`"b":0`);
   });
 
   test("indents lists and maps, and not what is empty", () => {
@@ -209,7 +209,7 @@ describe("JSON as Go prints it", () => {
     const inner = goStruct({ "x?": goText });
     const shape = goStruct({
       "text?": goText,
-      "flag?": goFlag,
+      "flag?": { kind: "flag" },
       "list?": goList(goText),
       "map?": goMap(goText),
       "pointer?": goPointer(inner),

@@ -17,9 +17,14 @@ import { parseExactJson } from "../json/exact-json.ts";
 import { renderGoJson, type GoJson } from "../go/go-json.ts";
 import { goList, goMap, goText, shapeGo, type GoShape } from "../go/go-shape.ts";
 import { readText, type ApiReply, type HttpClient } from "../http/http-client.ts";
-import { textField, toRecord } from "../json/shape.ts";
 import type { QueryParameters } from "../http/url.ts";
 import { apiRoute, type ApiRoute } from "../http/route.ts";
+import * as wireGossip from "../../wire/structs/gossip.ts";
+import { pickOf } from "../json/derive.ts";
+import * as wireAgentService from "../../wire/definitions/agent-service.ts";
+
+const toEventId = pickOf(wireGossip.UserEvent, { ID: true });
+const toHash = pickOf(wireAgentService.AgentService, { ContentHash: true });
 
 /** Request and result shape of a watch type. */
 interface WatchRequest extends ApiRoute<"GET"> {
@@ -76,7 +81,7 @@ function viewOf(
   const { value, last, indexText } = reading;
   const cursor: WatchCursor =
     spec.kind === "agent_service"
-      ? { kind: "hash", hash: textField(toRecord(value), "ContentHash") }
+      ? { kind: "hash", hash: toHash(value).ContentHash }
       : { kind: "index", index: indexText };
   const fresh = spec.kind === "event" ? afterCursor(value, last) : value;
   const shaped: GoJson = shapeGo(requestFor(spec).shape, fresh);
@@ -167,7 +172,7 @@ function filtered(spec: { readonly stale: boolean; readonly filter: string }): Q
 /** Returns the events after the one that `last` identifies; all of them if it is no longer listed. */
 function afterCursor(value: unknown, last: WatchCursor | undefined): unknown {
   if (!Array.isArray(value) || last?.kind !== "index") return value;
-  const at = value.findIndex((event: unknown) => eventIndex(textField(toRecord(event), "ID")) === last.index);
+  const at = value.findIndex((event: unknown) => eventIndex(toEventId(event).ID) === last.index);
   return value.slice(at + 1);
 }
 

@@ -8,7 +8,7 @@ import {
   type Connection,
 } from "../../../client/mesh/intentions.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { textField, type JsonRecord } from "../../../client/json/shape.ts";
+import type { JsonRecord } from "../../../client/json/shape.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { boolFlag, mapFlag } from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
@@ -17,6 +17,18 @@ import { fileSource, loadTextSource } from "../../data-source.ts";
 import type { CliHost } from "../../host.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
 import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
+import * as wireIntention from "../../../wire/structs/intention.ts";
+import { pickOf } from "../../../client/json/derive.ts";
+
+const toFields = pickOf(wireIntention.Intention, {
+  SourcePartition: true,
+  SourceNS: true,
+  SourceName: true,
+  DestinationPartition: true,
+  DestinationNS: true,
+  DestinationName: true,
+  Action: true,
+});
 
 interface Wanted extends Connection {
   readonly action: string;
@@ -43,18 +55,16 @@ function namesIn(side: Side, text: string): JsonRecord {
 
 /** Returns the name, qualified with partition and namespace unless both are the default. */
 function nameOf(body: JsonRecord, side: Side): string {
-  const scopes = [textField(body, `${side}Partition`), textField(body, `${side}NS`)];
+  const fields = toFields(body);
+  const scopes = [fields[`${side}Partition`], fields[`${side}NS`]];
   const isDefaultScope = scopes.every((scope) => scope === "" || scope.toLowerCase() === "default");
-  return [
-    ...(isDefaultScope ? [] : scopes.filter((scope) => scope !== "")),
-    textField(body, `${side}Name`),
-  ].join("/");
+  return [...(isDefaultScope ? [] : scopes.filter((scope) => scope !== "")), fields[`${side}Name`]].join("/");
 }
 
 const wantedOf = (body: JsonRecord): Wanted => ({
   source: nameOf(body, "Source"),
   destination: nameOf(body, "Destination"),
-  action: textField(body, "Action"),
+  action: toFields(body).Action,
   body,
 });
 
@@ -91,8 +101,8 @@ function withFlags(
 async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<boolean> {
   // `default/` must stay, since a bare name is in the request's namespace.
   const exact = (side: Side): string =>
-    ["Partition", "NS", "Name"]
-      .map((part) => textField(body, side + part))
+    (["Partition", "NS", "Name"] as const)
+      .map((part) => toFields(body)[`${side}${part}`])
       .filter((part) => part !== "")
       .join("/");
   const intentionRef = { source: exact("Source"), destination: exact("Destination") };

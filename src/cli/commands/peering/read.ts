@@ -2,15 +2,25 @@
 import { call } from "../../../client/http/api.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { anyValue } from "../../../client/json/reader.ts";
+import { text, anyValue } from "../../../client/json/reader.ts";
 import { toPeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
-import { textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
+import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { inlineFields } from "../../output/inline-fields.ts";
 import { goTimeText } from "../acl/text.ts";
 import { invalidFormat, requiredFlag, peerNameFlag } from "./flags.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
+import * as wirePeerings from "../../../wire/api/peerings.ts";
+import { pickOf } from "../../../client/json/derive.ts";
+
+const toName = pickOf(wirePeerings.PeeringResponse, { Name: true });
+/** Keeps times as text, with their zone and precision. */
+const toDetails = pickOf(wirePeerings.PeeringResponse, {
+  Partition: text,
+  DeletedAt: text,
+  StreamStatus: { LastHeartbeat: text, LastSend: text, LastReceive: text },
+});
 
 export const peeringReadCommand = defineCommand({
   usage: "peering read [options] -name <peer name>",
@@ -63,10 +73,9 @@ async function find(client: HttpClient, name: string): Promise<JsonRecord | unde
 function describe(record: JsonRecord): string {
   const row = toPeering(record);
   const { Meta, StreamStatus: stream, PeerServerAddresses: addresses } = row;
-  const times = toRecord(record["StreamStatus"]);
-  const timeOf = (name: string): string => goTimeText(textField(times, name)) || "<nil>";
-  const partition = textField(record, "Partition");
-  const deletedAt = textField(record, "DeletedAt").replace(/\.\d+/u, "");
+  const { Partition: partition, DeletedAt, StreamStatus: times } = toDetails(record);
+  const timeOf = (name: keyof typeof times): string => goTimeText(times[name]) || "<nil>";
+  const deletedAt = DeletedAt.replace(/\.\d+/u, "");
   const meta = Object.entries(Meta).map(([key, value]) => `    ${key}=${value}`);
   const lines = [
     `Name:         ${row.Name}`,
@@ -112,7 +121,7 @@ export const peeringListCommand = defineCommand({
     );
     const records = toList(found)
       .map((one) => toRecord(one))
-      .toSorted((a, b) => (textField(a, "Name") < textField(b, "Name") ? -1 : 1));
+      .toSorted((a, b) => (toName(a).Name < toName(b).Name ? -1 : 1));
     if (isJson) context.out(JSON.stringify(records));
     else if (records.length === 0) context.out("There are no peering connections.");
     else context.table([header, ...records.map((one) => rowOf(toPeering(one)))]);
