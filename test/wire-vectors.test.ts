@@ -6,13 +6,13 @@ import { KVSRequest, TombstoneRequest } from "../src/wire/structs/kv.ts";
 import {
   AutopilotSetConfigRequest,
   RaftConfiguration,
-  RaftLogRecord,
   SystemMetadataRequest,
 } from "../src/wire/structs/operator.ts";
 import { PreparedQueryRequest } from "../src/wire/structs/prepared-query.ts";
 import { SessionRequest } from "../src/wire/structs/session.ts";
 import { TxnRequest } from "../src/wire/structs/txn.ts";
 import { vectorsOf } from "../tools/recordings.ts";
+import { logStruct } from "../src/raft/node/entry-codec.ts";
 
 const commands = new Map<number, Codec<unknown>>([
   [0, RegisterRequest],
@@ -78,6 +78,6 @@ describe("vectors of log commands", () => {
     ),
   )("stored entry at index $index", ({ boltdb_value_hex }) => {
     const bytes = Buffer.from(boltdb_value_hex ?? "", "hex");
-    expect(Buffer.from(encodeMsgpack(RaftLogRecord, decodeMsgpack(RaftLogRecord, bytes)))).toEqual(bytes);
+    expect(Buffer.from(encodeMsgpack(logStruct, decodeMsgpack(logStruct, bytes)))).toEqual(bytes);
   });
 });

@@ -1,6 +1,6 @@
 /** Fake `CliHost` for tests: canned responses, in-memory files and captured output. */
 import { checkRequest } from "../../client/testing/known-request.ts";
-import { noNetwork, type HostNetwork } from "../../config/address/host-network.ts";
+import type { HostNetwork } from "../../config/address/host-network.ts";
 import type { HttpRequest } from "../../client/http/transport.ts";
 import { assert, must } from "../../lib/assert.ts";
 import { ChildError } from "../../lib/errors/child-error.ts";
@@ -27,6 +27,7 @@ import type { SnapshotTools } from "../snapshot-tools.ts";
 import { httpRequest } from "../http-request.ts";
 import { splitCommandLine } from "../command-line.ts";
 import { findEntry } from "../registry.ts";
+import { noNetwork } from "../../config/testing/no-network.ts";
 
 /** A request as it would have gone onto the wire; the body as text. */
 export interface SentRequest {

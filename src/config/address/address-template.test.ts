@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { HostInterface, HostNetwork, InterfaceFlag } from "./host-network.ts";
-import { noNetwork } from "./host-network.ts";
 import { expandAddressTemplate } from "./address-template.ts";
+import { noNetwork } from "../testing/no-network.ts";
 
 const flags: readonly InterfaceFlag[] = ["up", "broadcast", "multicast", "running"];
 const interfaces: readonly HostInterface[] = [

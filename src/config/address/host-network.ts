@@ -31,6 +31,3 @@ export interface HostNetwork {
   /** Name of the interface of the default route; `undefined` if there is none. */
   defaultInterface(): string | undefined;
 }
-
-/** A host without any interface. */
-export const noNetwork: HostNetwork = { interfaces: () => [], defaultInterface: () => undefined };

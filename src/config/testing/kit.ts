@@ -1,8 +1,8 @@
 /** A host for tests: files in memory, fixed name and addresses. */
 import { parseAgentArgs } from "../agent-flags.ts";
-import { noNetwork } from "../address/host-network.ts";
 import { loadConfig, type ConfigHost, type ConfigSources, type LoadedConfig } from "../load.ts";
 import type { ConfigPath } from "../sources.ts";
+import { noNetwork } from "./no-network.ts";
 
 /** Files by path: bytes, a string or a JSON value. */
 export type TestFiles = Readonly<Record<string, Uint8Array | string | object>>;

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
-import { listInstances, listNodes } from "../../state/catalog/reads.ts";
+import { listNodes } from "../../state/catalog/reads.ts";
 import { checksOfService, nodes } from "../../state/catalog/tables.ts";
 import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { WatchSet } from "../../state/store/watch.ts";
@@ -15,6 +15,7 @@ import { exportedServices } from "./exports/exported-services.ts";
 import { openPeerExports } from "./exports/peer-exports.ts";
 import { openPeerImports } from "./imports/peer-imports.ts";
 import { proxyOf, TestCluster } from "./testing/kit.ts";
+import { listInstances } from "../../state/catalog/testing/instances.ts";
 
 const clock = new ManualClock();
 const settings = { datacenter: "dc1" } as const;

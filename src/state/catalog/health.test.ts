@@ -8,8 +8,9 @@ import { StateStore } from "../store/store.ts";
 import { deleteCheck, ensureCheck } from "./checks.ts";
 import { checkServiceNodes } from "./health.ts";
 import { deleteNode, ensureNode } from "./nodes.ts";
-import { instancesAtAddress, listInstances } from "./reads.ts";
+import { instancesAtAddress } from "./reads.ts";
 import { deleteService, ensureService } from "./services.ts";
+import { listInstances } from "./testing/instances.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
 

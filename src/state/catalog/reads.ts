@@ -216,11 +216,7 @@ export function instancesAtAddress(scope: Scope, address: string): Instance[] {
   ).filter(({ node, row }) => row.Address === address || (row.Address === "" && node.Address === address));
 }
 
-export function listInstances(scope: Scope): Instance[] {
-  return withNodes(nodes.scan(scope), services.scan(scope).values());
-}
-
-/** Like `listInstances`, for a caller that joins the rows in slices. Later writes do not affect the result. */
+/** Lists all instances, for a caller that joins the rows in slices. Later writes do not affect the result. */
 export function deferInstances(scope: Scope): {
   readonly rows: readonly ServiceRow[];
   join(rows: readonly ServiceRow[]): Instance[];

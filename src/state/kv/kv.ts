@@ -10,7 +10,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
-import { addTombstone, deletionFloor, deletionIndex, tombstonesIndex } from "./tombstones.ts";
+import { addTombstone, deletionIndex, tombstonesIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
 import { keySeparator } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
@@ -42,11 +42,6 @@ export function kvList(scope: Scope, prefix: ByteString): KvListing {
   let index = deletionIndex(scope, prefix);
   for (const { ModifyIndex } of entries) if (ModifyIndex > index) index = ModifyIndex;
   return { index: index === 0 ? undefined : index, entries };
-}
-
-/** Returns a listing's query index, falling back to the table index. */
-export function kvListIndex(scope: Scope, { index }: Pick<KvListing, "index">): number {
-  return index === undefined ? kvMaxIndex(scope) : Math.max(index, scope.maxIndex(deletionFloor));
 }
 
 /** The last index at which any key changed. */

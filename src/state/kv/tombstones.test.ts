@@ -3,9 +3,10 @@ import * as fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { kvReap, tombstones, tombstoneAddedTopic } from "./tombstones.ts";
-import { kvDelete, kvDeleteTree, kvList, kvListIndex, kvSet } from "./kv.ts";
+import { kvDelete, kvDeleteTree, kvList, kvSet } from "./kv.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
+import { kvListIndex } from "./testing/list-index.ts";
 
 const set = (store: StateStore, index: number, key: string): void =>
   void kvSet(store, index, DirEntry.make({ Key: key as ByteString, Flags: BigInt(index) }));

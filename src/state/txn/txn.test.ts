@@ -8,7 +8,7 @@ import { Session } from "../../wire/structs/session.ts";
 import { TxnKVOp, TxnOp } from "../../wire/structs/txn.ts";
 import { ensureNode } from "../catalog/nodes.ts";
 import { KvModel, type ModelOp } from "../kv/testing/model.ts";
-import { kvGet, kvList, kvListIndex, kvSet } from "../kv/kv.ts";
+import { kvGet, kvList, kvSet } from "../kv/kv.ts";
 import { sessionCreate } from "../sessions/session.ts";
 import { StateStore } from "../store/store.ts";
 import { txnApply, txnRead } from "./txn.ts";
@@ -16,6 +16,7 @@ import { WatchSet } from "../store/watch.ts";
 import { getNode, nodes } from "../catalog/tables.ts";
 import { kvs } from "../kv/tables.ts";
 import { tombstones } from "../kv/tombstones.ts";
+import { kvListIndex } from "../kv/testing/list-index.ts";
 
 const sessions = ["11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"] as const;
 const dead = "33333333-3333-4333-8333-333333333333";

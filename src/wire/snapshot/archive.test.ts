@@ -8,7 +8,7 @@ import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { readArchive, readFullArchive, writeArchive } from "./archive.ts";
 import { readTar } from "./read-tar.ts";
-import { writeTar } from "./tar.ts";
+import { writeTar } from "./testing/write-tar.ts";
 
 const utf8 = new TextEncoder();
 const hex = (data: Uint8Array): string => createHash("sha256").update(data).digest("hex");

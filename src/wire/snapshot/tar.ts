@@ -7,7 +7,6 @@
  *
  * Source: POSIX.1-1988, ustar; sizes above 8 GiB in base 256 as GNU writes them.
  */
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 
 const blockBytes = 512;
 const ownerMode = 0o600;
@@ -21,12 +20,7 @@ export interface TarFile {
   readonly bytes: Uint8Array;
 }
 
-/** Writes regular files with mode 0600. `modifiedSeconds` is their Unix mtime. */
-export function writeTar(files: readonly TarFile[], modifiedSeconds: number): Uint8Array {
-  return joinBytes(tarPieces(files, modifiedSeconds));
-}
-
-/** Like `writeTar`, but returns pieces to avoid copying large files. */
+/** Writes regular files with mode 0600. `modifiedSeconds` is their Unix mtime. Pieces avoid copying large files. */
 export function tarPieces(files: readonly TarFile[], modifiedSeconds: number): readonly Uint8Array[] {
   const pieces = files.flatMap(({ name, bytes }) => {
     const [before, after] = tarFrame(name, bytes.length, modifiedSeconds);

@@ -1,7 +1,7 @@
 /** Autopilot, Raft membership, coordinates, indexes and snapshot framing. Source: protocol reference, RPC 9, FSM. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { bool, counter, durationText, float64, str, uint, bytes } from "../schema/scalars.ts";
+import { bool, counter, durationText, float64, str, uint } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { queryMeta, raftIndex } from "./common.ts";
 
@@ -91,14 +91,6 @@ export const SystemMetadataRequest = struct("SystemMetadataRequest", {
 export const RaftPeer = struct("RaftPeer", { Suffrage: uint, ID: str, Address: str });
 /** Data of a Raft configuration log entry (type 5). */
 export const RaftConfiguration = struct("RaftConfiguration", { Servers: list(RaftPeer) });
-/** An entry as stored in a Raft log store. */
-export const RaftLogRecord = struct("RaftLogRecord", {
-  Index: uint,
-  Term: uint,
-  Type: uint,
-  Data: bytes,
-  Extensions: bytes,
-});
 
 /** The objects of a secondary datacenter that replication holds unchanged. Proconsul only. */
 export const ReplicationPause = struct("ReplicationPause", {

@@ -27,13 +27,13 @@ import { decodeProto } from "../../../src/wire/protobuf/decode.ts";
 import { PairReader, readRequestHeader, readResponseHeader } from "../../../src/wire/rpc/framing.ts";
 import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
 import { readTar } from "../../../src/wire/snapshot/read-tar.ts";
-import { writeTar } from "../../../src/wire/snapshot/tar.ts";
 import { decodeSubscribeRequest } from "../../../src/wire/subscribe/messages.ts";
 import { defaultYamuxOptions } from "../../../src/wire/yamux/options.ts";
 import { YamuxSession } from "../../../src/wire/yamux/session.ts";
 import { pure, pureText, refusable, utf8, type FuzzTargetPlan } from "../target.ts";
 import { vectorsOf } from "../../recordings.ts";
 import { vectorBytes } from "../vectors.ts";
+import { writeTar } from "../../../src/wire/snapshot/testing/write-tar.ts";
 
 const pairBytesMax = 1024 * 1024;
 const raftBytes = (): readonly Uint8Array[] => [

@@ -74,24 +74,3 @@ export const serfWanDefaults: SerfOptions = { ...serfLanDefaults, gossipInterval
 
 /** Hard limit on the size of a user event, regardless of the options. */
 export const userEventBytesLimit = 9 * 1024;
-
-/** Options that may be 0. A gossip interval of 0 disables gossip rounds and makes the default query timeout 0. */
-const mayBeZero: ReadonlySet<string> = new Set<keyof SerfOptions>([
-  "leavePropagateDelayMs",
-  "flapTimeoutMs",
-  "gossipIntervalMs",
-  "retransmitMult",
-]);
-
-/** Validates the options and returns all errors. */
-export function checkSerfOptions(options: SerfOptions): readonly string[] {
-  const problems: string[] = [];
-  for (const [name, value] of Object.entries(options) as readonly [string, number][]) {
-    const min = mayBeZero.has(name) ? 0 : 1;
-    if (!Number.isSafeInteger(value) || value < min)
-      problems.push(`${name} must be an integer of at least ${min}, not ${value}`);
-  }
-  if (options.userEventBytesMax > userEventBytesLimit)
-    problems.push(`user event size limit exceeds limit of ${userEventBytesLimit} bytes`);
-  return problems;
-}

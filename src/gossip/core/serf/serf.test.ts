@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec, type EncodableSerfMessage } from "../../../wire/gossip/serf-codec.ts";
 import { LamportClock, lamportTime, lamportTimeMax } from "./lamport.ts";
-import { checkSerfOptions, serfLanDefaults, serfWanDefaults } from "./options.ts";
+import { serfLanDefaults } from "./options.ts";
 import { events, statuses, take, TestPool, type TestNode } from "./testing/pool.ts";
 
 const utf8 = new TextEncoder();
@@ -442,15 +442,6 @@ describe("§7 timers", () => {
     a.serf.nodeJoined(pool.swimNode("x1"), monotonicMs(pool.nowMs));
     a.serf.nodeJoined(pool.swimNode("x1000"), monotonicMs(pool.nowMs));
     expect(statuses(a)).toMatchObject({ x1: "alive", x1000: "leaving" });
-  });
-
-  test("options are checked", () => {
-    expect(checkSerfOptions(serfLanDefaults)).toEqual([]);
-    expect(checkSerfOptions(serfWanDefaults)).toEqual([]);
-    expect(checkSerfOptions({ ...serfLanDefaults, reapIntervalMs: 0, userEventBytesMax: 10_000 })).toEqual([
-      "reapIntervalMs must be an integer of at least 1, not 0",
-      "user event size limit exceeds limit of 9216 bytes",
-    ]);
   });
 });
 

@@ -9,7 +9,7 @@ import { silentLog } from "../../../lib/log.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/testing/certificates.ts";
-import { listInstances, listServices } from "../../../state/catalog/reads.ts";
+import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../../state/mesh/peerings.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { StateStore } from "../../../state/store/store.ts";
@@ -27,6 +27,7 @@ import { HealthCheck, Node, type CheckServiceNode } from "../../../wire/structs/
 import { TestCluster } from "../testing/kit.ts";
 import { openPeerImports } from "./peer-imports.ts";
 import { nodes, services as serviceTable, checks } from "../../../state/catalog/tables.ts";
+import { listInstances } from "../../../state/catalog/testing/instances.ts";
 
 const roots = [1, 2].map(() => testCertificates([]).authority.cert);
 const [root = "", otherRoot = ""] = roots;

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { listInstances } from "../../../state/catalog/reads.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { txnApply } from "../../../state/txn/txn.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
@@ -7,6 +6,7 @@ import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
 import type { TxnOp } from "../../../wire/structs/txn.ts";
 import type { ImportedInstance } from "./instances.ts";
 import { planImport, type Wanted } from "./plan.ts";
+import { listInstances } from "../../../state/catalog/testing/instances.ts";
 
 const PeerName = "west";
 
