@@ -366,7 +366,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
     context: {
       ...httpContext(assembly),
       foreignServer: () =>
-        new ClusterLevel(core.pools.lan, config.datacenter).findBelow(featureLevels.keyTtl),
+        ClusterLevel.ofServers(core.pools.lan, config.datacenter).findBelow(featureLevels.keyTtl),
       agentToken: () => agent.tokens.user,
       requestDeregister: (gone, target) => agent.requestDeregister(gone, target),
       ...(config.http.useCache ? { cache: agent.cache } : {}),

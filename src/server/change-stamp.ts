@@ -24,25 +24,36 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
   return true;
 }
 
-/** Returns `null` while a server keeps no history. Without an authorizer, the leader itself is the author. */
-export function changeStamp(
-  server: ServerContext,
-  caller: Pick<Caller, "scope"> & Partial<Pick<Caller, "authorizer">>,
-  Cause = "",
-): ChangeStamp | null {
-  if (!allServersKeepHistory(server)) {
-    announceDiscard(server, caller.scope);
-    return null;
-  }
-  return stampOf(server, caller.authorizer, Cause);
+interface Change {
+  /** Without one, the leader itself is the author. */
+  readonly authorizer?: Caller["authorizer"] | undefined;
+  readonly cause?: "expire" | "revert";
 }
 
-/** Stamps a catalog or config entry command, whatever the other servers run: older ones ignore the stamp. */
-export function stampOf(
-  { clock }: Pick<ServerContext, "clock">,
-  authorizer?: Caller["authorizer"],
-  Cause = "",
-): ChangeStamp {
+/**
+ * Stamps a command. One that may write keys names their scope in `keysOf`, and gets `null` while a server keeps no key
+ * history. Any other is always stamped, since older servers ignore the stamp.
+ */
+export function changeStamp(
+  server: ServerContext,
+  change: Change & { readonly keysOf: Scope },
+): ChangeStamp | null;
+export function changeStamp(
+  server: Pick<ServerContext, "clock">,
+  change?: Change & { readonly keysOf?: never },
+): ChangeStamp;
+export function changeStamp(
+  server: Pick<ServerContext, "clock">,
+  { authorizer, cause, keysOf }: Change & { readonly keysOf?: Scope } = {},
+): ChangeStamp | null {
+  if (keysOf !== undefined && !allServersKeepHistory(server as ServerContext)) {
+    announceDiscard(server as ServerContext, keysOf);
+    return null;
+  }
   const accessor = authorizer?.accessor ?? "";
-  return { Time: clock.wallMs(), AccessorID: accessor === serverTokenKey ? "" : accessor, Cause };
+  return {
+    Time: server.clock.wallMs(),
+    AccessorID: accessor === serverTokenKey ? "" : accessor,
+    Cause: cause ?? "",
+  };
 }

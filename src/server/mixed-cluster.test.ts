@@ -1,3 +1,4 @@
+import { replicatedAdditions } from "./stored-additions.ts";
 import { expect, mock, test } from "bun:test";
 import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
 import { propose, proposeEncoded } from "../fsm/propose.ts";
@@ -25,7 +26,7 @@ import type { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { configEntryEndpoints } from "./endpoints/mesh/config-entry.ts";
 import { Snapshots } from "./endpoints/snapshot.ts";
 import { Reconciler } from "./leader/reconciler.ts";
-import { olderPeerProblem, refuseSnapshotAdditions, withFeatureGate } from "./mixed-cluster.ts";
+import { refuseSnapshotAdditions, withFeatureGate } from "./mixed-cluster.ts";
 import { Server } from "./server.ts";
 import { InstantConsensus, stoppedClock, testContext, testPool, testServer } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
@@ -73,7 +74,11 @@ test("a server of an earlier feature level is older only for the fields of later
   expect(await proposeBeside({}, "b", "c")).toBe("applied");
   const { store, consensus } = open();
   await proposeConfigEntry(consensus, requestOf(mesh));
-  expect(olderPeerProblem(store, { ...self, ...earlier }, "dc1")).toBeUndefined();
+  expect(
+    ClusterLevel.ofCandidate({ ...self, ...earlier }, "dc1").findLoss("join", () =>
+      replicatedAdditions(store),
+    ),
+  ).toBeUndefined();
 });
 
 const consul: Member = { ...self, name: "other", tags: { ...consulTags, id: "other" } };
@@ -101,9 +106,13 @@ test.each<[string, JsonObject]>([
   const gated = withFeatureGate(consensus, { ...testContext(store, consensus), pool: mixedPool });
   expect(await rejection(proposeConfigEntry(gated, requestOf(json)))).toThrow(`The ${subject} requires all`);
   await proposeConfigEntry(consensus, requestOf(json));
-  expect(olderPeerProblem(store, consul, "dc1")).toContain(`has the ${subject}. Remove these`);
+  expect(
+    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
+  ).toContain(`has the ${subject}. Remove these`);
   expect(await proposeConfigEntry(gated, requestOf(json, "delete"))).toBe(true);
-  expect(olderPeerProblem(store, consul, "dc1")).toBeUndefined();
+  expect(
+    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
+  ).toBeUndefined();
 });
 
 test("a peer that returns as Consul while a newer field is stored is removed", async () => {
@@ -180,11 +189,15 @@ test.each<[string, (log: Consensus) => Promise<unknown>]>([
 ])("a Consul server cannot join, nor be given the snapshot, while %s", async (clause, write) => {
   const { store, consensus } = open();
   await write(consensus);
-  expect(olderPeerProblem(store, consul, "dc1")).toContain(clause);
+  expect(
+    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
+  ).toContain(clause);
   expect(() => refuseSnapshotAdditions(store, { ...testContext(store, consensus), pool: mixedPool })).toThrow(
     clause,
   );
-  expect(olderPeerProblem(store, self, "dc1")).toBeUndefined();
+  expect(
+    ClusterLevel.ofCandidate(self, "dc1").findLoss("join", () => replicatedAdditions(store)),
+  ).toBeUndefined();
 });
 
 test("a Raft peer that gossip does not know blocks only the first addition", async () => {
@@ -211,7 +224,7 @@ const sent = <R>(): Promise<R> => Promise.resolve(true as R);
 const follower = new Follower(stateMachine(new StateStore()));
 
 test.each<[string, (pool: typeof testPool) => Rpc]>([
-  ["a client", (pool) => withWriteGate({ call: sent }, new ClusterLevel(pool, "dc1"))],
+  ["a client", (pool) => withWriteGate({ call: sent }, { pool, datacenter: "dc1" })],
   [
     "a follower",
     (pool) =>
@@ -252,7 +265,7 @@ test.each([
 test("among current servers, the gate neither encodes a write nor lists all members", async () => {
   const unused = mock(() => []);
   const method = { ...configEntryApply, request: { ...configEntryApply.request, encode: unused } };
-  const level = new ClusterLevel({ members: unused, servers: () => [self] }, "dc1");
+  const level = ClusterLevel.ofServers({ members: unused, servers: () => [self] }, "dc1");
   expect(await withWriteGate({ call: sent }, level).call(method, requestOf(mesh))).toBe(true);
   expect(unused).not.toHaveBeenCalled();
 });

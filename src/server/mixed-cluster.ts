@@ -2,16 +2,20 @@
  * Keeps data out of the log that another server of the datacenter does not understand. Such a server drops unknown
  * fields silently, so its state would differ, and an inverted match or a templated policy would change its meaning.
  */
-import { ClusterLevel, clusterLevel, type ServerPool } from "../wire/gossip/cluster-level.ts";
+import {
+  type ClusterLevel,
+  clusterLevel,
+  listAdditions,
+  type ServerPool,
+} from "../wire/gossip/cluster-level.ts";
 import { appliedFeatures } from "../state/cluster/log-use.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Proposer } from "../fsm/propose.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import type { Member } from "../ports/members.ts";
-import { featureLevelOf, ownFeatureLevel, type Feature } from "../wire/gossip/agent-tags.ts";
+import type { Feature } from "../wire/gossip/agent-tags.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
-import { replicatedAdditions, storedAdditions, type StoredAddition } from "./stored-additions.ts";
+import { replicatedAdditions, storedAdditions } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 type Cluster = Pick<ServerContext, "settings"> & { readonly pool: ServerPool };
@@ -24,36 +28,10 @@ export function peerLevel(server: Cluster & Pick<ServerContext, "consensus">): C
   );
 }
 
-const shownMax = 5;
-
-/** Lists the first few stored additions that a server of `serverLevel` would drop; "" if there are none. */
-function listAdditions(additions: Iterable<StoredAddition>, serverLevel: number): string {
-  const shown: string[] = [];
-  for (const { clause, level } of additions) {
-    if (level <= serverLevel) continue;
-    if (shown.length === shownMax) return `${shown.join(", ")}, and more`;
-    shown.push(clause);
-  }
-  return shown.join(", ");
-}
-
-/** Explains why `member` cannot be a Raft peer, if it is an older server that cannot hold the state of `scope`. */
-export function olderPeerProblem(scope: Scope, member: Member, datacenter: string): string | undefined {
-  if (new ClusterLevel({ members: () => [member] }, datacenter).supports(ownFeatureLevel)) return undefined;
-  const additions = listAdditions(replicatedAdditions(scope), featureLevelOf(member));
-  if (additions === "") return undefined;
-  return `${member.name} is not added as a Raft peer, because it does not run a current Proconsul and would lose stored data: ${additions}. Remove these to let it join; "proconsul operator rollback check" says how`;
-}
-
 /** Throws `RpcError` if an older server could not hold the state of a snapshot. */
 export function refuseSnapshotAdditions(restored: Scope, cluster: Cluster): void {
-  for (const member of clusterLevel(cluster).serversBelow(ownFeatureLevel)) {
-    const additions = listAdditions(storedAdditions(restored), featureLevelOf(member));
-    if (additions !== "")
-      throw new RpcError(
-        `This snapshot ${codes.olderServer.text}: ${member.name} does not, and ${additions}`,
-      );
-  }
+  const loss = clusterLevel(cluster).findLoss("restore", () => storedAdditions(restored));
+  if (loss !== undefined) throw new RpcError(loss);
 }
 
 /**

@@ -1,8 +1,10 @@
+import { replicatedAdditions } from "../../server/stored-additions.ts";
+import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { describe, expect, test } from "bun:test";
 import { coordinationCommand } from "../../fsm/coordination/command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { olderPeerProblem, refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
+import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { contenders } from "../../state/coordination/contenders.ts";
@@ -335,13 +337,19 @@ describe("refusals", () => {
       await ensureHistoryId(context, { isRestored: false });
       await world.text(`PUT ${target}`);
       await release(world, "a");
-      expect(olderPeerProblem(world.store, older, "dc1")).toContain("coordination commands");
+      expect(
+        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      ).toContain("coordination commands");
       await context.consensus.restore((await context.consensus.snapshot()).state);
-      expect(olderPeerProblem(world.store, older, "dc1")).toContain("coordination commands");
+      expect(
+        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      ).toContain("coordination commands");
       world.members.push(older);
       expect(() => refuseSnapshotAdditions(world.store, context)).not.toThrow();
       await ensureHistoryId({ ...context, uuid: () => "restored" }, { isRestored: true });
-      expect(olderPeerProblem(world.store, older, "dc1")).toBeUndefined();
+      expect(
+        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      ).toBeUndefined();
     },
   );
 });

@@ -1,9 +1,11 @@
+import { replicatedAdditions } from "../../server/stored-additions.ts";
+import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { describe, expect, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { withFeatureGate, olderPeerProblem } from "../../server/mixed-cluster.ts";
+import { withFeatureGate } from "../../server/mixed-cluster.ts";
 import { reportNamespaces } from "../../server/namespaces/metrics.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
@@ -105,7 +107,9 @@ describe("definitions", () => {
     const consensus = withFeatureGate(world.context.consensus, world.context);
     const send = clientOf(new Server({ ...world.context, consensus }, serverEndpoints()));
     expect((await send("PUT namespace", { Name: "b" })).text).toContain("old does not");
-    expect(olderPeerProblem(world.store, older, "dc1")).toContain('namespace "a" exists');
+    expect(
+      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+    ).toContain('namespace "a" exists');
     expect(await world.json("GET operator/rollback")).toMatchObject({
       Possible: false,
       Obstacles: [{ Fact: 'namespace "a" exists' }],
@@ -123,9 +127,13 @@ describe("definitions", () => {
     const removal = namespaceRemoval(world.context, silentLog);
     removal.start();
     removal.stop();
-    expect(olderPeerProblem(world.store, older, "dc1")).toContain("the log has namespace commands");
+    expect(
+      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+    ).toContain("the log has namespace commands");
     stateMachine(world.store).restore(world.snapshot());
-    expect(olderPeerProblem(world.store, older, "dc1")).toBeUndefined();
+    expect(
+      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+    ).toBeUndefined();
   });
 });
 

@@ -1,5 +1,4 @@
 /** A client agent's core: a LAN pool member that forwards all RPCs to the servers. */
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { Replicas } from "../../agent/servers/replicas.ts";
 import { LeaderRoute } from "../../agent/servers/leader-route.ts";
 import { Router } from "../../agent/servers/router.ts";
@@ -75,7 +74,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     limit,
     random,
   });
-  const rpc = withWriteGate(ungated, new ClusterLevel(lan, config.datacenter));
+  const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
   const certifying =
     tls !== undefined && config.settings.bool("auto_encrypt.tls") === true
       ? autoEncryption({ config, rpc, tls, net: bound, servers: router, clock, log, random })

@@ -1,9 +1,10 @@
 /** Adapts this server's votes to candidates that run Consul or an earlier release. */
+import { replicatedAdditions } from "../../server/stored-additions.ts";
+import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { RaftRequest } from "../../raft/core/messages.ts";
 import { interceptedTransport } from "../../raft/node/fence.ts";
 import type { Transport, TransportReply } from "../../raft/node/transport/transport.ts";
 import { serverMembers, type ServerMember } from "../../server/known-servers.ts";
-import { olderPeerProblem } from "../../server/mixed-cluster.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
 import type { ServerCluster } from "./server-deps.ts";
@@ -18,7 +19,9 @@ export function withOlderCandidates(cluster: Cluster, store: StateStore, datacen
   return interceptedTransport(cluster.transport, (message, handle) => {
     const candidate = candidateOf(cluster, message);
     if (candidate === undefined) return handle();
-    const error = olderPeerProblem(store, candidate.member, datacenter);
+    const error = ClusterLevel.ofCandidate(candidate.member, datacenter).findLoss("join", () =>
+      replicatedAdditions(store),
+    );
     if (error !== undefined) return Promise.resolve({ kind: "error", error });
     return handle().then((reply) => settleProvisional(cluster, candidate, reply));
   });

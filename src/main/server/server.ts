@@ -1,5 +1,4 @@
 /** Builds a server: state, state machine, consensus, endpoints and the leader's duties. */
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
@@ -191,7 +190,7 @@ function otherDatacentersOf({ cluster }: ServerDeps): ((datacenter: string) => R
   const { wan, datacenters } = cluster ?? {};
   if (datacenters === undefined) return undefined;
   const pool = wan?.pool ?? { members: () => [] };
-  return (datacenter) => withWriteGate(datacenters.rpc(datacenter), new ClusterLevel(pool, datacenter));
+  return (datacenter) => withWriteGate(datacenters.rpc(datacenter), { pool, datacenter });
 }
 
 /** Builds the endpoints' view of other datacenters, if there is a WAN pool. */

@@ -3,7 +3,7 @@ import { leaderCommand } from "../../fsm/activity/leader-command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { stampOf } from "../change-stamp.ts";
+import { changeStamp } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
 
 /** Records an election or a restore in the activity log. Does not wait, so that it delays no request. */
@@ -16,7 +16,7 @@ export function announceLeadership(
   const body = {
     Operation: isRestored ? "restore" : "elect",
     Node: server.settings.nodeName,
-    Stamp: stampOf(server),
+    Stamp: changeStamp(server),
   };
   propose(server.consensus, leaderCommand, body).catch((error: unknown) =>
     server.log.debug("failed to record the leadership in the activity log", { error: messageOf(error) }),

@@ -1,11 +1,11 @@
 /** Guards Consul agents against config entries that they cannot enforce, or that crash them. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
+import { ClusterLevel, clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { services } from "../../state/catalog/tables.ts";
 import { readEntriesOf } from "../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { findNilHeaderMerge } from "../../mesh/chain/nil-headers.ts";
 import { foldName } from "../../state/store/fold-name.ts";
-import { featureLevelOf, featureLevels, findOlderAgent } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { restrictionOf } from "../../wire/structs/config/restrictions.ts";
@@ -30,7 +30,10 @@ export function refuseUnenforceable(
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
   if (!clusterLevel(server).supports(featureLevels.addedFields)) return;
-  const agent = findOlderAgent([...server.pool.members(), ...(server.wideAreaMembers?.() ?? [])]);
+  const agent = ClusterLevel.ofAgents([
+    ...server.pool.members(),
+    ...(server.wideAreaMembers?.() ?? []),
+  ]).findBelow(featureLevels.addedFields);
   if (agent === undefined) return;
   throw new RpcError(
     `${restriction} in ${entry.Kind} requires all agents to run a current Proconsul: ${agent} does not, and its proxies would ignore it. Replace that agent`,
@@ -67,7 +70,7 @@ export function requireNamespacedMesh({ server, scope }: ScopedContext, subject:
           .ownedBy(scope.cluster, foldName(member.name))
           .some(({ row }) => row.Kind !== "" || row.Connect.Native),
     );
-  const agent = findOlderAgent([...inMesh, ...(server.wideAreaMembers?.() ?? [])], level);
+  const agent = ClusterLevel.ofAgents([...inMesh, ...(server.wideAreaMembers?.() ?? [])]).findBelow(level);
   if (agent !== undefined)
     throw new RpcError(
       `${subject} requires all agents in the mesh to run a current Proconsul: ${agent} does not, and cannot tell namespaces apart. Replace that agent`,

@@ -47,7 +47,11 @@ async function proposeRequest(
 ): Promise<CoordinationReply> {
   const { scope } = caller;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const logged = { ...request, Token: "", Stamp: changeStamp(server, caller) };
+    const logged = {
+      ...request,
+      Token: "",
+      Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope }),
+    };
     if (request.Op === "acquire") {
       logged.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
       logged.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));

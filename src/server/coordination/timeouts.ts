@@ -66,7 +66,7 @@ function expire(
   scope: Scope,
   { Key, Session, ModifyIndex: Index }: Contender,
 ): Promise<unknown> {
-  const Stamp = changeStamp(context, { scope });
+  const Stamp = changeStamp(context, { keysOf: scope });
   return propose(
     context.consensus,
     coordinationCommand,

@@ -10,7 +10,7 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
-import { stampOf } from "../change-stamp.ts";
+import { changeStamp } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
@@ -25,7 +25,7 @@ const register = endpoint({
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
-    const logged = { ...body, Stamp: stampOf(server, authorizer) };
+    const logged = { ...body, Stamp: changeStamp(server, { authorizer }) };
     const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {
       // The exemption enters the log only where it is needed, since an older server would not apply it.
       const isExempt =
@@ -50,7 +50,7 @@ const deregister = endpoint({
     authorizeDeregistration(scope, authorizer, request);
     const body = {
       ...request,
-      Stamp: stampOf(server, authorizer),
+      Stamp: changeStamp(server, { authorizer }),
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
     const refusal = await proposeDeregistration({ server, scope }, body);

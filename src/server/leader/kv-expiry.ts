@@ -49,7 +49,7 @@ export async function removeExpired(
   { Key, ModifyIndex, ExpiresAt }: DirEntry,
 ): Promise<void> {
   const DirEnt = DirEntry.make({ Key, ModifyIndex, ExpiresAt });
-  const Stamp = changeStamp(server, { scope: server.store }, "expire");
+  const Stamp = changeStamp(server, { keysOf: server.store, cause: "expire" });
   const request = KVSRequest.make({
     Datacenter: server.settings.datacenter,
     Op: "delete-cas",

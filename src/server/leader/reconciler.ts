@@ -3,6 +3,8 @@
  *
  * Source: Consul's leader.go (reconcile, reconcileMember, reconcileReaped).
  */
+import { replicatedAdditions } from "../stored-additions.ts";
+import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -17,7 +19,6 @@ import { featureLevelOf, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
 import { serverMembers } from "../known-servers.ts";
-import { olderPeerProblem } from "../mixed-cluster.ts";
 import { stamped } from "../registration.ts";
 import {
   memberActions,
@@ -28,7 +29,7 @@ import {
 } from "./members.ts";
 import { getCheck, getNode, getService, nodes } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { stampOf } from "../change-stamp.ts";
+import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
 
 /** Members reconciled concurrently. */
@@ -170,7 +171,9 @@ export class Reconciler {
       if (info.id !== id || member.status !== "alive") continue;
       const level = featureLevelOf(member);
       if (isPeer && this.#admittedLevels.get(id) === level) continue;
-      const problem = olderPeerProblem(store, member, datacenter);
+      const problem = ClusterLevel.ofCandidate(member, datacenter).findLoss("join", () =>
+        replicatedAdditions(store),
+      );
       if (problem !== undefined) {
         await autopilot.removeServer(id);
         throw new RpcError(problem);
@@ -194,7 +197,7 @@ export class Reconciler {
 
   async #do(member: string, action: MemberAction): Promise<void> {
     const { autopilot, log } = this.#deps;
-    const Stamp = stampOf(this.#deps);
+    const Stamp = changeStamp(this.#deps);
     switch (action.kind) {
       case "joinServer":
         await this.#admit(action.id);

@@ -52,14 +52,6 @@ export function isServer(member: Member): boolean {
   return parseServer(member) !== undefined;
 }
 
-/** Returns the name of a live agent that runs Consul, or a Proconsul release without the fields added after 1.16. */
-export function findOlderAgent(
-  members: readonly Member[],
-  level: number = featureLevels.addedFields,
-): string | undefined {
-  return members.find((member) => member.status === "alive" && featureLevelOf(member) < level)?.name;
-}
-
 /** Returns the error message for a key with a TTL in a mixed cluster. */
 export function foreignServerText(name: string): string {
   return `Keys with a TTL require all servers to run Proconsul: ${name} does not`;

@@ -1,10 +1,15 @@
 /** Keeps writes away from servers that would silently drop their fields and values from after Consul 1.16. */
-import type { ClusterLevel } from "../gossip/cluster-level.ts";
+import { ClusterLevel, type ServerPool } from "../gossip/cluster-level.ts";
 import { featureLevels, ownFeatureLevel, type Feature } from "../gossip/agent-tags.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";
 import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
+
+interface Receivers {
+  readonly pool: ServerPool;
+  readonly datacenter: string;
+}
 
 /** Names an addition in a message, without an article: `field Ports`. */
 export function additionText({ noun = "field", name }: AddedField): string {
@@ -32,18 +37,22 @@ export function featureOf(field: AddedField): Feature {
  * message names no server, because the caller's permissions are not yet checked.
  */
 export function refuseDroppedWrite<Q>(
-  receivers: ClusterLevel,
+  receivers: Receivers,
   { method, request }: { readonly method: RpcMethod<Q, unknown>; readonly request: Q },
 ): void {
   if (method.kind !== "write" || method.grpc !== undefined || method.isDeletion === true) return;
   // Finding an addition costs an encoding, so only a mixed cluster pays for it.
   if (receivers.supports(ownFeatureLevel)) return;
   const addition = findAddition(method.request, request);
-  if (addition !== undefined) receivers.require(featureOf(addition), `a server of ${receivers.datacenter}`);
+  if (addition !== undefined)
+    ClusterLevel.ofServers(receivers.pool, receivers.datacenter).require(
+      featureOf(addition),
+      `a server of ${receivers.datacenter}`,
+    );
 }
 
 /** Applies `refuseDroppedWrite` to each call. */
-export function withWriteGate(rpc: Rpc, receivers: ClusterLevel): Rpc {
+export function withWriteGate(rpc: Rpc, receivers: Receivers): Rpc {
   return {
     call: async (method, request, signal) => {
       refuseDroppedWrite(receivers, { method, request });

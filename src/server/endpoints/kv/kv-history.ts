@@ -115,7 +115,11 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
-  const logged = KVSRequest.make({ Op, DirEnt, Stamp: changeStamp(server, caller, "revert") });
+  const logged = KVSRequest.make({
+    Op,
+    DirEnt,
+    Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope, cause: "revert" }),
+  });
   return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ") !== false;
 }
 

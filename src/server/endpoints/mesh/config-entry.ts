@@ -50,7 +50,7 @@ import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
 import { repeatedRowFilter } from "../filter.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { stampOf } from "../../change-stamp.ts";
+import { changeStamp } from "../../change-stamp.ts";
 import { isStranger } from "../../../acl/authorizer.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
@@ -112,7 +112,7 @@ const apply = endpoint({
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
-    const Stamp = stampOf(server, caller.authorizer);
+    const Stamp = changeStamp(server, { authorizer: caller.authorizer });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
       ...request,
       Entry,
@@ -139,7 +139,7 @@ const remove = endpoint({
     if (before === undefined) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
     const Op = isCas ? request.Op : "delete";
-    const Stamp = stampOf(server, caller.authorizer);
+    const Stamp = changeStamp(server, { authorizer: caller.authorizer });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
       ...request,
       Entry,

@@ -17,7 +17,7 @@ import { refuseUnenforceable } from "../../config/mixed-cluster.ts";
 import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { stampOf } from "../../change-stamp.ts";
+import { changeStamp } from "../../change-stamp.ts";
 import { namespaceOf } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
@@ -190,7 +190,7 @@ async function write(
     if (!isGone) checkGrowth(Entry, before);
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";
-    const Stamp = stampOf(server, authorizer);
+    const Stamp = changeStamp(server, { authorizer });
     if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp }))
       return;
   }

@@ -7,7 +7,7 @@ import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 import { refuseIfConsulPanics } from "../../config/mixed-cluster.ts";
 import type { RootContext } from "../../context.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { stampOf } from "../../change-stamp.ts";
+import { changeStamp } from "../../change-stamp.ts";
 
 /** `entries` must be normalized. No-op outside the primary datacenter. Rejects if a Raft proposal fails. */
 export async function writeBootstrapEntries(
@@ -26,7 +26,7 @@ export async function writeBootstrapEntries(
       if (entry.Kind === "service-intentions" && authority === undefined)
         throw new RpcError("intentions require the service mesh to be enabled");
       refuseIfConsulPanics({ server, scope: store }, entry);
-      if (await proposeConfigEntry(consensus, { ...request, Stamp: stampOf(server) }))
+      if (await proposeConfigEntry(consensus, { ...request, Stamp: changeStamp(server) }))
         log.info("wrote config entry", { kind: entry.Kind, name });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;

@@ -25,7 +25,7 @@ import {
 } from "./entry-plan.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { stampOf } from "../../change-stamp.ts";
+import { changeStamp } from "../../change-stamp.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 import { isSameEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
@@ -126,7 +126,7 @@ async function converge(
 ): Promise<void> {
   const take: TakeStep = async (step) => {
     signal.throwIfAborted();
-    const request = { Datacenter: settings.datacenter, Token: "", Stamp: stampOf({ clock }), ...step };
+    const request = { Datacenter: settings.datacenter, Token: "", Stamp: changeStamp({ clock }), ...step };
     await proposeConfigEntry(consensus, request, "copy");
   };
   for (let refusedBefore = Infinity; ;) {
