@@ -17,25 +17,37 @@ function withoutQuoted(text: string): string {
   return text.replace(quoted, '""');
 }
 
+type Patterns = Readonly<Record<"leading" | "wrapped", RegExp>>;
+
+/** Constants, compiled on first use so that the UI bundles only its own codes. */
+const compiled = new WeakMap<ErrorCode, Patterns>();
+
 /** No text in the table has a metacharacter. */
-function patternOf({ text }: ErrorCode): string {
-  return withoutQuoted(text).replaceAll("%s", "[^ ]+");
+function patternsOf(code: ErrorCode): Patterns {
+  let patterns = compiled.get(code);
+  if (patterns === undefined) {
+    const source = withoutQuoted(code.text).replaceAll("%s", "[^ ]+");
+    patterns = {
+      leading: new RegExp(`^${source}`, "u"),
+      wrapped: new RegExp((code.at ? "" : causeStart) + source + (code.at === "end" ? "$" : ""), "u"),
+    };
+    compiled.set(code, patterns);
+  }
+  return patterns;
 }
 
 /** Tests whether an error, or a cause that its message wraps, has one of the codes. */
 export function hasCode(error: unknown, ...wanted: readonly ErrorCode[]): boolean {
   if (error === undefined) return false;
   const text = withoutQuoted(messageOf(error));
-  return wanted.some((code) =>
-    new RegExp((code.at ? "" : causeStart) + patternOf(code) + (code.at === "end" ? "$" : ""), "u").test(
-      text,
-    ),
-  );
+  return wanted.some((code) => patternsOf(code).wrapped.test(text));
 }
 
 /** Returns the message without the prefixes of its hops. */
 export function originalText(error: unknown): string {
-  return messageOf(error).replace(new RegExp(`^(?:${makingCallPrefix})+`, "u"), "");
+  let text = messageOf(error);
+  while (text.startsWith(makingCallPrefix)) text = text.slice(makingCallPrefix.length);
+  return text;
 }
 
 /** Returns the first of `wanted` that the error itself has. Ignores wrapped causes. */
@@ -44,7 +56,7 @@ export function leadingCode<Code extends ErrorCode>(
   wanted: readonly Code[],
 ): Code | undefined {
   const text = withoutQuoted(originalText(error));
-  return wanted.find((code) => new RegExp(`^${patternOf(code)}`, "u").test(text));
+  return wanted.find((code) => patternsOf(code).leading.test(text));
 }
 
 /** Tests whether a message is the code's text, without hops or details. */

@@ -50,7 +50,7 @@ test("each namespace gets its own key, history, wake-up and stream event, at one
 
 test.each([
   [ops("get b/k"), '409 {"Results":null,"Errors":[{"OpIndex":2,'],
-  [ops("set b/k", "set b/l"), '413 Namespace quota exceeded: "b" may have 1 keys'],
+  [ops("set b/k", "set b/l"), '413 Namespace quota exceeded: "b" may have 1 key,'],
   [ops("set c/k"), '400 Namespace "c" does not exist'],
   [ops("set */k"), "400 Cannot use a wildcard"],
   [ops("set a.b/k"), "400 Invalid namespace"],

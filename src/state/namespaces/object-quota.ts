@@ -27,5 +27,6 @@ export function newObjectProblem(
   if (limit === 0 || (isReplicated && row?.SourceIndex !== 0)) return undefined;
   const count = countObjects(scope);
   if (count < limit) return undefined;
-  return `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${limit} ACL objects and config entries, and this write needs ${count + 1}`;
+  const unit = limit === 1 ? "ACL object or config entry" : "ACL objects and config entries";
+  return `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${limit} ${unit}, and this write needs ${count + 1}`;
 }

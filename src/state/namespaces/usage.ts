@@ -8,12 +8,12 @@ import { anyTable, type QuotaResource } from "../store/table.ts";
 
 type Amounts = Readonly<Record<QuotaResource, number>>;
 
-const units: Readonly<Record<QuotaResource, string>> = {
-  Keys: "keys",
-  Bytes: "bytes of keys and values",
-  Instances: "service instances",
-  Checks: "checks",
-  Sessions: "sessions",
+const units: Readonly<Record<QuotaResource, { readonly one: string; readonly many: string }>> = {
+  Keys: { one: "key", many: "keys" },
+  Bytes: { one: "byte of keys and values", many: "bytes of keys and values" },
+  Instances: { one: "service instance", many: "service instances" },
+  Checks: { one: "check", many: "checks" },
+  Sessions: { one: "session", many: "sessions" },
 };
 
 export const quotaResources = Object.keys(units) as readonly QuotaResource[];
@@ -49,6 +49,6 @@ export function quotaProblem(
   );
   return (
     over &&
-    `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${quota[over]} ${units[over]}, and this write needs ${after[over]}`
+    `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${quota[over]} ${units[over][quota[over] === 1 ? "one" : "many"]}, and this write needs ${after[over]}`
   );
 }
