@@ -19,6 +19,8 @@ export interface Authorizer {
   readonly revision?: string | undefined;
   /** IDs of the policies and roles that `revision` depends on. */
   readonly links?: AuthorizerLinks | undefined;
+  /** Estimated memory of the compiled rules. */
+  readonly ruleBytes?: number;
   /** The namespace of the caller's token; "" for the default one. */
   readonly tokenNamespace: string;
   /** The namespace that the checks apply to; "" for the default one, to which a resolved token is bound. */

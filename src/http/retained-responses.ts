@@ -21,7 +21,9 @@ const lastContactHeader = "X-Consul-Lastcontact";
 
 /** Excludes a request from repetition, for middleware that must see every request. */
 export function forbidRepeat({ repeat }: HttpRequest): void {
-  if (repeat !== undefined) repeat.isWanted = false;
+  if (repeat === undefined) return;
+  assert(repeat.permit === undefined, "middleware forbids a permit before it is granted");
+  repeat.isWanted = false;
 }
 
 export interface RetainedResponsesDeps {
@@ -131,6 +133,8 @@ export class RetainedResponses {
     if (permits === undefined) return undefined;
     const guarantee = reads.guarantee(() => permit.revoke());
     if (guarantee === undefined) return undefined;
+    assert(reads.count > 0, "a permit has a dependency that can revoke it");
+    assert(guarantee.validForMs > 0, "a permit begins within the leader lease and the lifetime of its token");
     const measureUse = (): void => {
       guarantee.measureUse?.();
       for (const replay of measurements) replay();

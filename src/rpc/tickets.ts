@@ -102,13 +102,15 @@ export class HeldTickets {
   async #send(batch: Batch): Promise<void> {
     assert(batch.size <= batchLengthMax, "a server accepts the whole batch");
     if (this.#batch === batch) this.#batch = undefined;
+    const tickets = [...batch.keys()];
     let results: readonly number[] | null = null;
     try {
-      results = await this.#deps.send([...batch.keys()]);
+      results = await this.#deps.send(tickets);
     } catch (error) {
       // The full reads that follow report the failure, and try other servers.
       if (!(error instanceof ProconsulError)) throw error;
     }
+    assert(batch.size === tickets.length, "no ticket joins a confirmation that is already sent");
     let at = 0;
     for (const { resolve } of batch.values()) {
       const result = results?.[at] ?? outdated;

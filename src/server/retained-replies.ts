@@ -50,6 +50,7 @@ export class RetainedReplies {
   dependencyOf(read: ServedRead): Dependency | undefined {
     const { watch, caller, resolution, freshness } = read;
     const { access, store } = this.#server;
+    assert(watch.recordsIndexes, "a reply depends on the last indexes that it reports");
     if (resolution.kind === "pending" || watch.isEmpty || caller.isMetered) return undefined;
     if (access?.recorder?.isRecording(caller.knownAccessor) === true) return undefined;
     const generation = this.#generation;

@@ -65,6 +65,17 @@ function* ruleTables(policies: readonly PolicyRules[]): SlicedWork<RuleTables> {
   return tables as RuleTables;
 }
 
+/** A merged rule and its entry in a table, without the name. */
+const compiledRuleBytes = 160;
+
+function estimateRuleBytes(policies: readonly PolicyRules[]): number {
+  let bytes = 0;
+  for (const { rules } of policies)
+    for (const block of [rules, ...(rules.blocks ?? [])])
+      for (const { name } of block.rules) bytes += compiledRuleBytes + name.length;
+  return bytes;
+}
+
 /** Bound authorizers that one token retains (FIFO eviction). They share their rule tables. */
 const bindingsMax = 4096;
 
@@ -82,6 +93,7 @@ export class RuleAuthorizer implements Authorizer {
   readonly accessor: string;
   readonly revision: string | undefined;
   readonly links: AuthorizerLinks | undefined;
+  readonly ruleBytes: number;
   readonly isUnlimited: boolean;
   readonly tables: RuleTables;
   readonly isDefaultAllow: boolean;
@@ -106,6 +118,7 @@ export class RuleAuthorizer implements Authorizer {
     this.accessor = accessor;
     this.revision = revision;
     this.links = links;
+    this.ruleBytes = bindings?.root.ruleBytes ?? estimateRuleBytes(policies);
     this.tables = this.#tablesIn(representativeOf(this.#bindings.distinct, namespace));
     this.isDefaultAllow = defaultPolicy === "allow";
     this.#keyListPolicy = keyListPolicy;

@@ -43,6 +43,9 @@ export class ProxyStream {
   #node: ProxyNode | undefined;
   #receiver: Receiver | undefined;
   #isSending = false;
+  #isClosed = false;
+  /** Size of the last build, which the memo and the session hold. */
+  #bytes = 0;
   /** The last state, without the JWT providers that Envoy has refused since. */
   #shown: ProxyState | undefined;
   #retry: Disposable | undefined;
@@ -79,6 +82,15 @@ export class ProxyStream {
   close(): void {
     this.#cancelRetry();
     this.#shown = undefined;
+    this.#resize(0);
+    this.#isClosed = true;
+  }
+
+  #resize(bytes: number): void {
+    // A state can still arrive after the stream has ended.
+    if (this.#isClosed) return;
+    this.#deps.shared.charge(bytes - this.#bytes);
+    this.#bytes = bytes;
   }
 
   #cancelRetry(): void {
@@ -122,7 +134,9 @@ export class ProxyStream {
       assignments: shared.assignments,
     };
     try {
-      return versioned(resourcesOf(state, this.#receiver), shared);
+      const { resources, bytes } = versioned(resourcesOf(state, this.#receiver), shared);
+      this.#resize(bytes);
+      return resources;
     } catch (error) {
       if (!(error instanceof ExtensionError)) throw error;
       this.#logOnce("error", error.message);

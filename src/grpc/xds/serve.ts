@@ -1,4 +1,5 @@
 /** Serves one xDS stream. */
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -34,6 +35,7 @@ export interface DiscoveryDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
+  readonly retention: Retention;
 }
 
 /** Oldest Envoy minor version that is served, as by Consul 1.16. The manual asks for 1.26. */

@@ -1,3 +1,4 @@
+import { Retention } from "../../lib/retention/retention.ts";
 import { afterEach, expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { type Log, silentLog } from "../../lib/log.ts";
@@ -59,6 +60,7 @@ class World {
   readonly queries: ProxyQuery[] = [];
   readonly gauges: string[] = [];
   readonly counts: string[] = [];
+  readonly retention = new Retention();
   readonly ended: Promise<string>;
   refusal: Error | undefined;
   readonly #requests = new Line<Uint8Array>();
@@ -81,6 +83,7 @@ class World {
         },
       },
       encoder: () => Promise.resolve((name, json) => codec.encode(name, json)),
+      retention: this.retention,
       systemRoots: () => "",
       consulVersion: "1.16.4",
       clock: new ManualClock(),
@@ -148,9 +151,11 @@ test("a proxy receives its resources as Envoy API messages and can disconnect", 
   expect([first?.typeUrl, namesOf(first)]).toEqual([clusters, ["local_app", "db"]]);
   expect(first?.resources?.[0]?.resource).toMatchObject({ "@type": clusters, name: "local_app" });
   expect(world.queries).toEqual([{ id: "web-proxy", node: "n7", token: "secret" }]);
+  expect(world.retention.bytes).toBeGreaterThan(1_000);
   world.leave();
   expect(await world.ended).toBe("0 ");
   expect(world.gauges).toEqual(["xds.server.streams 1", "xds.server.streams 0"]);
+  expect(world.retention.bytes).toBe(0);
 });
 
 test("a NACK is logged once, and the stream continues", async () => {

@@ -5,10 +5,16 @@ import { streaming, type GrpcMethod, type GrpcService } from "../service.ts";
 import { UnservedProxyLog } from "./unserved.ts";
 import type { DiscoveryDeps } from "./serve.ts";
 
+/** Streams need their last build to compute deltas, so it displaces other entries and is never evicted. */
+const budgetShare = 1 / 8;
+
 export function discoveryService(deps: DiscoveryDeps): GrpcService {
   const counted = streamCounts(deps.metrics);
   const unserved = new UnservedProxyLog(deps.log);
-  const shared = { assignments: new WeakMap(), versioned: new WeakMap(), encoded: new WeakMap() };
+  const reservation = deps.retention.reserve(budgetShare);
+  let builtBytes = 0;
+  const charge = (bytes: number): void => reservation.resize((builtBytes += bytes));
+  const shared = { assignments: new WeakMap(), versioned: new WeakMap(), encoded: new WeakMap(), charge };
   const method = (isSotw: boolean): GrpcMethod =>
     streaming(async (call) => {
       using counting = counted(tokenOf(call) === "");

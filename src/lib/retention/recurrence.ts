@@ -5,6 +5,7 @@
  * admitted, and after an admission that was refused or never used it backs off exponentially. A hash collision only
  * admits a request early or late.
  */
+import { assert } from "../assert.ts";
 
 /** A power of two. */
 const slotCount = 16_384;
@@ -36,6 +37,7 @@ export class Recurrence {
       return false;
     }
     const skip = skips[slot] ?? 0;
+    assert(skip <= (backoffs[slot] ?? 0), "a recurring request waits no longer than its backoff");
     if (skip > 0) skips[slot] = skip - 1;
     else skips[slot] = backoffs[slot] = Math.min(backoffMax, 2 * (backoffs[slot] ?? 0) + 1);
     return skip === 0;

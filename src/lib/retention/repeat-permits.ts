@@ -65,7 +65,9 @@ export class RepeatPermits {
     this.#nextSlot = (slot + 1) % slotCount;
     this.#open.get(slot)?.revoke();
     assert(!this.#open.has(slot), "a slot has one open permit");
-    const generation = Atomics.load(words, slot * wordsPerSlot) >>> useBits;
+    const initial = Atomics.load(words, slot * wordsPerSlot);
+    assert((initial & usesMax) === 0, "no use follows a revocation, so each one is counted");
+    const generation = initial >>> useBits;
     const revoke = (): void => {
       if (this.#open.get(slot) !== permit) return;
       this.#open.delete(slot);
@@ -82,6 +84,7 @@ export class RepeatPermits {
 
   revokeAll(): void {
     for (const permit of this.#open.values()) permit.revoke();
+    assert(this.#open.size === 0, "no permit outlasts the revocation of all");
     this.#expiring?.[Symbol.dispose]();
     this.#expiring = undefined;
   }

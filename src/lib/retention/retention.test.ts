@@ -83,3 +83,12 @@ test("a cache that cannot evict takes no more than its share from the maps", () 
   reservation.resize(0);
   expect(retention.bytes).toBe(bytes);
 });
+
+test("full reservations leave an eighth of the budget to the maps", () => {
+  const retention = new Retention(80_000);
+  const all = [3 / 4, 1 / 8, 1 / 8, 1 / 8].map((share) => retention.reserve(share));
+  for (const reservation of all) reservation.resize(80_000);
+  expect(retention.bytes).toBe(70_000);
+  for (const reservation of all) reservation.resize(0);
+  expect(retention.bytes).toBe(0);
+});

@@ -15,6 +15,8 @@ export const retainedBytesDefault = 128 * 1024 * 1024;
 const entryBytes = 1024;
 /** An element of a list, whose rows belong to the state store. */
 const elementBytes = 64;
+/** Leaves room for the maps when all reservations are full. */
+const reservedShareMax = 7 / 8;
 const evictionSampleCount = 3;
 const sweepIntervalMs = 10_000;
 /** An entry ends at its third sweep without a use, so that an idle agent can release its memory. */
@@ -52,7 +54,7 @@ export interface RetainedMap<K, V> {
   clear(): void;
 }
 
-/** A part of the budget for a cache that evicts by its own rules, because it must outlast an outage of the servers. */
+/** A part of the budget for a cache that evicts by its own rules, such as one that must outlast an outage. */
 export interface Reservation {
   readonly bytesMax: number;
   /** Reports the cache's size. The maps use whatever it leaves, so this may evict their entries. */
@@ -65,7 +67,9 @@ export class Retention {
   readonly #sources = new WeakMap<object, Source>();
   /** Values of `#useCount` at the last sweeps, oldest first. */
   readonly #sweptAt: number[] = [];
+  /** The entries and `#reservedCharge`. */
   #bytes = 0;
+  #reservedBytes = 0;
   #useCount = 0;
   #seed = 1;
 
@@ -123,16 +127,19 @@ export class Retention {
     };
   }
 
-  /** Lets a cache use up to `share` of the budget. An agent's shares add up to at most 1. */
+  /** Lets a cache use up to `share` of the budget. All such caches together displace at most `reservedShareMax`. */
   reserve(share: number): Reservation {
     const bytesMax = Math.floor(this.#bytesMax * share);
     let reserved = 0;
     return {
       bytesMax,
       resize: (bytes) => {
+        assert(bytes >= 0, "a cache releases only what it has charged");
         // Entries that requests await can exceed the share. Charging those would leave the maps a single entry.
         const charged = Math.min(bytes, bytesMax);
-        this.#bytes += charged - reserved;
+        const before = this.#reservedCharge;
+        this.#reservedBytes += charged - reserved;
+        this.#bytes += this.#reservedCharge - before;
         reserved = charged;
         this.#evict(undefined);
       },
@@ -156,6 +163,9 @@ export class Retention {
   /** Drops idle entries periodically, until disposed. */
   sweepWith(clock: Clock): Disposable {
     const sweep = (): void => {
+      const charged = this.#entries.reduce((sum, { bytes }) => sum + bytes, this.#reservedCharge);
+      // Estimates may be fractions.
+      assert(Math.abs(charged - this.#bytes) < 1, "the budget is the sum of its entries and reservations");
       this.#sweptAt.push(this.#useCount);
       const idleThrough = this.#sweptAt.length > idleSweepsMax ? (this.#sweptAt.shift() ?? 0) : 0;
       for (const entry of this.#entries.filter(({ usedAt }) => usedAt <= idleThrough)) entry.remove();
@@ -163,6 +173,10 @@ export class Retention {
     };
     let timer = clock.after(sweepIntervalMs, sweep);
     return { [Symbol.dispose]: () => timer[Symbol.dispose]() };
+  }
+
+  get #reservedCharge(): number {
+    return Math.min(this.#reservedBytes, Math.floor(this.#bytesMax * reservedShareMax));
   }
 
   #sourceOf(object: object): Source {
@@ -201,6 +215,7 @@ export class Retention {
   /** Never evicts `entry` itself, which its readers are about to share. */
   #charge(entry: Entry, bytes: number): void {
     assert(entry.at >= 0, "only a retained entry is charged");
+    assert(bytes >= 0, "an entry only grows");
     entry.bytes += bytes;
     this.#bytes += bytes;
     this.#evict(entry);

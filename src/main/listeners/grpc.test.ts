@@ -1,4 +1,5 @@
 /** Tests gRPC listeners with TLS: certificates, client authentication and ports in use. */
+import { Retention } from "../../lib/retention/retention.ts";
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
@@ -40,6 +41,7 @@ function open(config: Config): Promise<GrpcListeners> {
     given: () => nothing,
     servers: undefined,
     answerDns: () => Promise.resolve(undefined),
+    retention: new Retention(),
     proxyStates: { watch: () => neverAny() },
   });
 }

@@ -1,4 +1,5 @@
 /** Opens the configured gRPC listeners. */
+import type { Retention } from "../../lib/retention/retention.ts";
 import type { Config, ListenAddress } from "../../config/config.ts";
 import type { Access } from "../../acl/access.ts";
 import { aclService } from "../../grpc/acl.ts";
@@ -36,6 +37,7 @@ export interface GrpcListenerDeps extends ListenerCertificateDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
+  readonly retention: Retention;
   readonly audit?: AuditLog;
   /** Absent on clients, which serve only DNS and xDS. */
   readonly servers: ReadyServers | undefined;
@@ -145,6 +147,7 @@ function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
     dnsService(answerDns),
     discoveryService({
       states,
+      retention: tlsRules.retention,
       encoder,
       systemRoots: openSystemRoots(),
       consulVersion,

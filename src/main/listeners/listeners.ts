@@ -114,6 +114,7 @@ async function openGrpc(
     servers: core.readyServers,
     ...(core.peerStreams === undefined ? {} : { peerStreams: core.peerStreams }),
     access: deps.agent.access,
+    retention: deps.retention,
     proxyStates: proxyStatesOf(deps),
     answerDns: (question, client, token) => dns.ask(question, client, token),
   });

@@ -1,4 +1,5 @@
 /** Tests two single-server clusters, peered over real loopback ports. */
+import { Retention } from "../../lib/retention/retention.ts";
 import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -80,6 +81,7 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
     given: () => nothing,
     servers: readyServers,
     answerDns: () => Promise.resolve(undefined),
+    retention: new Retention(),
     proxyStates: { watch: () => neverAny() },
   });
   return {

@@ -1,4 +1,5 @@
 /** Implements `HttpRequest` on top of a connection. */
+import { assert } from "../../lib/assert.ts";
 import type { HttpRequest, RepeatRequest } from "../../http/types.ts";
 import type { RepeatCache } from "../../lib/retention/repeat-cache.ts";
 import type { RequestHead } from "../../wire/http/request-head.ts";
@@ -94,6 +95,7 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
   storeRepeat<T>(repeats: RepeatCache<T> | undefined, bytes: number, response: () => T): void {
     const { repeat } = this;
     if (repeat?.permit === undefined || bytes > repeatedBytesMax) return;
+    assert(repeat.isWanted, "a listener repeats no request that middleware must see");
     repeats?.store(this.text, { sentMs: repeat.sentMs, permit: repeat.permit, value: response(), bytes });
   }
 

@@ -45,6 +45,10 @@ export class WatchSet {
     this.#indexes = extent === "content" ? undefined : new Set();
   }
 
+  get recordsIndexes(): boolean {
+    return this.#indexes !== undefined;
+  }
+
   get indexes(): ReadonlySet<string> {
     return this.#indexes ?? nothing;
   }
