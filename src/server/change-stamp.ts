@@ -25,8 +25,8 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
 }
 
 interface Change {
-  /** Without one, the leader itself is the author. */
-  readonly authorizer?: Caller["authorizer"] | undefined;
+  /** Without an authorizer, the leader itself is the author. */
+  readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined };
   readonly cause?: "expire" | "revert";
 }
 
@@ -44,13 +44,13 @@ export function changeStamp(
 ): ChangeStamp;
 export function changeStamp(
   server: Pick<ServerContext, "clock">,
-  { authorizer, cause, keysOf }: Change & { readonly keysOf?: Scope } = {},
+  { caller, cause, keysOf }: Change & { readonly keysOf?: Scope } = {},
 ): ChangeStamp | null {
   if (keysOf !== undefined && !allServersKeepHistory(server as ServerContext)) {
     announceDiscard(server as ServerContext, keysOf);
     return null;
   }
-  const accessor = authorizer?.accessor ?? "";
+  const accessor = caller?.authorizer?.accessor ?? "";
   return {
     Time: server.clock.wallMs(),
     AccessorID: accessor === serverTokenKey ? "" : accessor,

@@ -50,7 +50,7 @@ async function proposeRequest(
     const logged = {
       ...request,
       Token: "",
-      Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope }),
+      Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
     };
     if (request.Op === "acquire") {
       logged.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));

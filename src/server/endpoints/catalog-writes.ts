@@ -25,7 +25,7 @@ const register = endpoint({
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
-    const logged = { ...body, Stamp: changeStamp(server, { authorizer }) };
+    const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
     const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {
       // The exemption enters the log only where it is needed, since an older server would not apply it.
       const isExempt =
@@ -50,7 +50,7 @@ const deregister = endpoint({
     authorizeDeregistration(scope, authorizer, request);
     const body = {
       ...request,
-      Stamp: changeStamp(server, { authorizer }),
+      Stamp: changeStamp(server, { caller: { authorizer } }),
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
     const refusal = await proposeDeregistration({ server, scope }, body);

@@ -168,7 +168,7 @@ export class LeaseStore {
     for (let attempt = 1; ; attempt += 1) {
       const Ops = plan().map((op) => stamped(op, clock.wallMs()));
       if (Ops.length === 0) return;
-      const Stamp = changeStamp(this.#server, { authorizer, keysOf: scope });
+      const Stamp = changeStamp(this.#server, { caller: { authorizer }, keysOf: scope });
       const { Errors } = await proposeTxn(
         { server, scope },
         TxnRequest.make({ Datacenter: settings.datacenter, Ops, Stamp }),

@@ -35,7 +35,7 @@ export async function shrinkTree(
     const entries = limitedEntries(caller, DirEnt.Key);
     if (entries.length <= atomicKeysMax) return;
     const Ops = firstBatch(entries);
-    const Stamp = changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope });
+    const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
     await proposeTxn({ server, scope }, TxnRequest.make({ Datacenter, Ops, Stamp }));
     keysLeft -= Ops.length;
     await pause(server.clock, 0);

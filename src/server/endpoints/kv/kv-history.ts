@@ -118,7 +118,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const logged = KVSRequest.make({
     Op,
     DirEnt,
-    Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope, cause: "revert" }),
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope, cause: "revert" }),
   });
   return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ") !== false;
 }

@@ -52,7 +52,7 @@ async function write(server: ServerContext, request: KVSRequest, caller: Caller)
     ...expiring,
     Token: "",
     ReturnsIndex: false,
-    Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope }),
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
     IdempotencyKey: "",
     Idempotency: null,
   };

@@ -61,10 +61,7 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
     Behavior: checkedBehavior(request.Session.Behavior),
     ID: request.Op === "create" ? freshId({ server, scope: caller.scope }) : request.Session.ID,
   };
-  const Stamp =
-    request.Op === "destroy"
-      ? changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope })
-      : null;
+  const Stamp = request.Op === "destroy" ? changeStamp(server, { caller, keysOf: caller.scope }) : null;
   const logged: SessionRequest = { ...request, Session, Token: "", Stamp };
   const outcome = await propose(server.consensus, sessionCommand, logged);
   const result = unlessRefused(outcome, "apply failed: ");

@@ -43,7 +43,7 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
     Ops: hideUnreadableRows(txn, ops),
     Token: "",
     IdempotencyKey: "",
-    Stamp: changeStamp(server, { authorizer: caller.authorizer, keysOf: caller.scope }),
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
   };
   const leader = { server, scope: caller.scope };
   if (isExtendedTxn(logged)) server.consensus.admit?.(coordinationFeature);

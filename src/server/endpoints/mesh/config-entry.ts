@@ -112,7 +112,7 @@ const apply = endpoint({
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
-    const Stamp = changeStamp(server, { authorizer: caller.authorizer });
+    const Stamp = changeStamp(server, { caller });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
       ...request,
       Entry,
@@ -139,7 +139,7 @@ const remove = endpoint({
     if (before === undefined) return { Deleted: true };
     const isCas = request.Op === "delete-cas";
     const Op = isCas ? request.Op : "delete";
-    const Stamp = changeStamp(server, { authorizer: caller.authorizer });
+    const Stamp = changeStamp(server, { caller });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
       ...request,
       Entry,

@@ -190,7 +190,7 @@ async function write(
     if (!isGone) checkGrowth(Entry, before);
     if (!isGone) refuseUnenforceable({ server, scope }, Entry, before);
     const Op = isGone ? "delete-cas" : "upsert-cas";
-    const Stamp = changeStamp(server, { authorizer });
+    const Stamp = changeStamp(server, { caller: { authorizer } });
     if (await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Entry, Op, Token: "", Stamp }))
       return;
   }
