@@ -11,36 +11,40 @@ import { messageOf } from "../../lib/errors.ts";
 /** Skipping stray escapes keeps the search linear. An apostrophe opens no quote. */
 const quoted = /\\.|"[^"\\]*(?:\\.[^"\\]*)*"|\B'[^']*'/gu;
 /** Go wraps a cause after a colon, gRPC after `desc =`, a list of errors after `*`, and a client in parentheses. */
-const causeStart = "(?:^|[:=*] |[(\n])";
+const beforeCause = /(?:^|[:=*] |[(\n])$/u;
 
 function withoutQuoted(text: string): string {
   return text.replace(quoted, '""');
 }
 
-type Patterns = Readonly<Record<"leading" | "wrapped", RegExp>>;
+/** Returns the literal parts of a code's text. One word stands between each two. */
+function partsOf({ text }: ErrorCode): readonly string[] {
+  return withoutQuoted(text).split("%s");
+}
 
-/** Constants, compiled on first use so that the UI bundles only its own codes. */
-const compiled = new WeakMap<ErrorCode, Patterns>();
+function startsWithParts(text: string, [first = "", ...rest]: readonly string[], isWhole: boolean): boolean {
+  if (!text.startsWith(first)) return false;
+  if (rest.length === 0) return !isWhole || text.length === first.length;
+  for (let at = first.length; at < text.length && text[at] !== " "; at += 1)
+    if (startsWithParts(text.slice(at + 1), rest, isWhole)) return true;
+  return false;
+}
 
-/** No text in the table has a metacharacter. */
-function patternsOf(code: ErrorCode): Patterns {
-  let patterns = compiled.get(code);
-  if (patterns === undefined) {
-    const source = withoutQuoted(code.text).replaceAll("%s", "[^ ]+");
-    patterns = {
-      leading: new RegExp(`^${source}`, "u"),
-      wrapped: new RegExp((code.at ? "" : causeStart) + source + (code.at === "end" ? "$" : ""), "u"),
-    };
-    compiled.set(code, patterns);
+function includesCode(text: string, code: ErrorCode): boolean {
+  const parts = partsOf(code);
+  const [first = ""] = parts;
+  for (let at = text.indexOf(first); at >= 0 && at < text.length; at = text.indexOf(first, at + 1)) {
+    const isInPlace = code.at !== undefined || beforeCause.test(text.slice(Math.max(0, at - 2), at));
+    if (isInPlace && startsWithParts(text.slice(at), parts, code.at === "end")) return true;
   }
-  return patterns;
+  return false;
 }
 
 /** Tests whether an error, or a cause that its message wraps, has one of the codes. */
 export function hasCode(error: unknown, ...wanted: readonly ErrorCode[]): boolean {
   if (error === undefined) return false;
   const text = withoutQuoted(messageOf(error));
-  return wanted.some((code) => patternsOf(code).wrapped.test(text));
+  return wanted.some((code) => includesCode(text, code));
 }
 
 /** Returns the message without the prefixes of its hops. */
@@ -56,7 +60,7 @@ export function leadingCode<Code extends ErrorCode>(
   wanted: readonly Code[],
 ): Code | undefined {
   const text = withoutQuoted(originalText(error));
-  return wanted.find((code) => patternsOf(code).leading.test(text));
+  return wanted.find((code) => startsWithParts(text, partsOf(code), false));
 }
 
 /** Tests whether a message is the code's text, without hops or details. */

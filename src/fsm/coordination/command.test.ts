@@ -71,6 +71,6 @@ test("random commands on a few keys keep the invariants, and a server that loads
     `${state} exclusive`,
     `${state} shared`,
   ]);
-  const refusals = [/may have \d+ keys/u, /may have \d+ bytes/u, "is being deleted", "does not exist"];
+  const refusals = [/may have \d+ key/u, /may have \d+ bytes/u, "is being deleted", "does not exist"];
   runSeedsUntil([...locks, "waiting barrier", "paused barrier", ...refusals], run);
 }, 120_000);

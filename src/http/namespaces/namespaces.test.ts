@@ -297,7 +297,7 @@ describe("quotas", () => {
         Address: "::1",
         Service: { Service: "db" },
       }),
-    ).toContain("1 service instances");
+    ).toContain("1 service instance,");
     expect(world.snapshot()).toEqual(before);
     await world.json("PUT kv/k?ns=a", "1234567");
     expect(await world.json("GET namespace/a?usage")).toMatchObject({
