@@ -265,7 +265,7 @@ test.each([
 test("among current servers, the gate neither encodes a write nor lists all members", async () => {
   const unused = mock(() => []);
   const method = { ...configEntryApply, request: { ...configEntryApply.request, encode: unused } };
-  const level = ClusterLevel.ofServers({ members: unused, servers: () => [self] }, "dc1");
-  expect(await withWriteGate({ call: sent }, level).call(method, requestOf(mesh))).toBe(true);
+  const receivers = { pool: { members: unused, servers: () => [self] }, datacenter: "dc1" };
+  expect(await withWriteGate({ call: sent }, receivers).call(method, requestOf(mesh))).toBe(true);
   expect(unused).not.toHaveBeenCalled();
 });

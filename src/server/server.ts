@@ -7,7 +7,6 @@
  * reference, RPC section 5.
  */
 import { assert } from "../lib/assert.ts";
-import { clusterLevel } from "../wire/gossip/cluster-level.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../domain/errors/match.ts";
 import { LeadershipLostError, NoLeaderError, NotLeaderError } from "../ports/consensus.ts";
@@ -373,7 +372,7 @@ export class Server implements RpcService {
     assert(call.method.kind !== "local", "a local method is never forwarded");
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
-    refuseDroppedWrite(clusterLevel(this.#context), call);
+    refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
     return this.#forwarder.forward(leader, call, caller.signal);
   }
 

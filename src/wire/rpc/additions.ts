@@ -42,13 +42,10 @@ export function refuseDroppedWrite<Q>(
 ): void {
   if (method.kind !== "write" || method.grpc !== undefined || method.isDeletion === true) return;
   // Finding an addition costs an encoding, so only a mixed cluster pays for it.
-  if (receivers.supports(ownFeatureLevel)) return;
+  const level = ClusterLevel.ofServers(receivers.pool, receivers.datacenter);
+  if (level.supports(ownFeatureLevel)) return;
   const addition = findAddition(method.request, request);
-  if (addition !== undefined)
-    ClusterLevel.ofServers(receivers.pool, receivers.datacenter).require(
-      featureOf(addition),
-      `a server of ${receivers.datacenter}`,
-    );
+  if (addition !== undefined) level.require(featureOf(addition), `a server of ${receivers.datacenter}`);
 }
 
 /** Applies `refuseDroppedWrite` to each call. */
