@@ -1,5 +1,5 @@
 /** Reads the catalog for DNS lookups. */
-import { joinName, localName, namespacePart, qualify } from "../domain/qualified-name.ts";
+import { type QualifiedName, joinName, localName, namespacePart, qualify } from "../domain/qualified-name.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import {
@@ -82,7 +82,7 @@ export class CatalogReader {
     { service, namespace, datacenter }: ServiceLookup,
     gateways: readonly CheckServiceNode[],
   ): Promise<readonly CheckServiceNode[]> {
-    const portsOf = async (gateway: string): Promise<readonly [string, readonly number[]]> => {
+    const portsOf = async (gateway: QualifiedName): Promise<readonly [string, readonly number[]]> => {
       const options = {
         Datacenter: datacenter,
         AllowStale: reading.settings.allowStale,

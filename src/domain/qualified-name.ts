@@ -13,16 +13,19 @@
 
 /** A name with its lower-case namespace, which is absent or "" for the default one. */
 export interface NameInNamespace {
-  readonly Name: string;
+  readonly Name: LocalName;
   readonly Namespace?: string | undefined;
 }
 
 declare const spelling: unique symbol;
 
-/** Accepts a plain string, as decoders yield it, but no string of another spelling. */
+/**
+ * Accepts a literal or other plain string, but no string of another spelling. Declaring a name as `string` drops the
+ * check, so signatures use these types, and structs use the codec `bareName`.
+ */
 type Spelled<Spelling extends string> = string & { readonly [spelling]?: Spelling };
 
-type LocalName = Spelled<"local">;
+export type LocalName = Spelled<"local">;
 export type QualifiedName = Spelled<"name">;
 export type QualifiedId = Spelled<"id">;
 
@@ -44,14 +47,14 @@ export function joinName({ Namespace, Name }: NameInNamespace): QualifiedName {
 }
 
 export function splitQualified(qualified: QualifiedName): {
-  readonly Name: string;
+  readonly Name: LocalName;
   readonly Namespace?: string;
 } {
   const [Name, Namespace] = [localName(qualified), namespacePart(qualified)];
   return Namespace === "" ? { Name } : { Name, Namespace };
 }
 
-export function localName(qualified: QualifiedName): string {
+export function localName(qualified: QualifiedName): LocalName {
   return qualified.slice(qualified.indexOf("/") + 1);
 }
 
@@ -76,7 +79,7 @@ export function wildcardOf(qualified: QualifiedName): QualifiedName {
 }
 
 /** Returns the distinct names by which an intention can match a service, the most specific first. */
-export function patternsOf(qualified: QualifiedName): readonly string[] {
+export function patternsOf(qualified: QualifiedName): readonly QualifiedName[] {
   return [...new Set([qualified, wildcardOf(qualified), `${wildcard}/${wildcard}`])];
 }
 
@@ -94,7 +97,7 @@ export function qualifiedId(namespace: string | undefined, id: LocalName): Quali
 }
 
 export function splitQualifiedId(qualified: QualifiedId): SplitName {
-  if (!qualified.startsWith(idMark)) return { Namespace: "", Name: qualified };
+  if (!qualified.startsWith(idMark)) return { Namespace: "", Name: qualified as string };
   const end = qualified.indexOf(idMark, 1);
   return { Namespace: qualified.slice(1, end), Name: qualified.slice(end + 1) };
 }
@@ -106,7 +109,7 @@ export function qualifiedMethod(namespace: string, method: LocalName): Spelled<"
 /** Omits the namespace if the header names none. */
 export function splitQualifiedMethod(text: Spelled<"method">): NameInNamespace {
   const at = text.indexOf("@");
-  return at < 0 ? { Name: text } : { Name: text.slice(0, at), Namespace: text.slice(at + 1) };
+  return at < 0 ? { Name: text as string } : { Name: text.slice(0, at), Namespace: text.slice(at + 1) };
 }
 
 /** KV keys are byte strings, so none contains it. */
@@ -134,5 +137,5 @@ export function sharedKey(key: LocalName): Spelled<"shared"> {
 export function splitSharedKey(namespace: string, key: Spelled<"shared">): SplitName {
   return namespace !== "" && key.endsWith(sharedMark)
     ? { Namespace: "", Name: key.slice(0, -sharedMark.length) }
-    : { Namespace: namespace, Name: key };
+    : { Namespace: namespace, Name: key as string };
 }

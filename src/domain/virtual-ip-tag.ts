@@ -1,4 +1,4 @@
-import { localName, namespacePart } from "./qualified-name.ts";
+import { type QualifiedName, localName, namespacePart } from "./qualified-name.ts";
 
 /**
  * Tagged address key of a service's virtual IP. A terminating gateway has one per linked service, suffixed with `:` and
@@ -15,6 +15,6 @@ export function withoutVirtualIps<T>(addresses: Tagged<T>): Tagged<T> {
 }
 
 /** Returns the tag under which a terminating gateway has the virtual IP of a service, given by its qualified name. */
-export function linkedVirtualIpTag(service: string): string {
+export function linkedVirtualIpTag(service: QualifiedName): string {
   return `${virtualIpTag}:${namespacePart(service) === "" ? localName(service) : service}`;
 }

@@ -1,10 +1,10 @@
 /** Qualified names of the services that registrations refer to. */
-import { localName, qualify, spelledNamespace } from "../domain/qualified-name.ts";
+import { type QualifiedName, localName, qualify, spelledNamespace } from "../domain/qualified-name.ts";
 import type { Upstream } from "../wire/definitions/proxy.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 
 /** Returns the service whose mesh identity an instance has: a sidecar's destination, or else its own. */
-export function identityOf({ Kind, Service, Proxy, Namespace }: NodeService): string {
+export function identityOf({ Kind, Service, Proxy, Namespace }: NodeService): QualifiedName {
   return qualify(Namespace, Kind === "connect-proxy" ? Proxy.DestinationServiceName : Service);
 }
 
@@ -12,13 +12,13 @@ export function identityOf({ Kind, Service, Proxy, Namespace }: NodeService): st
 export function upstreamService(
   { DestinationName, DestinationNamespace, DestinationPeer }: Upstream,
   proxyNamespace = "",
-): string {
+): QualifiedName {
   return qualify(DestinationNamespace || (DestinationPeer === "" ? proxyNamespace : ""), DestinationName);
 }
 
 /** Returns the fields by which an upstream names a service. */
 export function destinationFields(
-  service: string,
+  service: QualifiedName,
 ): Pick<Upstream, "DestinationName" | "DestinationNamespace" | "DestinationPartition"> {
   return {
     DestinationName: localName(service),

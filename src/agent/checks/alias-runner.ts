@@ -12,7 +12,7 @@ import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Interval for re-evaluating local state without a notification. */
 const refreshMs = 60_000;
@@ -39,7 +39,7 @@ export function startAlias(deps: RunnerDeps, options: AliasOptions): CheckRunner
   );
 }
 
-function localTarget({ checkId, serviceId }: AliasOptions): string {
+function localTarget({ checkId, serviceId }: AliasOptions): QualifiedId {
   return localOwnerId({ Namespace: splitQualifiedId(checkId).Namespace, ServiceID: serviceId });
 }
 

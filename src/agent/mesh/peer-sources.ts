@@ -1,5 +1,5 @@
 /** Sources for the cluster peering data that proxies depend on. */
-import { joinName, localName, namespacePart } from "../../domain/qualified-name.ts";
+import { type QualifiedName, joinName, localName, namespacePart } from "../../domain/qualified-name.ts";
 import {
   PeeringListRequest,
   PeeringReadRequest,
@@ -75,7 +75,7 @@ export class PeerSources {
   }
 
   /** Trust bundles of the peers to which a service is exported. */
-  callersOf(service: string): Source<readonly PeeringTrustBundle[]> {
+  callersOf(service: QualifiedName): Source<readonly PeeringTrustBundle[]> {
     return this.#trustBundles({ ServiceName: localName(service), Namespace: namespacePart(service) });
   }
 

@@ -7,7 +7,7 @@
 import { allowsUnmatched, type Access, type IntentionSettings } from "../../acl/access.ts";
 import { requireOn } from "../../acl/qualified-permissions.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
-import { qualify, qualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, qualify, qualifiedId } from "../../domain/qualified-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
@@ -61,7 +61,7 @@ function withDefaults(read: ReadSource, sources: Sources, service: NodeService):
   return defaults === undefined ? undefined : mergeServiceConfig(service, defaults);
 }
 
-const localKey = ({ id, namespace = "" }: ProxyQuery): string => qualifiedId(namespace, id);
+const localKey = ({ id, namespace = "" }: ProxyQuery): QualifiedId => qualifiedId(namespace, id);
 
 export class AgentProxyStates implements ProxyStates {
   readonly #deps: ProxyStatesDeps;

@@ -1,5 +1,11 @@
 /** Sources for the server data that proxies depend on. Proxies with the same request and token share one response. */
-import { joinName, localName, namespacePart, spelledNamespace } from "../../domain/qualified-name.ts";
+import {
+  type QualifiedName,
+  joinName,
+  localName,
+  namespacePart,
+  spelledNamespace,
+} from "../../domain/qualified-name.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -122,7 +128,7 @@ export class Sources {
   }
 
   /** Intentions with the service as destination, by precedence. */
-  intentions(service: string): Source<readonly Intention[]> {
+  intentions(service: QualifiedName): Source<readonly Intention[]> {
     const Entries = [{ Partition: "", Namespace: "", Name: localName(service) }];
     const request = IntentionQueryRequest.make({
       ...this.#common(),
@@ -135,7 +141,7 @@ export class Sources {
   }
 
   /** Yields `null` if the entry does not exist. */
-  entry<K extends ConfigKind>(Kind: K, name: string): Source<EntryOf<K> | null> {
+  entry<K extends ConfigKind>(Kind: K, name: QualifiedName): Source<EntryOf<K> | null> {
     const request = ConfigEntryQuery.make({ ...this.#common(), Kind, Name: localName(name) });
     return mapped(
       this.#cachedSource(configEntryCache, request, name),
@@ -157,7 +163,7 @@ export class Sources {
     return this.#cachedSource(cacheTypeIn(serviceConfigCache, query.Namespace ?? ""), request);
   }
 
-  chain(service: string, options: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
+  chain(service: QualifiedName, options: Partial<DiscoveryChainRequest>): Source<CompiledDiscoveryChain> {
     return this.#shared(JSON.stringify([service, options]), () => {
       const request = DiscoveryChainRequest.make({ ...this.#common(), ...options, Name: localName(service) });
       return mapped(
@@ -222,7 +228,7 @@ export class Sources {
     );
   }
 
-  gatewayServices(gateway: string): Source<readonly GatewayService[]> {
+  gatewayServices(gateway: QualifiedName): Source<readonly GatewayService[]> {
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: localName(gateway) });
     return mapped(
       this.#cachedSource(gatewayServicesCache, request, gateway),
@@ -231,7 +237,7 @@ export class Sources {
   }
 
   /** Names of the services, or external destinations, that intentions allow a service to call. */
-  intendedUpstreams(service: string, what: "services" | "destinations"): Source<readonly string[]> {
+  intendedUpstreams(service: QualifiedName, what: "services" | "destinations"): Source<readonly string[]> {
     const type = what === "services" ? intentionUpstreamsCache : intentionUpstreamsDestinationCache;
     const request = ServiceSpecificRequest.make({ ...this.#common(), ServiceName: localName(service) });
     return mapped(this.#cachedSource(type, request, service), ({ Services }) =>

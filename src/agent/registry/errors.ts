@@ -1,7 +1,7 @@
 /** Registry errors that the HTTP API maps to a status other than 500. */
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** The caller's definition cannot be registered. */
 export class InvalidDefinitionError extends ProconsulError {
@@ -19,7 +19,7 @@ export class UnknownServiceError extends ProconsulError {
 /** The service or check to change is not registered locally. */
 export class NotRegisteredError extends ProconsulError {
   readonly code = "not-registered";
-  constructor(kind: "service" | "check", id: string) {
+  constructor(kind: "service" | "check", id: QualifiedId) {
     super(
       `Unknown ${kind} ID ${quoteGo(splitQualifiedId(id).Name)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`,
     );

@@ -1,10 +1,10 @@
 /** Maintenance mode is a critical check without a runner. IDs and messages match Consul's. */
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Returns the maintenance check of a service, or that of the node for the id "". */
-export function maintenanceCheck(owner: string, reason: string): HealthCheck {
+export function maintenanceCheck(owner: QualifiedId, reason: string): HealthCheck {
   const { Namespace: namespace, Name: serviceId } = splitQualifiedId(owner);
   const isNode = serviceId === "";
   const subject = isNode ? "node" : "service";

@@ -23,7 +23,7 @@ import { checkKey, serviceKey } from "./keys.ts";
 import type { LocalState } from "./local-state.ts";
 import { sidecarChecks, sidecarPort } from "./sidecar.ts";
 import { withoutOmittedEmpties } from "../../wire/schema/omitted-empties.ts";
-import { qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Origin of a registration: a call of the HTTP API, a configuration file, or the data directory. */
 export type Source = "api" | "config" | "disk";
@@ -151,7 +151,7 @@ export class Planner {
 }
 
 /** Returns the catalog entry of a standalone check. Unlike a service's checks, it shows zero durations as "0s". */
-export function standaloneCheck(type: CheckType, owner: string): HealthCheck {
+export function standaloneCheck(type: CheckType, owner: QualifiedId): HealthCheck {
   const { Namespace: namespace, Name: serviceId } = splitQualifiedId(owner);
   return HealthCheck.make({
     ...describeCheck(type),

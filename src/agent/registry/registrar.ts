@@ -39,7 +39,7 @@ import { restore } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf, type Growth } from "./admission.ts";
-import { qualifiedId } from "../../domain/qualified-name.ts";
+import { type LocalName, qualifiedId } from "../../domain/qualified-name.ts";
 
 export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */
@@ -264,7 +264,7 @@ export class Registrar {
   }
 
   /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
-  async deregisterService(serviceId: string, token: string, named?: string): Promise<void> {
+  async deregisterService(serviceId: LocalName, token: string, named?: string): Promise<void> {
     await this.#change(
       keysOfRemoval(serviceId),
       this.#tenantOf(token, named),
@@ -277,7 +277,7 @@ export class Registrar {
   }
 
   /** Rejects with `NotRegisteredError`. */
-  async deregisterCheck(checkId: string, token: string, named?: string): Promise<void> {
+  async deregisterCheck(checkId: LocalName, token: string, named?: string): Promise<void> {
     await this.#change([checkKey(checkId)], this.#tenantOf(token, named), ({ authorizer, namespace }) => {
       const id = this.#findCheck(namespace, checkId);
       authorizeLocalCheck(this.#deps, authorizer, this.#registeredCheck(authorizer, id));
@@ -330,7 +330,7 @@ export class Registrar {
    * Applies a TTL update (A7). Returns `undefined` if it is acknowledged synchronously, a fast path for hundreds of
    * thousands of renewals per second. Throws or rejects, with `NotRegisteredError` for an unknown check.
    */
-  reportTtl(checkId: string, report: TtlReport): Promise<void> | undefined {
+  reportTtl(checkId: LocalName, report: TtlReport): Promise<void> | undefined {
     assertReportedStatus(report.status);
     const authorizer = this.#authorizerFor(report.token);
     if (this.#queue.isIdle && !(authorizer instanceof Promise))
@@ -339,7 +339,7 @@ export class Registrar {
   }
 
   async #submitReport(
-    checkId: string,
+    checkId: LocalName,
     report: TtlReport,
     input: Authorizer | Promise<Authorizer>,
   ): Promise<void> {
@@ -352,7 +352,7 @@ export class Registrar {
   }
 
   #report(
-    id: string,
+    id: LocalName,
     { status, output, namespace }: TtlReport,
     authorizer: Authorizer,
   ): Promise<void> | undefined {
@@ -451,10 +451,13 @@ export class Registrar {
   }
 
   /** Returns the local ID of a check in the namespace, or else of the node's check with that ID. */
-  #findCheck(namespace: string, id: string): string {
+  #findCheck(namespace: string, id: LocalName): string {
     const { state } = this.#deps;
     const own = qualifiedId(namespace, id);
-    return own !== id && state.check(own) === undefined && state.check(id)?.ServiceID === "" ? id : own;
+    const shared = qualifiedId("", id);
+    return own !== shared && state.check(own) === undefined && state.check(shared)?.ServiceID === ""
+      ? shared
+      : own;
   }
 
   #demandService(authorizer: Authorizer, id: string): void {

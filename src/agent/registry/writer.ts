@@ -23,7 +23,7 @@ import {
 import type { CheckPlan, ServicePlan } from "./planner.ts";
 import { sidecarId } from "./sidecar.ts";
 import { TtlFiles } from "./ttl-files.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 export interface WriterDeps extends RunnerTableDeps {
   readonly files: AgentFiles;
@@ -160,7 +160,7 @@ export class Writer {
   }
 
   /** Applies a TTL update. Throws `RpcError`, changing nothing, for another kind of check. */
-  reportTtl(checkId: string, status: string, output: string): void {
+  reportTtl(checkId: QualifiedId, status: string, output: string): void {
     const runner = this.runners.ttl(checkId);
     const { Namespace, Name: CheckID } = splitQualifiedId(checkId);
     // Consul accepts updates after a TTL check was replaced by another kind. They must not override its probe.

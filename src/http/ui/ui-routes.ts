@@ -5,7 +5,13 @@
  */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { joinName, localName, namespacePart, splitQualified } from "../../domain/qualified-name.ts";
+import {
+  type QualifiedName,
+  joinName,
+  localName,
+  namespacePart,
+  splitQualified,
+} from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { uiApi } from "../../wire/api/catalog.ts";
 import {
@@ -150,7 +156,7 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
     ServiceName: requiredPathName(request, "Missing gateway name"),
   });
   const reply = await read(request, context, { method: internalGatewayServiceDump, args });
-  const hostsOf = (service: string): readonly string[] =>
+  const hostsOf = (service: QualifiedName): readonly string[] =>
     (context.dnsDomains ?? []).map((domain) =>
       [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
     );

@@ -4,7 +4,7 @@
  * The chain is a graph whose nodes reference their successors by key and end at targets. Config entries are read on
  * demand. Source: Consul's discoverychain/compile.go.
  */
-import { localName, spelledNamespace } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { ServiceRoute, type ServiceResolver, type ServiceRouter } from "../../wire/structs/config/chain.ts";
 import {
@@ -163,7 +163,7 @@ class Compiler {
   }
 
   /** Returns undefined if the service has no splitter. */
-  #splitter(service: string): string | undefined {
+  #splitter(service: QualifiedName): string | undefined {
     const Name = nodeName(service);
     const key = `splitter:${Name}`;
     if (this.#nodes.has(key)) return key;
@@ -231,7 +231,7 @@ function isDefaultResolver(entry: ServiceResolver): boolean {
   return isPlain && isEmpty && entry.LoadBalancer === null && entry.PrioritizeByLocality === null;
 }
 
-function nodeName(service: string): string {
+function nodeName(service: QualifiedName): string {
   return `${localName(service)}.${spelledNamespace(service)}.${defaultTenancy}`;
 }
 
@@ -239,7 +239,7 @@ function asWritten<T extends { readonly Service: string }>(destination: T): T {
   return { ...destination, Service: localName(destination.Service) };
 }
 
-function catchAllRoute(service: string): ServiceRoute {
+function catchAllRoute(service: QualifiedName): ServiceRoute {
   return ServiceRoute.fromJson(
     {
       Match: { HTTP: { PathPrefix: "/" } },

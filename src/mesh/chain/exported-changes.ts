@@ -7,7 +7,7 @@
  *
  * Names compare case-sensitively, as in Consul, since all servers must validate identically.
  */
-import { patternsOf } from "../../domain/qualified-name.ts";
+import { type QualifiedName, patternsOf } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { ServiceResolver } from "../../wire/structs/config/chain.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
@@ -25,7 +25,7 @@ function namesForPeers({ listed }: Change): ReadonlySet<string> {
 }
 
 /** Reports whether a service is exported. `*` covers services with chain entries, and the one being written. */
-function isExported(change: Change, forPeers: ReadonlySet<string>, name: string): boolean {
+function isExported(change: Change, forPeers: ReadonlySet<string>, name: QualifiedName): boolean {
   if (forPeers.has(name)) return true;
   if (!patternsOf(name).some((pattern) => forPeers.has(pattern))) return false;
   const { entry, isGone, before } = change;

@@ -1,5 +1,5 @@
 /** Resolves and collects the targets of one discovery chain. */
-import { namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { type QualifiedName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { ServiceResolver, ServiceResolverFailover } from "../../wire/structs/config/chain.ts";
@@ -7,7 +7,7 @@ import { DiscoveryTarget, type DiscoveryResolver } from "../../wire/structs/disc
 import { protocolOf, type FindEntry } from "./entries.ts";
 import { ChainError } from "./error.ts";
 import { noOverrides, type Overrides } from "./overrides.ts";
-import { applyRedirect, idOf, serviceOfTarget, sniOf, type TargetKey } from "./targets.ts";
+import { applyRedirect, idOf, serviceOfTarget, sniOf, type Redirect, type TargetKey } from "./targets.ts";
 
 const connectTimeoutNs = 5 * secondNs;
 
@@ -81,7 +81,7 @@ export class TargetResolver {
   }
 
   /** Returns the name of the entries that apply to a target. For a peer's service they are in the chain's namespace. */
-  #configuredAs({ Service, Namespace, Peer }: TargetKey): string {
+  #configuredAs({ Service, Namespace, Peer }: TargetKey): QualifiedName {
     return qualify(Peer === "" ? Namespace : namespacePart(this.#around.service), Service);
   }
 
@@ -95,7 +95,7 @@ export class TargetResolver {
   }
 
   /** Drops an inherited subset that another namespace does not define, so that stored entries still compile. */
-  #follow(from: TargetKey, to: Partial<TargetKey>): TargetKey {
+  #follow(from: TargetKey, to: Redirect): TargetKey {
     const next = applyRedirect(from, to, this.#around.datacenter);
     if (next.Namespace === from.Namespace || next.ServiceSubset === "" || to.ServiceSubset) return next;
     const subsets = this.#find("service-resolver", this.#configuredAs(next))?.Subsets ?? {};
@@ -180,7 +180,7 @@ export class TargetResolver {
   }
 }
 
-function failoverTargets(failover: ServiceResolverFailover): readonly Partial<TargetKey>[] {
+function failoverTargets(failover: ServiceResolverFailover): readonly Redirect[] {
   const { Service, ServiceSubset, Datacenters, Targets } = failover;
   const one = { Service, ServiceSubset };
   if ((Datacenters ?? []).length > 0)

@@ -1,5 +1,5 @@
 /** Discovery chain targets: IDs, SNIs and redirects. */
-import { localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
 
 /** The fields that identify a target. */
@@ -12,12 +12,15 @@ export type TargetKey = Pick<
 export const defaultTenancy = "default";
 
 /** Returns the qualified name of a target's service. */
-export function serviceOfTarget({ Namespace, Service }: Pick<TargetKey, "Namespace" | "Service">): string {
+export function serviceOfTarget({
+  Namespace,
+  Service,
+}: Pick<TargetKey, "Namespace" | "Service">): QualifiedName {
   return qualify(Namespace, Service);
 }
 
 /** `service` is a qualified name. */
-export function targetKeyOf(service: string, datacenter: string): TargetKey {
+export function targetKeyOf(service: QualifiedName, datacenter: string): TargetKey {
   return {
     Service: localName(service),
     ServiceSubset: "",
@@ -28,12 +31,14 @@ export function targetKeyOf(service: string, datacenter: string): TargetKey {
   };
 }
 
-export function peerTargetKeyOf(service: string, peer: string): TargetKey {
+export function peerTargetKeyOf(service: QualifiedName, peer: string): TargetKey {
   return { ...targetKeyOf(service, ""), Peer: peer };
 }
 
+export type Redirect = Partial<Omit<TargetKey, "Service">> & { readonly Service?: QualifiedName };
+
 /** Applies a redirect or failover target of a qualified entry. Only another service name resets the subset. */
-export function applyRedirect(from: TargetKey, to: Partial<TargetKey>, datacenter: string): TargetKey {
+export function applyRedirect(from: TargetKey, to: Redirect, datacenter: string): TargetKey {
   const { Service = "", ServiceSubset = "", Partition = "", Datacenter = "", Peer = "" } = to;
   const isOther = Service !== "" && localName(Service) !== from.Service;
   const targetKey: TargetKey = {

@@ -2,7 +2,7 @@
  * Names of clusters, listeners and routes. They match Consul's (agent/connect/sni.go, agent/proxycfg/naming.go), since
  * gateways route on them and dashboards group by them. Services are given by their qualified names.
  */
-import { localName, spelledNamespace } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
 import type { Upstream } from "../../wire/definitions/proxy.ts";
 import type { CompiledDiscoveryChain, DiscoveryTarget } from "../../wire/structs/discovery-chain.ts";
@@ -21,12 +21,16 @@ export interface NameScope {
 }
 
 /** Returns the SNI of a service or subset. */
-export function serviceSni(service: string, { datacenter, trustDomain }: NameScope, subset = ""): string {
+export function serviceSni(
+  service: QualifiedName,
+  { datacenter, trustDomain }: NameScope,
+  subset = "",
+): string {
   return sniOf({ ...targetKeyOf(service, datacenter), ServiceSubset: subset }, trustDomain);
 }
 
 /** Returns the SNI that a peer's proxies use. `peer` is the local name of the peering. */
-export function exportedSni(service: string, peer: string, { trustDomain }: NameScope): string {
+export function exportedSni(service: QualifiedName, peer: string, { trustDomain }: NameScope): string {
   return `${localName(service)}.${spelledNamespace(service)}.${defaultTenancy}.${peer}.external.${trustDomain}`;
 }
 
@@ -35,7 +39,7 @@ export function querySni(query: string, { datacenter, trustDomain }: NameScope):
 }
 
 /** Returns a service's SPIFFE ID. */
-export function serviceUri(service: string, { datacenter, trustDomain }: NameScope): string {
+export function serviceUri(service: QualifiedName, { datacenter, trustDomain }: NameScope): string {
   const names = {
     partition: defaultTenancy,
     namespace: spelledNamespace(service),
@@ -74,11 +78,11 @@ export function chainLabel(chain: CompiledDiscoveryChain): string {
 }
 
 /** Returns the SNI by which terminating gateways identify an external destination. */
-export function destinationName(service: string, address: string, scope: NameScope): string {
+export function destinationName(service: QualifiedName, address: string, scope: NameScope): string {
   return `destination.${serviceSni(service, scope, address.replaceAll(/[.:]/gu, "-"))}`;
 }
 
 /** Returns the stat prefix of a service without a chain. */
-export function serviceLabel(service: string, { datacenter }: NameScope): string {
+export function serviceLabel(service: QualifiedName, { datacenter }: NameScope): string {
   return idOf(targetKeyOf(service, datacenter));
 }

@@ -1,13 +1,16 @@
 /** Expands a `service-intentions` entry to one intention per source. Source: Consul's ToIntention. */
 import { blake2b } from "@noble/hashes/blake2.js";
-import { localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, qualify, spelledNamespace } from "../../domain/qualified-name.ts";
 import type { ServiceIntentions, SourceIntention } from "../../wire/structs/config/intentions.ts";
 import { Intention } from "../../wire/structs/intention.ts";
 
 export const anyService = "*";
 
 /** Returns the qualified name of an intention's source. */
-export function sourceName({ SourceNS, SourceName }: Pick<Intention, "SourceNS" | "SourceName">): string {
+export function sourceName({
+  SourceNS,
+  SourceName,
+}: Pick<Intention, "SourceNS" | "SourceName">): QualifiedName {
   return qualify(SourceNS, SourceName);
 }
 
@@ -15,7 +18,7 @@ export function sourceName({ SourceNS, SourceName }: Pick<Intention, "SourceNS" 
 export function destinationOf({
   DestinationNS,
   DestinationName,
-}: Pick<Intention, "DestinationNS" | "DestinationName">): string {
+}: Pick<Intention, "DestinationNS" | "DestinationName">): QualifiedName {
   return qualify(DestinationNS, DestinationName);
 }
 

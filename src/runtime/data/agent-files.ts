@@ -27,7 +27,7 @@ import {
   type RegistrationJournalDeps,
 } from "./registration-journal.ts";
 import { WriteBatcher, type PendingWrites } from "./write-batcher.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Concurrent writes. The file system commits them together (measured: 4 are 3 times as fast). */
 const writesMax = 4;
@@ -91,7 +91,7 @@ class DataDirFiles implements JournaledAgentFiles {
     for (const [name, text] of pending) texts.set(name, text);
     return [...texts].flatMap(([name, text]) => {
       const path = join(this.#dataDir, name);
-      const assignTo = async (id: string): Promise<boolean> => {
+      const assignTo = async (id: QualifiedId): Promise<boolean> => {
         const proper = nameOf(kind, id);
         if (proper === name) return true;
         const isFree = !texts.has(proper);
@@ -115,11 +115,11 @@ class DataDirFiles implements JournaledAgentFiles {
     };
   }
 
-  write(kind: AgentFileKind, id: string, text: string): Promise<void> {
+  write(kind: AgentFileKind, id: QualifiedId, text: string): Promise<void> {
     return this.#change(kind, id, text);
   }
 
-  remove(kind: AgentFileKind, id: string): Promise<void> {
+  remove(kind: AgentFileKind, id: QualifiedId): Promise<void> {
     return this.#change(kind, id, undefined);
   }
 
@@ -129,7 +129,7 @@ class DataDirFiles implements JournaledAgentFiles {
     for (const folder of this.#folders.values()) await folder.removeSpares();
   }
 
-  #change(kind: AgentFileKind, id: string, text: string | undefined): Promise<void> {
+  #change(kind: AgentFileKind, id: QualifiedId, text: string | undefined): Promise<void> {
     const name = nameOf(kind, id);
     return kind === stateKind
       ? this.#states.want(join(this.#dataDir, name), text)
@@ -240,7 +240,7 @@ function rejectLoad(cause: unknown): never {
   });
 }
 
-function nameOf(kind: AgentFileKind, qualified: string): string {
+function nameOf(kind: AgentFileKind, qualified: QualifiedId): string {
   const { Namespace: namespace, Name: plain } = splitQualifiedId(qualified);
   // UTF-8 never has the byte 0xff, so no ID of the default namespace gets the same file.
   const id =

@@ -3,7 +3,7 @@
  * that dial the servers, trust the CA and verify only these names.
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
-import { localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { consulService } from "../../domain/well-known-names.ts";
 import { unreachable } from "../../lib/assert.ts";
@@ -113,7 +113,7 @@ function authorizeForAgent(node: string, host: string, caller: Authorizer): void
 }
 
 /** Matches `SERVICE` and `[TAG.]SERVICE.KIND[.DC].DOMAIN`; in a namespace, only the names with `.NAMESPACE.ns`. */
-function isOwnName(service: string, name: string, rules: NameRules): boolean {
+function isOwnName(service: QualifiedName, name: string, rules: NameRules): boolean {
   const label = localName(service).toLowerCase();
   if (!/^[\w-]+$/u.test(label)) return false;
   const [namespace, datacenter] = [namespacePart(service), rules.datacenter.toLowerCase()];

@@ -1,5 +1,5 @@
 /** Reads intentions from the state store. Source: Consul's state/config_entry_intention.go. */
-import { localName, patternsOf } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName, patternsOf } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import {
   configEntriesIndex,
@@ -125,6 +125,6 @@ function externalDestinations(scope: Scope): ReadonlySet<string> {
 }
 
 /** Returns true for an external destination that has no service instances. */
-function isOutside(scope: Scope, destinations: ReadonlySet<string>, name: string): boolean {
+function isOutside(scope: Scope, destinations: ReadonlySet<string>, name: QualifiedName): boolean {
   return destinations.has(name.toLowerCase()) && !hasInstances(...locate(scope, name));
 }

@@ -22,7 +22,7 @@ import { tombstoneCommand } from "../../fsm/kv-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { ReconcileQueue } from "./queue.ts";
 import type { Reconciler } from "./reconciler.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const reconcileIntervalMs = 60_000;
 /** Interval of the `server.isLeader` gauge. */
@@ -226,7 +226,7 @@ export async function expireSession(
     datacenter: Datacenter,
     secret: Token,
   }: { readonly rpc: Rpc; readonly datacenter: string; readonly secret: string },
-  sessionId: string,
+  sessionId: QualifiedId,
 ): Promise<void> {
   const { Namespace: namespace, Name: id } = splitQualifiedId(sessionId);
   const request = { Datacenter, Token, Op: "destroy", Session: Session.make({ ID: id }) };

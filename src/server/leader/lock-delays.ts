@@ -2,7 +2,7 @@ import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { LockDelayTable } from "../context.ts";
 import type { LockDelays } from "../../state/store/storage.ts";
-import { splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 /** Estimated memory of a delay and its timer beside the key. */
 const overheadBytes = 128;
@@ -14,13 +14,13 @@ const overheadBytes = 128;
 export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   const endsAtMs = new Map<string, MonotonicMs>();
   const bytes = new Map<string, number>();
-  const count = (key: string, sign: 1 | -1): void => {
+  const count = (key: QualifiedId, sign: 1 | -1): void => {
     const { Namespace: namespace } = splitQualifiedId(key);
     const total = (bytes.get(namespace) ?? 0) + sign * (overheadBytes + key.length);
     if (total === 0) bytes.delete(namespace);
     else bytes.set(namespace, total);
   };
-  const end = (key: string): void => {
+  const end = (key: QualifiedId): void => {
     endsAtMs.delete(key);
     count(key, -1);
   };

@@ -11,7 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Session } from "../../wire/structs/session.ts";
 import type { SessionTimers } from "../context.ts";
-import { qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, qualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const ttlMultiplier = 2;
 /** Backoff of a failed expiry, which is retried while this server is the leader. */
@@ -44,7 +44,7 @@ export function createSessionTimers({ clock, log, expire }: SessionTimersOptions
     forget(id);
     timers.set(id, clock.after(delayMs, fire));
   };
-  const end = async (id: string, attempt: number): Promise<void> => {
+  const end = async (id: QualifiedId, attempt: number): Promise<void> => {
     const running = timers.get(id);
     try {
       await expire(id);

@@ -2,7 +2,7 @@
 import { millisecondNs } from "../../lib/duration.ts";
 import { rowKey } from "../../state/catalog/tables.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import { qualifiedId } from "../../domain/qualified-name.ts";
+import { type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
 
 export type LeasePhase = "live" | "expired" | "abandoned";
 
@@ -74,7 +74,7 @@ export class Renewals {
   }
 }
 
-function keyOf({ Node, ServiceID, Namespace }: HealthCheck): string {
+function keyOf({ Node, ServiceID, Namespace }: HealthCheck): QualifiedId {
   return qualifiedId(Namespace, rowKey(Node, ServiceID));
 }
 

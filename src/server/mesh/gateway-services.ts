@@ -1,6 +1,8 @@
 /** Derives gateway-to-service mappings from config entries. Source: Consul's state/catalog.go. */
 import { namespaceOf } from "../../domain/namespaces.ts";
 import {
+  type QualifiedName,
+  type LocalName,
   joinName,
   localName,
   namespacePart,
@@ -92,7 +94,7 @@ export function ownGatewayServices(scope: Scope): ReadResult<readonly GatewaySer
  * Returns the index of a gateway's services and their intentions, which other namespaces do not raise. Returns
  * `undefined` in the default namespace, and for a gateway that serves another one.
  */
-export function tenantGatewayIndex(scope: Scope, gateway: string): number | undefined {
+export function tenantGatewayIndex(scope: Scope, gateway: LocalName): number | undefined {
   const name = qualify(scope.namespace, gateway);
   const served = (["ingress-gateway", "terminating-gateway"] as const)
     .flatMap((kind) => readConfigEntry(scope, { kind, name }) ?? [])
@@ -170,7 +172,7 @@ function destinationNames(scope: Scope): readonly string[] {
   );
 }
 
-function isRegistered(scope: Scope, service: string): boolean {
+function isRegistered(scope: Scope, service: QualifiedName): boolean {
   return hasInstances(scopeOfName(scope, service).coveredBy(catalogTopics.serviceNames), localName(service));
 }
 
@@ -183,7 +185,10 @@ function kindOfService(scope: Scope, row: GatewayService, destinations: readonly
 }
 
 /** Returns the services of one gateway, sorted by name. */
-export function servicesOfGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
+export function servicesOfGateway(
+  scope: Scope,
+  gateway: QualifiedName,
+): ReadResult<readonly GatewayService[]> {
   const { index, value } = ownGatewayServices(scopeOfName(scope, gateway));
   return { index, value: value.filter(({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway)) };
 }
@@ -192,7 +197,10 @@ export function servicesOfGateway(scope: Scope, gateway: string): ReadResult<rea
  * Like `servicesOfGateway`, but falls back to the API gateway of that name. Proxies of the other kinds configure
  * themselves from these rows, so the kinds are never mixed.
  */
-export function servicesOfAnyGateway(scope: Scope, gateway: string): ReadResult<readonly GatewayService[]> {
+export function servicesOfAnyGateway(
+  scope: Scope,
+  gateway: QualifiedName,
+): ReadResult<readonly GatewayService[]> {
   const linked = servicesOfGateway(scope, gateway);
   if (hasNoGateway(scopeOfName(scope, gateway))) return linked;
   const otherKinds = ["ingress-gateway", "terminating-gateway"] as const;

@@ -1,5 +1,5 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
-import { localName } from "../../domain/qualified-name.ts";
+import { type QualifiedName, localName } from "../../domain/qualified-name.ts";
 import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -9,7 +9,7 @@ import { mayReadInstance } from "../endpoints/visible-rows.ts";
 /** Returns the instances of the service with a qualified name, or with `connect` its proxies. */
 export function instancesNamed(
   scope: Scope,
-  name: string,
+  name: QualifiedName,
   { connect = false } = {},
 ): readonly CheckServiceNode[] {
   return checkServiceNodes(scopeOfName(scope, name), { service: localName(name), connect, tags: undefined });

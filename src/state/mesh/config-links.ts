@@ -2,6 +2,7 @@
  * Tracks the parts of config entries that virtual IPs depend on: their names, and the linked services of terminating
  * gateways. Source: Consul's insertConfigEntryWithTxn and deleteConfigEntryTxn.
  */
+import type { QualifiedName } from "../../domain/qualified-name.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { services as serviceTable, instancesOf, hasInstances, isInMesh } from "../catalog/tables.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
@@ -74,7 +75,7 @@ function linkGateway(scope: Scope, index: number, { name, services, replaced }: 
 }
 
 /** Tests if a service has a proxy, a native instance or a gateway instance, using the links from before this change. */
-function isReachable(scope: Scope, service: string): boolean {
+function isReachable(scope: Scope, service: QualifiedName): boolean {
   return (
     isInMesh(...locate(scope, service)) ||
     gatewaysTo(scope, { name: service }).some((gateway) => hasInstances(...locate(scope, gateway)))

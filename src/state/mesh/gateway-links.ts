@@ -2,13 +2,13 @@
  * Terminating gateways in Connect lookups. They are returned along with a service's own proxies, so that it can migrate
  * into the mesh instance by instance. Source: Consul's serviceGatewayNodes.
  */
-import { qualify } from "../../domain/qualified-name.ts";
+import { type LocalName, qualify } from "../../domain/qualified-name.ts";
 import { hasInstances } from "../catalog/tables.ts";
 import { gatewayKind, gatewayLinksTopic, gatewaysTo, linkKey, configLinks } from "./virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
 
 /** Returns the lower-case qualified names of a service's terminating gateways. Imported services have none. */
-export function gatewaysFor(scope: Scope, service: string): readonly string[] {
+export function gatewaysFor(scope: Scope, service: LocalName): readonly string[] {
   if (scope.peerName !== "") return [];
   const links = scope.coveredBy(gatewayLinksTopic);
   if (configLinks.ownedBy(links, gatewayKind).length === 0) return [];

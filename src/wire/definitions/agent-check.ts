@@ -1,6 +1,6 @@
 /** Health checks as Consul's Go client defines them: a subset of the catalog's definition, with no field omitted. */
 import { list, map } from "../schema/collections.ts";
-import { bool, durationText, int, str } from "../schema/scalars.ts";
+import { bareName, bool, durationText, int, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { raftIndex } from "../structs/common.ts";
 import { emptyJson } from "./presence.ts";
@@ -31,7 +31,7 @@ export const ApiHealthCheck = struct("ApiHealthCheck", {
   Notes: str,
   Output: str,
   ServiceID: str,
-  ServiceName: str,
+  ServiceName: bareName,
   ServiceTags: list(str),
   Type: str,
   Namespace: field(str, emptyJson),

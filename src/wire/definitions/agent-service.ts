@@ -4,7 +4,7 @@
  */
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
-import { bool, str, uint } from "../schema/scalars.ts";
+import { bareName, bool, str, uint } from "../schema/scalars.ts";
 import { field, ordered, sparse, struct } from "../schema/struct.ts";
 import { ServiceAddress } from "../structs/common.ts";
 import { emptyJson } from "./presence.ts";
@@ -13,7 +13,10 @@ import { addressingFields, traitFields, Weights } from "./service.ts";
 
 const ApiUpstream = struct(
   "ApiUpstream",
-  ordered(["DestinationType", "DestinationPartition"], { ...sparse(upstreamMembers), DestinationName: str }),
+  ordered(["DestinationType", "DestinationPartition"], {
+    ...sparse(upstreamMembers),
+    DestinationName: bareName,
+  }),
 );
 
 const ApiExposePath = struct("ApiExposePath", { ...exposePathMembers, ParsedFromCheck: bool });
@@ -84,7 +87,7 @@ export const AgentService = struct(
   ordered(serviceOrder, {
     Kind: field(str, emptyJson),
     ID: str,
-    Service: str,
+    Service: bareName,
     ...addressingFields,
     TaggedAddresses: field(map(ServiceAddress), emptyJson),
     Weights,

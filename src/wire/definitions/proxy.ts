@@ -1,7 +1,7 @@
 /** Proxy configuration: upstreams and exposed paths. Source: protocol reference, RPC sections 9 and 10. */
 import type { Infer } from "../schema/codec.ts";
 import { any, list, map } from "../schema/collections.ts";
-import { bool, int, str } from "../schema/scalars.ts";
+import { bareName, bool, int, str } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { ServicePort } from "./named-ports.ts";
 import { emptyJson, newer, ownProto } from "./presence.ts";
@@ -27,7 +27,7 @@ export const upstreamMembers = {
   DestinationNamespace: field(str, { ...emptyJson, proto: 2 }),
   DestinationPartition: field(str, { ...newer, proto: 12 }),
   DestinationPeer: field(str, { ...newer, proto: 13 }),
-  DestinationName: field(str, { proto: 3 }),
+  DestinationName: field(bareName, { proto: 3 }),
   /** Name of one of the destination's `Ports`; "" for the default. */
   DestinationPort: field(str, { ...added("2.0"), proto: ownProto + 1 }),
   Datacenter: field(str, { proto: 4 }),
@@ -76,7 +76,7 @@ export const proxyMembers = {
   TransparentProxy: field(TransparentProxyConfig, { ...newer, proto: 10 }),
   AccessLogs: field(AccessLogsConfig, { ...newer, file: null, proto: 13 }),
   EnvoyExtensions: field(list(EnvoyExtension), { ...newer, file: null, proto: 12 }),
-  DestinationServiceName: field(str, { ...emptyJson, proto: 1 }),
+  DestinationServiceName: field(bareName, { ...emptyJson, proto: 1 }),
   DestinationServiceID: field(str, { ...emptyJson, proto: 2 }),
   LocalServiceAddress: field(str, { ...emptyJson, proto: 3 }),
   LocalServicePort: field(int, { ...emptyJson, proto: 4 }),

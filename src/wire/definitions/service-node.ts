@@ -2,7 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { str } from "../schema/scalars.ts";
+import { bareName, str } from "../schema/scalars.ts";
 import { field, ordered } from "../schema/struct.ts";
 import { raftIndex, ServiceAddress } from "../structs/common.ts";
 import { emptyJson, newer } from "./presence.ts";
@@ -31,7 +31,7 @@ export const ServiceNode = namespacedStruct("ServiceNode", {
   NodeMeta: map(str),
   ServiceKind: str,
   ServiceID: str,
-  ServiceName: str,
+  ServiceName: bareName,
   ...ordered(["ServiceTags", "ServiceAddress", "ServiceTaggedAddresses", "ServiceWeights"], {
     ...flat(addressingFields),
     ServiceTaggedAddresses: field(map(ServiceAddress), emptyJson),

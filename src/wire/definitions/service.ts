@@ -2,7 +2,7 @@
 import type { Codec, Infer } from "../schema/codec.ts";
 import { lazy, list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, int, str } from "../schema/scalars.ts";
+import { bareName, bool, int, str } from "../schema/scalars.ts";
 import { added, field, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { raftIndex, ServiceAddress } from "../structs/common.ts";
 import { ServiceAI } from "./ai.ts";
@@ -100,7 +100,7 @@ export const NodeService = namespacedStruct(
   {
     Kind: field(str, { ...emptyJson, proto: 1 }),
     ID: field(str, { proto: 2 }),
-    Service: field(str, { proto: 3 }),
+    Service: field(bareName, { proto: 3 }),
     ...addressingFields,
     TaggedAddresses: field(map(ServiceAddress), { ...emptyJson, proto: 15 }),
     Port: field(int, { ...emptyJson, proto: 7 }),

@@ -1,4 +1,5 @@
 /** Codecs of single values. Each names the Go type whose wire and JSON forms it has. */
+import type { LocalName } from "../../domain/qualified-name.ts";
 import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { lacksUnit, missingUnitText } from "../../lib/duration.ts";
@@ -26,6 +27,9 @@ export const str: Codec<string> = {
     return value.toWellFormed();
   },
 };
+
+/** A service name whose namespace is in another field. */
+export const bareName: Codec<LocalName> = str;
 
 /** Go `string` that need not be UTF-8: KV keys. JSON shows it as text. */
 export const byteStr: Codec<ByteString> = {

@@ -2,7 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, str, uint } from "../schema/scalars.ts";
+import { bareName, bool, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
 import {
@@ -51,7 +51,7 @@ export const AclTokenListRequest = struct("ACLTokenListRequest", {
   Role: str,
   AuthMethod: str,
   AuthMethodNamespace: field(str, { omitEmptyWire: true }),
-  ServiceName: str,
+  ServiceName: bareName,
   ...read,
 });
 export const AclTokenListResponse = struct("ACLTokenListResponse", {

@@ -3,7 +3,7 @@ import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, bytes, durationNs, durationText, str } from "../schema/scalars.ts";
+import { bareName, bool, bytes, durationNs, durationText, str } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { raftIndex } from "./common.ts";
@@ -17,7 +17,7 @@ export type AclLink = Infer<typeof AclLink>;
 
 /** Grants the standard permissions of a service. Without `Datacenters`, applies in all. */
 export const AclServiceIdentity = struct("ACLServiceIdentity", {
-  ServiceName: str,
+  ServiceName: bareName,
   Datacenters: field(list(str), maybe),
 });
 export type AclServiceIdentity = Infer<typeof AclServiceIdentity>;

@@ -3,7 +3,7 @@ import { ServiceNode } from "../definitions/service-node.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, int, str, uint } from "../schema/scalars.ts";
+import { bareName, bool, int, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { peerName, queryMeta, queryOptions, QuerySource, raftIndex } from "./common.ts";
@@ -34,7 +34,7 @@ const healthCheckFields = {
   Notes: field(str, { proto: 5 }),
   Output: field(str, { proto: 6 }),
   ServiceID: field(str, { proto: 7 }),
-  ServiceName: field(str, { proto: 8 }),
+  ServiceName: field(bareName, { proto: 8 }),
   ServiceTags: field(list(str), { proto: 9 }),
   Type: field(str, { proto: 12 }),
   Interval: field(str, { omitEmptyWire: true, proto: 15 }),
@@ -123,7 +123,7 @@ export const ServiceSpecificRequest = struct("ServiceSpecificRequest", {
   Datacenter: str,
   ...peerName,
   NodeMetaFilters: map(str),
-  ServiceName: str,
+  ServiceName: bareName,
   ServiceKind: str,
   ServiceTag: str,
   ServiceTags: list(str),

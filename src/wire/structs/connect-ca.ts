@@ -1,7 +1,7 @@
 /** Service mesh CA: roots, configuration and issued certificates. Source: Consul's connect_ca.go. */
 import type { Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
-import { bool, int, str, u64, uint } from "../schema/scalars.ts";
+import { bareName, bool, int, str, u64, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
 import { queryMeta, raftIndex } from "./common.ts";
@@ -107,7 +107,7 @@ export const IssuedCert = struct("IssuedCert", {
   /** The leaf certificate followed by its intermediates. */
   CertPEM: field(str, maybe),
   PrivateKeyPEM: field(str, maybe),
-  Service: field(str, maybe),
+  Service: field(bareName, maybe),
   ServiceURI: field(str, maybe),
   Namespace: tenancy.Namespace,
   Agent: field(str, maybe),

@@ -3,7 +3,7 @@ import { EnvoyExtension, MeshGatewayConfig, TransparentProxyConfig } from "../de
 import { Locality } from "../definitions/service.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
-import { bool, durationNs, durationText, float32, str } from "../schema/scalars.ts";
+import { bareName, bool, durationNs, durationText, float32, str } from "../schema/scalars.ts";
 import { sparse, struct } from "../schema/struct.ts";
 import { LoadBalancer, ServiceResolverSubset, ServiceRoute, ServiceSplit } from "./config/chain.ts";
 import { queryMeta, queryOptions } from "./common.ts";
@@ -55,7 +55,7 @@ export const DiscoveryTarget = struct(
   sparse({
     ConnectTimeout: durationText,
     ID: str,
-    Service: str,
+    Service: bareName,
     ServiceSubset: str,
     Namespace: str,
     Partition: str,
@@ -75,7 +75,7 @@ export const DiscoveryTarget = struct(
 export type DiscoveryTarget = Infer<typeof DiscoveryTarget>;
 
 export const CompiledDiscoveryChain = struct("CompiledDiscoveryChain", {
-  ServiceName: str,
+  ServiceName: bareName,
   Namespace: str,
   Partition: str,
   Datacenter: str,

@@ -1,7 +1,7 @@
 /** Structs of the minimum healthy share of a service, a Proconsul extension. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
-import { str, uint } from "../schema/scalars.ts";
+import { bareName, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
@@ -9,7 +9,7 @@ const KeptInstance = struct("KeptInstance", { Node: str, ServiceID: str, Status:
 
 /** A service's minimum healthy share, applied to one list of instances. It is active if `Kept` is not empty. */
 export const HealthFloor = struct("HealthFloor", {
-  Service: str,
+  Service: bareName,
   MinHealthyPercent: uint,
   /** Excludes the instances in maintenance. */
   Instances: uint,
@@ -22,7 +22,7 @@ export type HealthFloor = Infer<typeof HealthFloor>;
 /** Argument of Health.Floors. `Service` "" lists all. */
 export const HealthFloorsRequest = struct("HealthFloorsRequest", {
   Datacenter: str,
-  Service: str,
+  Service: bareName,
   ...queryOptions,
 });
 export const IndexedHealthFloors = struct("IndexedHealthFloors", { Floors: list(HealthFloor), ...queryMeta });
@@ -33,7 +33,7 @@ export const HealthFloorSetting = struct("HealthFloorSetting", { MinHealthyPerce
 /** Argument of Health.SetFloor. 0 removes the share. */
 export const HealthFloorRequest = struct("HealthFloorRequest", {
   Datacenter: str,
-  Service: str,
+  Service: bareName,
   MinHealthyPercent: uint,
   Token: str,
 });

@@ -1,7 +1,7 @@
 /** Structs of the health history, a Proconsul extension. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
-import { bool, str, uint } from "../schema/scalars.ts";
+import { bareName, bool, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions } from "./common.ts";
@@ -12,7 +12,7 @@ export const HealthTransition = struct("HealthTransition", {
   CheckID: str,
   Name: str,
   ServiceID: str,
-  ServiceName: str,
+  ServiceName: bareName,
   From: str,
   To: str,
   Output: str,
@@ -25,7 +25,7 @@ export type HealthTransition = Infer<typeof HealthTransition>;
 /** Argument of Health.History. Empty selectors match all. */
 export const HealthHistoryRequest = struct("HealthHistoryRequest", {
   Datacenter: str,
-  Service: str,
+  Service: bareName,
   ServiceID: str,
   Node: str,
   CheckID: str,

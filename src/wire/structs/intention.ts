@@ -5,7 +5,7 @@
 import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
-import { bool, bytes, int, str } from "../schema/scalars.ts";
+import { bareName, bool, bytes, int, str } from "../schema/scalars.ts";
 import { added, field, sparse, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex, ServiceName } from "./common.ts";
@@ -24,9 +24,9 @@ export const Intention = struct("Intention", {
   UpdatedAt: field(serverComputed(exactTime), hidden),
   ...sparse({ ID: str, Description: str }),
   SourceNS: str,
-  SourceName: str,
+  SourceName: bareName,
   DestinationNS: str,
-  DestinationName: str,
+  DestinationName: bareName,
   ...sparse({
     SourcePartition: str,
     DestinationPartition: str,
@@ -73,9 +73,9 @@ export type IntentionSide = "source" | "destination";
 
 const names = {
   SourceNS: str,
-  SourceName: str,
+  SourceName: bareName,
   DestinationNS: str,
-  DestinationName: str,
+  DestinationName: bareName,
   SourcePartition: str,
   DestinationPartition: str,
 } as const;

@@ -2,7 +2,7 @@
 import { ServiceDefinition } from "../definitions/service.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map } from "../schema/collections.ts";
-import { durationText, str, uint } from "../schema/scalars.ts";
+import { bareName, durationText, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions } from "./common.ts";
@@ -57,7 +57,7 @@ export type LeaseRequest = Infer<typeof LeaseRequest>;
 
 export const LeaseState = struct("LeaseState", {
   ...leaseMembers,
-  ServiceName: str,
+  ServiceName: bareName,
   Status: str,
   LastRenewal: field(instantMs, { omitEmptyJson: true }),
 });

@@ -1,7 +1,7 @@
 /** Prepared query definitions, requests and results. Source: protocol reference, RPC 9. */
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
-import { bool, durationNs, int, str, uint } from "../schema/scalars.ts";
+import { bareName, bool, durationNs, int, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { CheckServiceNode, floored } from "./catalog.ts";
 import { queryMeta, queryOptions, QuerySource, raftIndex } from "./common.ts";
@@ -26,7 +26,7 @@ export const QueryFailoverOptions = struct("QueryFailoverOptions", {
 
 /** Selects the instances of a service. */
 export const ServiceQuery = struct("ServiceQuery", {
-  Service: str,
+  Service: bareName,
   /** Enterprise only. */
   SamenessGroup: field(str, newer),
   Failover: QueryFailoverOptions,
@@ -130,7 +130,7 @@ const shownMeta = {
 } as const;
 
 export const PreparedQueryExecuteResponse = struct("PreparedQueryExecuteResponse", {
-  Service: str,
+  Service: bareName,
   Namespace: tenancy.Namespace,
   Nodes: list(CheckServiceNode),
   DNS: QueryDNSOptions,

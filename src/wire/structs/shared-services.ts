@@ -2,17 +2,17 @@
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { str } from "../schema/scalars.ts";
+import { bareName, str } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { queryMeta } from "./common.ts";
 
 export const ResolvedExportedService = namespacedStruct("ResolvedExportedService", {
-  Service: str,
+  Service: bareName,
   Consumers: struct("ResolvedConsumers", { Peers: list(str) }),
 });
 export type ResolvedExportedService = Infer<typeof ResolvedExportedService>;
 
-export const ImportedService = namespacedStruct("ImportedService", { Service: str, SourcePeer: str });
+export const ImportedService = namespacedStruct("ImportedService", { Service: bareName, SourcePeer: str });
 export type ImportedService = Infer<typeof ImportedService>;
 
 export const IndexedResolvedExports = struct("IndexedResolvedExports", {

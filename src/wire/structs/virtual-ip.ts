@@ -1,7 +1,7 @@
 /** Virtual IPs of mesh services, as stored in snapshots. Source: Consul's state/catalog_schema.go. */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
-import { bool, bytes, str } from "../schema/scalars.ts";
+import { bareName, bool, bytes, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { queryOptions, raftIndex, ServiceName } from "./common.ts";
 import { PeeredServiceName } from "./service-config.ts";
@@ -24,7 +24,7 @@ export type ServiceVirtualIp = Infer<typeof ServiceVirtualIp>;
 export const FreeVirtualIp = struct("FreeVirtualIP", { IP: bytes, IsCounter: bool });
 export type FreeVirtualIp = Infer<typeof FreeVirtualIp>;
 
-const manualVirtualIps = { Service: str, ManualVIPs: list(str) } as const;
+const manualVirtualIps = { Service: bareName, ManualVIPs: list(str) } as const;
 
 /** Assigns manual virtual IPs to a service, taking them from any other service. */
 export const ManualVirtualIps = struct("ManualVirtualIps", manualVirtualIps);

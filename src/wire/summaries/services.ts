@@ -1,6 +1,7 @@
 /** Summarizes services for the web UI: instance counts and check statuses. */
 import { namespaceText } from "../../domain/namespaces.ts";
 import {
+  type LocalName,
   byQualifiedName,
   joinName,
   localName,
@@ -199,7 +200,7 @@ export function* summarizeServices(
 }
 
 /** The summary of one service, from its instances and those of its proxies. */
-export function serviceState(name: string, instances: readonly CheckServiceNode[]): ServiceState {
+export function serviceState(name: LocalName, instances: readonly CheckServiceNode[]): ServiceState {
   return completeWork(accumulate(name, instances)).summary(qualify(instances[0]?.Service?.Namespace, name));
 }
 

@@ -1,4 +1,5 @@
 /** Builds the state of an API gateway from its config entries and the routes that the leader bound to it. */
+import type { QualifiedName } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { isInConflict } from "../../../mesh/api-gateway/conditions.ts";
 import { leafHosts } from "../../../mesh/api-gateway/hosts.ts";
@@ -85,4 +86,4 @@ function hostsOf(pem: string): readonly string[] {
 }
 
 /** Has no overrides: only the service's own config entries apply. */
-const upstreamTo = (service: string): Upstream => Upstream.make(destinationFields(service));
+const upstreamTo = (service: QualifiedName): Upstream => Upstream.make(destinationFields(service));

@@ -1,5 +1,5 @@
 /** Endpoints that map gateways to services and back. Source: Consul's internal_endpoint.go. */
-import { joinName, qualify } from "../../../domain/qualified-name.ts";
+import { type QualifiedName, joinName, qualify } from "../../../domain/qualified-name.ts";
 import { indexOfNames } from "../../../state/mesh/qualified-reads.ts";
 import { internalGatewayServiceDump, internalServiceGateways } from "../../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -55,7 +55,7 @@ const gatewayServiceDump = endpoint({
 });
 
 /** A service without instances has a row too. */
-function instancesBehind(scope: Scope, gateway: string): ReadResult<readonly ServiceInfo[]> {
+function instancesBehind(scope: Scope, gateway: QualifiedName): ReadResult<readonly ServiceInfo[]> {
   return scope.cached("behind gateway", gateway, (recording, gateway) => {
     const { index, value: rows } = servicesOfGateway(recording, gateway);
     const value = rows.flatMap((GatewayService): readonly ServiceInfo[] => {

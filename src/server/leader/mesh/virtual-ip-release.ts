@@ -5,7 +5,7 @@
  * it keeps one whose last user was a proxy. The leader frees it with a transaction that registers and deregisters an
  * instance of that name, which Consul and Proconsul servers apply alike.
  */
-import { localName } from "../../../domain/qualified-name.ts";
+import { type QualifiedName, localName } from "../../../domain/qualified-name.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { txnCommand } from "../../../fsm/txn-commands.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -57,7 +57,7 @@ function releasing(scope: Scope, names: readonly string[]): readonly TxnOp[] {
 }
 
 /** Gives an address back to proxies whose registration was in the log ahead of the release. */
-function reassigning(scope: Scope, name: string): readonly TxnOp[] {
+function reassigning(scope: Scope, name: QualifiedName): readonly TxnOp[] {
   if (virtualIpOf(scope, name) !== undefined) return [];
   return connectRows(scope, localName(name)).map(({ node, row }) => {
     const Node = nodes.get(scope, node)?.Node ?? "";

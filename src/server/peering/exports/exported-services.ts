@@ -6,6 +6,7 @@
  */
 import { anyNamespace, withNamespace } from "../../../domain/namespaces.ts";
 import {
+  type QualifiedName,
   isWildcardName,
   joinName,
   localName,
@@ -118,7 +119,7 @@ function exportedNames(scope: Scope, peer: string): Iterable<string> {
   return names.values();
 }
 
-function allNames(scope: Scope, wildcard: string): readonly string[] {
+function allNames(scope: Scope, wildcard: QualifiedName): readonly string[] {
   const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
   const namespace = namespacePart(wildcard);
   const scopes = namespace === anyNamespace ? namespaceScopes(scope) : [scope.in(namespace)];
@@ -161,7 +162,7 @@ function chainOf(
 }
 
 /** Returns the peerings that a service is exported to. An exact name takes precedence over `*`. */
-export function peersOf(scope: Scope, service: string): readonly Peering[] {
+export function peersOf(scope: Scope, service: QualifiedName): readonly Peering[] {
   const services = entryIn(scope);
   const [found] = patternsOf(service).flatMap(
     (pattern) => services.findLast(({ Name }) => isSame(Name, pattern)) ?? [],

@@ -4,7 +4,7 @@
  * Each exported service yields two resources: its plain instances, and its synthetic proxies under the sidecar name.
  * Both are sent even if empty, since the peer may hold stale data.
  */
-import { namespacePart } from "../../../domain/qualified-name.ts";
+import { type QualifiedName, namespacePart } from "../../../domain/qualified-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { pause } from "../../../lib/async/pause.ts";
@@ -165,7 +165,7 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
   return new Map([...plain, ...proxies]);
 }
 
-function encodeInstances(service: string, instances: readonly CheckServiceNode[]): Uint8Array {
+function encodeInstances(service: QualifiedName, instances: readonly CheckServiceNode[]): Uint8Array {
   const prefix = resourcePrefix(namespacePart(service));
   const Nodes =
     prefix === "" ? instances : instances.map((one) => renameInstance(one, (name) => prefix + name));

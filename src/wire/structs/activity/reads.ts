@@ -1,7 +1,7 @@
 /** Requests and replies of the activity timeline, a Proconsul extension. */
 import type { Infer } from "../../schema/codec.ts";
 import { list } from "../../schema/collections.ts";
-import { bool, str, uint } from "../../schema/scalars.ts";
+import { bareName, bool, str, uint } from "../../schema/scalars.ts";
 import { sparse, struct } from "../../schema/struct.ts";
 import { instantMs } from "../../schema/time.ts";
 import { queryMeta, queryOptions } from "../common.ts";
@@ -14,7 +14,7 @@ export const ActivityEvent = struct("ActivityEvent", {
   ...sparse({
     Time: instantMs,
     Node: str,
-    ServiceName: str,
+    ServiceName: bareName,
     ServiceID: str,
     CheckID: str,
     ConfigKind: str,

@@ -9,7 +9,13 @@
  * that refers to another one is stored with the `Namespace` "default".
  */
 import { foldNamespace } from "../../../domain/namespaces.ts";
-import { joinName, type NameInNamespace, qualify, splitQualified } from "../../../domain/qualified-name.ts";
+import {
+  type QualifiedName,
+  joinName,
+  type NameInNamespace,
+  qualify,
+  splitQualified,
+} from "../../../domain/qualified-name.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { type ConfigEntry, nameOfEntry } from "./entry.ts";
 import { ResourceReference } from "./status.ts";
@@ -152,7 +158,7 @@ export function qualifiedNameOf(entry: ConfigEntry): string {
 }
 
 /** Qualifies a reference in an entry whose `Namespace` is `own`. */
-export function qualifyReference(own: string, { Name, Namespace, Peer = "" }: Reference): string {
+export function qualifyReference(own: string, { Name, Namespace, Peer = "" }: Reference): QualifiedName {
   return qualify(own === "" ? "" : Namespace || (Peer === "" ? own : ""), Name);
 }
 

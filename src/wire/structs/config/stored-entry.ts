@@ -1,6 +1,6 @@
 /** A config entry as log command 22 and snapshots carry it: a byte value with the kind, then a request. */
 import { foldNamespace } from "../../../domain/namespaces.ts";
-import { localName, namespacePart } from "../../../domain/qualified-name.ts";
+import { type QualifiedName, localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { lowerName } from "../../../domain/lower-name.ts";
 import { MsgpackReader } from "../../msgpack/reader.ts";
@@ -40,7 +40,7 @@ export type EntryFields = Encoded<Infer<typeof CommonFields>>;
 const wrappedKind = "proxy-defaults";
 
 /** Returns the case-insensitive key of the entry with a qualified name. The default namespace sorts first. */
-export function configKey(kind: string, name: string): string {
+export function configKey(kind: string, name: QualifiedName): string {
   if (!name.includes("/") || !isNamespacedKind(kind)) return lowerName(`${kind}/${name}`);
   const namespace = namespacePart(name);
   return lowerName(`${namespace && `~${namespace}/`}${kind}/${localName(name)}`);
