@@ -20,7 +20,7 @@ import { filesBelow } from "../tools/source-files.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { builtApp } from "./support/builds.ts";
 import { deadLinks } from "./support/markdown-links.ts";
-import { ownEnv } from "./support/npm-environment.ts";
+import { ownEnv, withoutCompression } from "./support/npm-environment.ts";
 
 const root = join(import.meta.dirname, "..");
 const slowMs = 480_000;
@@ -33,7 +33,7 @@ let project = "";
 let agent: AgentProcess;
 
 function run(cwd: string, program: string, ...args: readonly string[]): string {
-  const env = { ...ownEnv, CONSUL_HTTP_ADDR: agent?.httpUrl };
+  const env = { ...ownEnv, CONSUL_HTTP_ADDR: agent?.httpUrl, ...(program === "npm" && withoutCompression) };
   return execFileSync(program, args, { cwd, env, encoding: "utf8", stdio: "pipe", timeout: slowMs });
 }
 

@@ -75,7 +75,7 @@ function run(program: string, ...argv: readonly string[]): string {
 }
 
 const dpkg = (system: SystemRoot, ...argv: readonly string[]): string =>
-  run("dpkg", `--root=${system.folder}`, "--force-not-root", ...argv);
+  run("dpkg", `--root=${system.folder}`, "--force-not-root", "--force-unsafe-io", ...argv);
 const rpm = (system: SystemRoot, ...argv: readonly string[]): string =>
   run("rpm", "--root", system.folder, "--dbpath", "/var/lib/rpm", ...argv);
 

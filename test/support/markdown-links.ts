@@ -15,11 +15,16 @@ function textOf({ folder, page }: LinkTarget): string {
   return withoutBlocks(readFileSync(join(folder, page), "utf8"));
 }
 
-/** Returns the anchors of a page's headings. */
+const anchorsByPath = new Map<string, ReadonlySet<string>>();
+
+/** Returns the anchors of a page's headings. Reads each page once. */
 function anchorsOf(location: LinkTarget): ReadonlySet<string> {
-  return new Set(
-    Array.from(textOf(location).matchAll(/^#+ (.+)$/gmu), ([, title = ""]) => headingAnchor(title)),
-  );
+  const path = join(location.folder, location.page);
+  const anchors =
+    anchorsByPath.get(path) ??
+    new Set(Array.from(textOf(location).matchAll(/^#+ (.+)$/gmu), ([, title = ""]) => headingAnchor(title)));
+  anchorsByPath.set(path, anchors);
+  return anchors;
 }
 
 /** Reports whether a link's file or heading is missing. Absolute URLs are not checked. */

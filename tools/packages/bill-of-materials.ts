@@ -51,6 +51,9 @@ export function onlyUsed(bill: Bill, used: ReadonlySet<string>, version: string)
   };
 }
 
+/** Prefilter that spares parsing the files whose imports are all static and relative. */
+const mayImportPackage = /\b(?:from|import) "[^.]|\b(?:import|require)\(/u;
+
 /** Returns the packages that `src` imports, including the web UI, plus the runtime. */
 export function usedPackages(
   root: string,
@@ -59,7 +62,10 @@ export function usedPackages(
   const files = filesBelow(root, "src").filter(
     (path) => isTypeScript(path) && !isTestFile(path) && isWanted(path),
   );
-  const imports = files.flatMap((path) => importsOf(path, readFileSync(join(root, path), "utf8")));
+  const imports = files.flatMap((path) => {
+    const source = readFileSync(join(root, path), "utf8");
+    return mayImportPackage.test(source) ? importsOf(path, source) : [];
+  });
   const names = imports
     .filter(({ kind }) => kind !== "type")
     .map(({ specifier }) => /^(?:@[^/]+\/)?[^/]+/u.exec(specifier ?? "")?.[0] ?? "");

@@ -20,7 +20,7 @@ export interface PackageRequest {
   readonly timeS: number;
   /** Output directory. */
   readonly target: string;
-  /** Compresses little or not at all, in a tenth of the time. */
+  /** Skips compression, which takes most of the time. */
   readonly isQuick?: boolean;
 }
 
@@ -45,7 +45,7 @@ export function findNfpm(cacheFolder: string): string {
 export function makePackage(nfpm: string, packager: Packager, request: PackageRequest): void {
   const argv = ["package", "--config", "-", "--packager", packager];
   const config = readFileSync(join(request.root, "deploy/packages/nfpm.yaml"), "utf8");
-  const quick = 'deb: { compression: none }\nrpm: { compression: "gzip:1" }\n';
+  const quick = 'deb: { compression: none }\nrpm: { compression: "gzip:0" }\n';
   execFileSync(nfpm, [...argv, "--target", request.target], {
     cwd: request.root,
     env: {

@@ -124,9 +124,12 @@ export class ControlPlane implements AsyncDisposable {
 
   #spawn(program: string, flags: Readonly<Record<string, string>>): Daemon {
     if (Bun.which(program) === null) throw new Error(`${program} is not installed; see .ci/run`);
-    const daemon = new Daemon(program, () =>
-      Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-    );
+    const daemon = new Daemon("env", () => [
+      // Collects garbage less often.
+      "GOGC=400",
+      program,
+      ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
+    ]);
     this.#daemons.push(daemon);
     return daemon;
   }

@@ -4,7 +4,7 @@
  * Local stand-ins replace the stages that download: `build` by the shared executable, and the base images by this
  * host's Debian files. All other instructions run as published.
  */
-import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { linkSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { licensesName } from "../../../tools/packages/licenses.ts";
@@ -22,6 +22,9 @@ const essentialPackages = ["coreutils", "dash", "grep", "sed", "util-linux"];
 const tools =
   `base64 cat chown cp curl date env grep id install ln ls mktemp mv rm sed setpriv sh sha256sum sleep tail tee
   tini tr`.split(/\s+/u);
+
+/** Content of the executable during a build, since buildah copies and hashes each file several times. */
+const placeholder = "the executable";
 
 export interface Image {
   /** Directory with the image's files. */
@@ -63,7 +66,9 @@ async function build(target: Target): Promise<Image> {
 
   const stage = join(content, `stage-${target}`);
   for (const name of ["built", "empty"]) mkdirSync(join(stage, name), { recursive: true });
-  for (const name of ["proconsul", licensesName]) linkSync(join(content, name), join(stage, "built", name));
+  linkSync(join(content, licensesName), join(stage, "built", licensesName));
+  const executable = join(content, "proconsul");
+  writeFileSync(join(stage, "built/proconsul"), placeholder, { mode: statSync(executable).mode });
   const standIns = [`build=${stage}`, "tools=container-image://localhost/base"].map(
     (one) => `--build-context=${one}`,
   );
@@ -76,8 +81,14 @@ async function build(target: Target): Promise<Image> {
   const { Docker } = JSON.parse(await buildah("inspect", "--type=image", target)) as {
     readonly Docker: Pick<Image, "config">;
   };
+  const files = await buildah("mount", container);
+  const installed = join(files, "usr/bin/proconsul");
+  if (readFileSync(installed, "utf8") !== placeholder)
+    throw new Error(`${target} lacks the built executable`);
+  // `cp` keeps the owner and mode that the Dockerfile gave the file.
+  await run("cp", executable, installed);
   return {
-    files: await buildah("mount", container),
+    files,
     config: Docker.config,
     command: (argv) => [...program, "run", "--isolation=chroot", container, "--", ...argv],
   };
