@@ -295,6 +295,10 @@ describeInBrowser("an agent with a past", () => {
       );
     const page = await open("services");
     await page.getByText("many-0-0").waitFor();
+    // A scrolled list holds back new rows, and a short one ignores flings.
+    await until("the list has all rows", () =>
+      page.evaluate<boolean>("document.documentElement.scrollHeight > 10000"),
+    );
     // Two scroll events in one task, since frames may be far apart on a busy machine. It repeats, because the list
     // begins to listen only after it has appeared, and other updates change the page too.
     const fling = (): Promise<number> =>
