@@ -243,3 +243,23 @@ test("failed syncs of changes do not postpone the full sync", async () => {
   expect(catalog.follower.countOf("Catalog.NodeServiceList")).toBe(1);
   await agent.stop();
 });
+
+test("a service that changes during a pass shares one RPC with its check", async () => {
+  const { agent, catalog } = await slowAgent();
+  await addService({ agent }, "old", [{ TTL: 3600e9 }]);
+  const before = catalog.countOf("Catalog.Register");
+  catalog.holds = () => true;
+  const first = addService({ agent }, "first");
+  await settled();
+  const later = [
+    addService({ agent }, "new", [{ TTL: 3600e9 }]),
+    agent.registrar.deregisterService("old", ""),
+  ];
+  await settled();
+  catalog.release();
+  await Promise.all([first, ...later]);
+  expect([...catalog.checks.keys()]).toEqual(["service:new"]);
+  expect(catalog.countOf("Catalog.Register") - before).toBe(2);
+  expect(catalog.countOf("Catalog.Deregister")).toBe(1);
+  await agent.stop();
+});

@@ -34,7 +34,7 @@ import {
   serviceRemoval,
   type Attempt,
 } from "./sync-attempts.ts";
-import { markSynced, sendEach } from "./sync-rows.ts";
+import { markSynced, selectRows, sendEach, type Selection } from "./sync-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
 
 const retryFailMs = 15_000;
@@ -279,21 +279,27 @@ export class AntiEntropy {
     let arrived = true;
     if (!state.nodeInSync && !(await this.#attempt(nodeAttempt, {}, () => this.#syncNode()))) return false;
     // Node checks go first, so that no service briefly looks healthy on a node in maintenance.
-    if (!(await this.#sendChecks({ ofNode: true }))) arrived = false;
-    const sent = await sendEach(state.services, this.#needsSync, (service, row) =>
+    if (!(await this.#sendChecks(this.#selectChecks({ ofNode: true })))) arrived = false;
+    // A check that changes from here on is left to the next pass, where its service's RPC may cover it.
+    const checks = this.#selectChecks({ ofNode: false });
+    const sent = await sendEach(selectRows(state.services, this.#needsSync), (service, row) =>
       row.deleted
         ? this.#attempt(serviceRemoval, { service }, () => this.#deleteService(service, row))
         : this.#attempt(serviceAttempt, { service }, () => this.#track(row, this.#syncService(service, row))),
     );
     if (!sent) arrived = false;
-    return (await this.#sendChecks({ ofNode: false })) && arrived;
+    return (await this.#sendChecks(checks)) && arrived;
   }
 
-  /** Syncs either the node checks, or all others: service checks and catalog-only entries. */
-  async #sendChecks({ ofNode }: { readonly ofNode: boolean }): Promise<boolean> {
+  /** Selects either the node checks, or all others: service checks and catalog-only entries. */
+  #selectChecks({ ofNode }: { readonly ofNode: boolean }): Selection<CheckRow> {
     const isSelected = (row: CheckRow): boolean =>
       this.#needsSync(row) && (row.value?.ServiceID === "") === ofNode;
-    return sendEach(this.#deps.state.checks, isSelected, (check, row) =>
+    return selectRows(this.#deps.state.checks, isSelected);
+  }
+
+  #sendChecks(checks: Selection<CheckRow>): Promise<boolean> {
+    return sendEach(checks, (check, row) =>
       row.deleted
         ? this.#attempt(checkRemoval, { check }, () => this.#deleteCheck(check, row))
         : this.#attempt(checkAttempt, { check }, () => this.#track(row, this.#syncCheck(check, row))),
