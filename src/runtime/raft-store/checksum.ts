@@ -18,6 +18,7 @@ export function withChecksum(payload: Uint8Array, seed = 0, scratch?: Uint8Array
 export function withoutChecksum(value: Uint8Array, seed = 0): Uint8Array | undefined {
   if (value.length <= checksumBytes) return undefined;
   const payload = value.subarray(checksumBytes);
-  const sum = new DataView(value.buffer, value.byteOffset).getUint32(0, true);
-  return sum === crc32(payload, seed) ? payload : undefined;
+  let sum = 0;
+  for (let at = 0; at < checksumBytes; at += 1) sum |= (value[at] ?? 0) << (8 * at);
+  return sum >>> 0 === crc32(payload, seed) ? payload : undefined;
 }

@@ -16,7 +16,7 @@ import { isDiskFull } from "../data/disk-full.ts";
 import { syncDirectory, syncPathNow } from "../data/sync.ts";
 import { withoutChecksum } from "./checksum.ts";
 import { toDamage } from "./error.ts";
-import { MdbReader, metaPageCount, pageBytes, type Tree } from "./mdb-reader.ts";
+import { MdbReader, metaPageCount, pageBytes, type MdbLeaf, type Tree } from "./mdb-reader.ts";
 import type { MdbWriter } from "./mdb-writer.ts";
 import type { LogBounds, LogPlan } from "./plan.ts";
 import { decodeEarlierState, decodeTableState, type EarlierState, type TableState } from "./table-state.ts";
@@ -87,10 +87,13 @@ export class TableFile {
   *read(from: number, through: number): Generator<Uint8Array> {
     const seed = this.current === undefined ? undefined : crc32(this.current.nonce);
     try {
-      for (const { number, value } of this.#records(from, through)) {
-        const encoded = seed === undefined ? value() : withoutChecksum(value(), seed);
-        if (encoded === undefined) throw new DecodeError(`the checksum of entry ${number} does not match`);
-        yield encoded;
+      for (const { leaf, start, end } of this.#spans(from, through)) {
+        for (let slot = start; slot < end; slot += 1) {
+          const encoded = seed === undefined ? leaf.value(slot) : withoutChecksum(leaf.value(slot), seed);
+          if (encoded === undefined)
+            throw new DecodeError(`the checksum of entry ${leaf.keys[slot]} does not match`);
+          yield encoded;
+        }
       }
     } catch (error) {
       throw toDamage(error, this.path);
@@ -100,12 +103,13 @@ export class TableFile {
   /** Checks the pages that hold a range and its neighbors, without reading the values. */
   checkPages(from: number, through: number): void {
     const { firstIndex, lastIndex } = this.state;
-    const records = this.#records(
+    const spans = this.#spans(
       Math.max(firstIndex, from - neighborCount),
       Math.min(lastIndex, through + neighborCount),
     );
     try {
-      while (records.next().done !== true);
+      for (const { leaf, start, end } of spans)
+        for (let slot = start; slot < end; slot += 1) leaf.check(slot);
     } catch (error) {
       throw toDamage(error, this.path);
     }
@@ -125,20 +129,23 @@ export class TableFile {
     closeSync(this.fd);
   }
 
-  *#records(from: number, through: number): ReturnType<MdbReader["numbered"]> {
+  /** Yields the slots that hold a range, leaf by leaf. Throws when it reaches a missing entry. */
+  *#spans(from: number, through: number): Generator<{ leaf: MdbLeaf; start: number; end: number }> {
     if (from > through) return;
     let next = from;
-    for (const record of this.reader.numbered(this.#logs, from)) {
-      if (record.number !== next) break;
-      yield record;
-      if (next === through) return;
-      next += 1;
+    for (const leaf of this.reader.leaves(this.#logs, from)) {
+      const start = leaf.keys.indexOf(next);
+      if (start < 0) break;
+      let end = start;
+      for (; end < leaf.keys.length && next <= through && leaf.keys[end] === next; end += 1) next += 1;
+      yield { leaf, start, end };
+      if (next > through) return;
     }
     throw new DecodeError(`entry ${next} is missing`);
   }
 
   *#keys(): Generator<number> {
-    for (const { number } of this.reader.numbered(this.#logs, 0)) yield number;
+    for (const { keys } of this.reader.leaves(this.#logs, 0)) yield* keys;
   }
 }
 

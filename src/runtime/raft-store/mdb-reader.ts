@@ -11,6 +11,7 @@
  * Integers are little-endian, and offsets count from byte 24. Source: `mdb.c` of the lmdb package, data version 2.
  */
 import { readSync } from "node:fs";
+import { must } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { crc32 } from "../../lib/bytes/native-crc32.ts";
 
@@ -45,10 +46,13 @@ interface Page {
   readonly nodes: readonly number[];
 }
 
-/** A leaf's record. Its value is read on demand, since it may be on other pages. */
-export interface MdbRecord {
-  readonly number: number;
-  value(): Uint8Array;
+/** The records of one page. A value is read on demand, since it may be on other pages. */
+export interface MdbLeaf {
+  /** Ascending. */
+  readonly keys: readonly number[];
+  /** Checks a record without reading its value. */
+  check(slot: number): void;
+  value(slot: number): Uint8Array;
 }
 
 /** Half-open range of numeric keys. */
@@ -94,13 +98,13 @@ export class MdbReader {
     const found = new Map<string, Uint8Array>();
     for (const page of this.#pages(tree)) {
       for (const at of recordsOf(page))
-        found.set(fromUtf8.decode(keyAt(page, at)).replace(/\0$/u, ""), this.#valueReader(page, at)());
+        found.set(fromUtf8.decode(keyAt(page, at)).replace(/\0$/u, ""), this.#value(page, at));
     }
     return found;
   }
 
-  /** Yields the records of a tree with numeric keys from `from` on, and checks their order. */
-  *numbered(tree: Tree, from: number): Generator<MdbRecord> {
+  /** Yields the leaves of a tree with numeric keys, from the one that covers `from`, and checks their order. */
+  *leaves(tree: Tree, from: number): Generator<MdbLeaf> {
     if (tree.depth > 0) yield* this.#descend(tree, { from: 0, below: Infinity }, from);
   }
 
@@ -114,24 +118,32 @@ export class MdbReader {
     for (const at of [metaOffsets.freeTree, metaOffsets.mainTree]) {
       for (const page of this.#pages(treeAt(this.#meta, at))) {
         sum = crc32(page.bytes, sum);
-        for (const at of recordsOf(page)) sum = crc32(this.#valueReader(page, at)(), sum);
+        for (const at of recordsOf(page)) sum = crc32(this.#value(page, at), sum);
       }
     }
     return sum;
   }
 
-  *#descend(tree: Tree, range: KeyRange, from: number): Generator<MdbRecord> {
+  *#descend(tree: Tree, range: KeyRange, from: number): Generator<MdbLeaf> {
     const page = this.#page(tree);
-    const isLeaf = tree.depth === 1;
-    // A branch's first key is implied.
-    const keys = page.nodes.map((at, slot) => (slot === 0 && !isLeaf ? range.from : numericKeyAt(page, at)));
-    const isOrdered = keys.every((key, slot) => key >= range.from && key < (keys[slot + 1] ?? range.below));
-    if (!isOrdered) throw damagedPage(page.number);
-    for (const [slot, at] of page.nodes.entries()) {
-      const childRange = { from: keys[slot] ?? range.from, below: keys[slot + 1] ?? range.below };
-      if (isLeaf && childRange.from >= from)
-        yield { number: childRange.from, value: this.#valueReader(page, at) };
-      if (!isLeaf && childRange.below > from) yield* this.#descend(childAt(page, at, tree), childRange, from);
+    const keys = orderedKeys(page, range, { isBranch: tree.depth > 1 });
+    const nodeAt = (slot: number): number => must(page.nodes[slot], "each key has a node");
+    if (tree.depth === 1) {
+      yield {
+        keys,
+        check: (slot) => void this.#overflowPage(page, nodeAt(slot)),
+        value: (slot) => this.#value(page, nodeAt(slot)),
+      };
+      return;
+    }
+    for (let slot = 0; slot < keys.length; slot += 1) {
+      const below = keys[slot + 1] ?? range.below;
+      if (below > from)
+        yield* this.#descend(
+          childAt(page, nodeAt(slot), tree),
+          { from: keys[slot] ?? range.from, below },
+          from,
+        );
     }
   }
 
@@ -142,11 +154,19 @@ export class MdbReader {
     if (tree.depth > 1) for (const at of page.nodes) yield* this.#pages(childAt(page, at, tree));
   }
 
-  /** Checks a leaf's node, and returns the function that reads its value. */
-  #valueReader(page: Page, at: number): () => Uint8Array {
-    const { view, bytes } = page;
+  #value(page: Page, at: number): Uint8Array {
+    const overflow = this.#overflowPage(page, at);
+    const size = page.view.getUint32(at, true);
+    if (overflow !== undefined) return this.#read(overflow * pageBytes + headerBytes, size);
+    const start = keyEnd(page.view, at);
+    return page.bytes.subarray(start, start + size);
+  }
+
+  /** Checks a leaf's node. Returns the first page of its value, or `undefined` if the value is in the node. */
+  #overflowPage(page: Page, at: number): number | undefined {
+    const { view } = page;
     const size = view.getUint32(at, true);
-    const start = at + nodeHeaderBytes + view.getUint16(at + 6, true);
+    const start = keyEnd(view, at);
     const flags = view.getUint16(at + 4, true);
     const isInline = flags === 0 || flags === nodeFlags.tree;
     if (
@@ -154,7 +174,7 @@ export class MdbReader {
       start + (isInline ? size : overflowReferenceBytes) > pageBytes
     )
       throw damagedPage(page.number);
-    if (isInline) return () => bytes.subarray(start, start + size);
+    if (isInline) return undefined;
     const count = uint64(view, start + 16);
     if (headerBytes + size > count * pageBytes || uint64(view, start + 8) > this.#transaction)
       throw damagedPage(page.number);
@@ -162,7 +182,7 @@ export class MdbReader {
     const header = viewOf(this.#read(number * pageBytes, headerBytes));
     if (!this.#isPage(header, number, pageFlags.overflow) || header.getUint32(20, true) !== count)
       throw damagedPage(number);
-    return () => this.#read(number * pageBytes + headerBytes, size);
+    return number;
   }
 
   #page({ root: number, depth }: Tree): Page {
@@ -175,10 +195,14 @@ export class MdbReader {
     if (!isPage || offsetsEnd % 2 !== 0 || offsetsEnd > nodesStart || nodesStart > pageBytes)
       throw damagedPage(number);
     const nodes: number[] = [];
-    for (let at = headerBytes; at < offsetsEnd; at += 2) nodes.push(headerBytes + view.getUint16(at, true));
-    const fits = (at: number): boolean =>
-      at + nodeHeaderBytes <= pageBytes && at + nodeHeaderBytes + view.getUint16(at + 6, true) <= pageBytes;
-    if (Math.min(...nodes) !== nodesStart || !nodes.every(fits)) throw damagedPage(number);
+    let lowest = Infinity;
+    for (let offset = headerBytes; offset < offsetsEnd; offset += 2) {
+      const at = headerBytes + view.getUint16(offset, true);
+      if (at + nodeHeaderBytes > pageBytes || keyEnd(view, at) > pageBytes) throw damagedPage(number);
+      if (at < lowest) lowest = at;
+      nodes.push(at);
+    }
+    if (lowest !== nodesStart) throw damagedPage(number);
     return { number, bytes, view, nodes };
   }
 
@@ -220,7 +244,24 @@ function recordsOf({ view, nodes }: Page): readonly number[] {
 }
 
 function keyAt({ bytes, view }: Page, at: number): Uint8Array {
-  return bytes.subarray(at + nodeHeaderBytes, at + nodeHeaderBytes + view.getUint16(at + 6, true));
+  return bytes.subarray(at + nodeHeaderBytes, keyEnd(view, at));
+}
+
+function keyEnd(view: DataView, at: number): number {
+  return at + nodeHeaderBytes + view.getUint16(at + 6, true);
+}
+
+/** Returns a page's numeric keys, which must ascend within `range`. A branch's first key is implied. */
+function orderedKeys(page: Page, range: KeyRange, { isBranch }: { readonly isBranch: boolean }): number[] {
+  const keys: number[] = [];
+  let previous = -Infinity;
+  for (const at of page.nodes) {
+    const key = isBranch && keys.length === 0 ? range.from : numericKeyAt(page, at);
+    if (!(key > previous && key >= range.from && key < range.below)) throw damagedPage(page.number);
+    keys.push(key);
+    previous = key;
+  }
+  return keys;
 }
 
 /**
@@ -229,11 +270,15 @@ function keyAt({ bytes, view }: Page, at: number): Uint8Array {
  */
 function numericKeyAt({ bytes, view }: Page, at: number): number {
   const length = view.getUint16(at + 6, true);
-  const byte = (offset: number): number =>
-    offset < length ? (bytes[at + nodeHeaderBytes + offset] ?? 0) : 0;
-  if (byte(0) >> 4 !== 1 || length > 9) return Number.NaN;
-  for (let offset = 0; offset < 8; offset += 1)
-    float.setUint8(offset, (byte(offset) << 4) | (byte(offset + 1) >> 4));
+  const start = at + nodeHeaderBytes;
+  let byte = bytes[start] ?? 0;
+  if (length === 0 || length > 9 || byte >> 4 !== 1) return Number.NaN;
+  float.setFloat64(0, 0);
+  for (let offset = 0; offset < length && offset < 8; offset += 1) {
+    const next = offset + 1 < length ? (bytes[start + offset + 1] ?? 0) : 0;
+    float.setUint8(offset, (byte << 4) | (next >> 4));
+    byte = next;
+  }
   return float.getFloat64(0);
 }
 

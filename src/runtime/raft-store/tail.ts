@@ -10,7 +10,7 @@ import type { JournaledCommit } from "./journal.ts";
 import { boundsAfter, type LogBounds } from "./plan.ts";
 
 /** Batch limits, so that a move blocks the event loop only briefly (measured: 3 µs per entry). */
-const moveEntriesMax = 512;
+const moveEntriesMax = 2_048;
 const moveBytesMax = 524_288;
 
 export class LogTail {
