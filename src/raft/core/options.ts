@@ -66,7 +66,7 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     help: "Followers receive a new commit index 1 to 2 times this after the last entries, unless new entries carry it sooner; also bounds the heartbeat interval.",
   },
   appendEntriesMax: {
-    value: 64,
+    value: 256,
     min: 1,
     max: 4_096,
     help: "Maximum number of entries in one AppendEntries.",
@@ -126,7 +126,7 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     help: "Proposals beyond this many uncommitted entries are refused as overloaded.",
   },
   applyEntriesMax: {
-    value: 1_024,
+    value: 4_096,
     min: 1,
     max: 1e6,
     help: "Maximum number of entries applied to the state machine in one step.",

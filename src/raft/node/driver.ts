@@ -4,8 +4,8 @@
  *     proposals, peers, disk, timer ─▶ inputs ─(one step per event loop iteration)─▶ effects ─▶ disk, peers, machine
  *
  * Inputs accumulate until pending I/O is handled, so one step and one fsync serve everything that arrived together.
- * Two things are stepped earlier: a completed write, because clients are waiting for it, and the proposals of a long
- * iteration, so that the disk writes one part of a batch while this thread reads the rest.
+ * Two things are stepped earlier: a completed write, because clients are waiting for it, and a lone server's proposals
+ * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest.
  */
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
@@ -26,7 +26,7 @@ import { ViolationReporter } from "./violation-reporter.ts";
 import { Inbound } from "./transport/inbound.ts";
 import type { LogStore } from "./log-store.ts";
 import { Outbound } from "./transport/outbound.ts";
-import { Pending } from "./pending.ts";
+import { Pending, type Settled } from "./pending.ts";
 import { RaftShutdownError, DiskStalledPendingError, DiskFullPendingError } from "./refusal.ts";
 import { Scrubber } from "./scrubber.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
@@ -106,6 +106,8 @@ export class Driver {
   #inputs: Input[] = [];
   /** Arrival time of the oldest proposal in `#inputs`. */
   #batchStartMs: MonotonicMs | undefined;
+  /** Result of the leadership check in `#inputs`. */
+  #verified: Promise<void> | undefined;
   #isScheduled = false;
   #isStepping = false;
   #isLeading = false;
@@ -197,14 +199,29 @@ export class Driver {
     this.schedule();
   }
 
-  /** Like `input`, but steps at once if the disk is idle and an earlier proposal has waited for `batchMsMax`. */
+  /** Like `input`, but a lone server steps at once if its disk is idle and a proposal has waited for `batchMsMax`. */
   propose(proposal: Extract<Input, { kind: "propose" }>, nowMs: MonotonicMs): void {
     this.input(proposal);
+    // In a cluster, each batch also costs a message and a write for every follower.
+    if (!this.#deps.core.isAlone) return;
     this.#batchStartMs ??= nowMs;
     if (nowMs - this.#batchStartMs < batchMsMax || this.#commits.isRunning) return;
     this.#batchStartMs = undefined;
     // A step may apply entries, which must not happen inside the caller.
     void Promise.resolve().then(() => this.#step());
+  }
+
+  /**
+   * Resolves when a quorum has confirmed the leadership and the read index is applied. All callers before a step share
+   * one check, because the core begins it after the last of them has arrived (R8).
+   */
+  verifyLeader(): Promise<void> {
+    if (this.#isStopped) return Promise.reject(new RaftShutdownError());
+    return (this.#verified ??= new Promise<Settled>((resolve, reject) => {
+      this.input({ kind: "verifyLeader", proposalId: this.pending.request({ resolve, reject }) });
+    }).then((settled) =>
+      settled.kind === "verified" ? this.applier.applied(settled.readIndex) : undefined,
+    ));
   }
 
   /**
@@ -301,6 +318,7 @@ export class Driver {
       ];
       for (const input of this.#inputs) inputs.push(input);
       this.#inputs = [];
+      this.#verified = undefined;
       this.#batchStartMs = undefined;
       this.#executeEffects(this.#deps.core.step(inputs));
       this.snapshotter.received.clear();

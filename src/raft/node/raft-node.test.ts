@@ -240,6 +240,17 @@ describe("three servers", () => {
     await cluster.leader();
   });
 
+  test("the reads of one turn share a leadership check and its failure", async () => {
+    await using cluster = new TestCluster(3);
+    const leader = await cluster.start();
+    const first = leader.verifyLeader();
+    expect(leader.verifyLeader()).toBe(first);
+    await cluster.settled(first);
+    cluster.network.cut(cluster.member(leader).address);
+    const later = await cluster.settled(Promise.allSettled([leader.verifyLeader(), leader.verifyLeader()]));
+    expect(later.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  });
+
   test("a server that needs compacted entries is sent the snapshot", async () => {
     await using cluster = new TestCluster(3, { raft: { trailingLogs: 0 } });
     const leader = await cluster.start();

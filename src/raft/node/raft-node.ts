@@ -61,7 +61,7 @@ export interface RaftNodeOptions {
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never;
 type Request = DistributiveOmit<
-  Extract<Input, { kind: "changeConfiguration" | "bootstrap" | "transferLeadership" | "verifyLeader" }>,
+  Extract<Input, { kind: "changeConfiguration" | "bootstrap" | "transferLeadership" }>,
   "proposalId"
 >;
 
@@ -174,10 +174,9 @@ export class RaftNode implements Consensus {
     await this.verifyLeader();
   }
 
-  async verifyLeader(): Promise<void> {
+  verifyLeader(): Promise<void> {
     this.#deps.metrics.count("raft.verify_leader");
-    const settled = await this.#request({ kind: "verifyLeader" });
-    if (settled.kind === "verified") await this.#driver.applier.applied(settled.readIndex);
+    return this.#driver.verifyLeader();
   }
 
   onLeadership(listener: (leading: boolean, term: number) => void): Disposable {

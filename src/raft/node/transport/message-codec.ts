@@ -164,7 +164,7 @@ export function encodeRequest(message: RaftRequest): Uint8Array {
   const head = toHeader(message.header);
   switch (message.kind) {
     case "appendEntries":
-      appendRequest.encode(writer, { ...head, ...toAppend(message) });
+      appendRequest.encode(writer, toAppend(message, head));
       break;
     case "requestVote":
       voteRequest.encode(writer, {
@@ -237,10 +237,14 @@ function appendBytes(message: AppendEntriesRequest): number {
   return message.entries.reduce((sum, entry) => sum + entry.data.length + 96, 512);
 }
 
-function toAppend(message: AppendEntriesRequest): Omit<Infer<typeof appendRequest>, keyof HeaderStruct> {
+/** Appends and their responses list the header's fields, because a spread costs more than encoding them. */
+function toAppend(message: AppendEntriesRequest, head: HeaderStruct): Infer<typeof appendRequest> {
   const isHeartbeat =
     message.prevLogIndex === 0 && message.leaderCommit === 0 && message.entries.length === 0;
   return {
+    Addr: head.Addr,
+    ID: head.ID,
+    ProtocolVersion: head.ProtocolVersion,
     Entries: isHeartbeat ? null : message.entries,
     Leader: message.leader,
     LeaderCommitIndex: message.leaderCommit,
@@ -340,7 +344,9 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
   switch (message.kind) {
     case "appendEntriesResponse":
       return appendResponse.encode(writer, {
-        ...head,
+        Addr: head.Addr,
+        ID: head.ID,
+        ProtocolVersion: head.ProtocolVersion,
         LastLog: message.lastLog,
         NoRetryBackoff: message.noRetryBackoff,
         RepairID: message.repairId ?? null,
@@ -374,10 +380,11 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
 function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftResponse {
   switch (kind) {
     case "appendEntries": {
-      const { LastLog, NoRetryBackoff, RepairID, Success, Term, ...head } = appendResponse.decode(reader);
+      const value = appendResponse.decode(reader);
+      const { LastLog, NoRetryBackoff, RepairID, Success, Term } = value;
       return {
         kind: "appendEntriesResponse",
-        header: fromHeader(head),
+        header: fromHeader(value),
         term: term(Term),
         lastLog: logIndex(LastLog),
         success: Success,
