@@ -41,7 +41,9 @@ export class RequestContexts {
     const sources = mayLeaveDefault(request, route)
       ? addressedSources(recorded, request, this.#namer)
       : recorded;
-    return sources === shared ? shared : { ...shared, ...sources };
+    return sources === shared
+      ? shared
+      : { ...shared, rpc: sources.rpc, cache: sources.cache, metrics: sources.metrics };
   }
 }
 

@@ -92,10 +92,15 @@ export class ClientRpc implements Rpc {
   }
 
   /** Rejects with `NoServersError`, the server's error, or an error from `error-text.ts`. */
-  async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
+  call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
+    const { metrics, replicas } = this.#deps;
+    metrics.count("client.rpc");
+    const call = { method, request, signal };
+    return suitsReplicas(replicas, method, request) ? this.#readFromReplica(call) : this.#send(call, "any");
+  }
+
+  async #readFromReplica<Q, R>({ method, request, signal }: ClientCall<Q, R>): Promise<R> {
     const deps = this.#deps;
-    deps.metrics.count("client.rpc");
-    if (!suitsReplicas(deps.replicas, method, request)) return this.#send({ method, request, signal }, "any");
     admit(deps, deps.clock.monotonicMs());
     const sendToVoters = (variant: Q): Promise<R> =>
       this.#send({ method, request: variant, signal }, "voters");
@@ -150,7 +155,7 @@ export class ClientRpc implements Rpc {
     const timeoutMs = callTimeoutMs(request, timeouts);
     const firstMs = clock.monotonicMs();
     let sinceMs = firstMs;
-    const tried = new Set<string>();
+    let tried: Set<string> | undefined;
     for (let attempt = 1; ; attempt += 1) {
       const server =
         (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
@@ -159,7 +164,7 @@ export class ClientRpc implements Rpc {
         metrics.count("client.rpc.unavailable");
         throw new NoServersError();
       }
-      const startMs = clock.monotonicMs();
+      const startMs = attempt === 1 ? firstMs : clock.monotonicMs();
       if (to === "any" || attempt > 1) admit(this.#deps, startMs);
       try {
         const onDependency =
@@ -180,6 +185,7 @@ export class ClientRpc implements Rpc {
         const nowMs = clock.monotonicMs();
         // Restart the retry window after a long blocking query whose server went away, or after a slow first attempt to
         // reach a server that is down.
+        tried ??= new Set();
         const isFirst = !tried.has(server.name);
         tried.add(server.name);
         const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);

@@ -168,7 +168,7 @@ export class ClientStream implements YamuxStreamHandler {
     const reply =
       replies === undefined
         ? method.reply.decode(reader)
-        : replies.decode(method.reply, pair.subarray(reader.position));
+        : replies.decode(method.reply, pair, reader.position);
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);
   }

@@ -19,8 +19,9 @@ test.each([3, 300])(
     });
     const sizes: number[] = [];
     const decode = (reader: MsgpackReader): IndexedHealthChecks => {
+      const start = reader.position;
       const value = IndexedHealthChecks.decode(reader);
-      sizes.push(reader.position);
+      sizes.push(reader.position - start);
       return value;
     };
     const { isRetainable: _, ...unretained } = healthChecksInState;

@@ -26,12 +26,13 @@ export class ReplyDecoder {
     this.#clock = clock;
   }
 
-  /** `bytes` must not change afterwards. */
-  decode<R>(codec: Pick<Codec<R>, "decode">, bytes: Uint8Array): R {
+  /** Decodes the reply that begins at `start`. `message` must not change afterwards. */
+  decode<R>(codec: Pick<Codec<R>, "decode">, message: Uint8Array, start = 0): R {
+    if (message.length - start < sharedBytesMin) return codec.decode(new MsgpackReader(message, start));
+    const bytes = message.subarray(start);
     const last = this.#held.get("last");
     if (last?.codec === codec && sameBytes(last.bytes, bytes)) return last.reply as R;
     const reply = codec.decode(new MsgpackReader(bytes));
-    if (bytes.length < sharedBytesMin) return reply;
     if (last === undefined) this.#clock.after(heldMs, () => this.#held.clear());
     this.#held.set("last", { codec, bytes, reply }, 2 * bytes.length);
     return reply;

@@ -127,11 +127,20 @@ export class RpcPool {
    * Sends an RPC. Rejects with the server's error (`RpcError`, `PermissionDeniedError`), `RpcConnectionError` or
    * `RpcTimeoutError`. Each message is prefixed with the step that failed on this hop.
    */
-  async call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
-    const { request, onDependency, handle } = call;
+  call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
     const connection = this.#connections.get(keyOf(server));
     const ready = connection?.take();
-    const stream = ready ?? (await this.#stream(server, handle));
+    if (ready !== undefined) return this.#send(ready, call, connection);
+    // A read that has to dial first is not retained.
+    return this.#stream(server, call.handle).then((stream) => this.#send(stream, call, undefined));
+  }
+
+  #send<Q, R>(
+    stream: ClientStream,
+    call: PoolCall<Q, R>,
+    connection: PoolConnection | undefined,
+  ): Promise<R> {
+    const { request, onDependency, handle } = call;
     const seq = (this.#seq += 1);
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
@@ -140,12 +149,8 @@ export class RpcPool {
       seq,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
-      // A read that has to dial first is not retained.
       onTicket:
-        ready &&
-        connection &&
-        onDependency &&
-        ((ticket) => onDependency(connection.dependencyOf(ticket, request))),
+        connection && onDependency && ((ticket) => onDependency(connection.dependencyOf(ticket, request))),
     });
   }
 

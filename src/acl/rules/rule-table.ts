@@ -21,11 +21,16 @@ interface Entry {
   prefix: MergedRule | undefined;
 }
 
-const rank: Readonly<Record<Level, number>> = { deny: 0, read: 1, list: 2, write: 3 };
+/** Compares, because a lookup by a varying property name costs more than the rest of a check. */
+function rankOf(level: Level): number {
+  if (level === "read") return 1;
+  if (level === "write") return 3;
+  return level === "list" ? 2 : 0;
+}
 
 /** Returns true if `level` includes `wanted`. */
 export function grants(level: Level, wanted: Level): boolean {
-  return rank[level] >= rank[wanted];
+  return rankOf(level) >= rankOf(wanted);
 }
 
 export class RuleTable {
@@ -33,16 +38,21 @@ export class RuleTable {
   /** The weakest and strongest level of any rule, which short-circuit most "all" and "any" checks. */
   readonly #weakest: Level | undefined;
   readonly #strongest: Level | undefined;
+  /** Set if one rule covers all names. */
+  readonly #onlyRule: MergedRule | undefined;
 
   constructor(rules: readonly MergedRule[]) {
+    const [first] = rules;
+    this.#onlyRule = rules.length === 1 && first?.isPrefix === true && first.name === "" ? first : undefined;
     this.#entries = entriesOf(rules);
-    const byRank = rules.map((rule) => rule.level).sort((one, other) => rank[one] - rank[other]);
+    const byRank = rules.map((rule) => rule.level).sort((one, other) => rankOf(one) - rankOf(other));
     this.#weakest = byRank[0];
     this.#strongest = byRank.at(-1);
   }
 
   /** Returns the rule that applies to a name. */
   ruleFor(name: string): MergedRule | undefined {
+    if (this.#onlyRule !== undefined) return this.#onlyRule;
     const entry = this.#lastUpTo(name);
     return entry?.exact !== undefined && entry.name === name ? entry.exact : prefixRule(entry, name);
   }

@@ -14,6 +14,8 @@ const atOnceBytesMax = 256 * 1024;
 export const inlineGzipBytesMax = 1024 * 1024;
 /** Within a few percent of the size of level 6, which Consul uses. Level 1 is up to a half larger. */
 const level = 5;
+/** A body of a few rows has little to gain from a longer search, which takes half as long again. */
+const small = { bytesMax: 16 * 1024, level: 2 };
 
 export class Gzip implements Compressor {
   readonly #retention: Retention;
@@ -64,7 +66,7 @@ export class Gzip implements Compressor {
 
 /** Copies the result, which is a view of a larger buffer. */
 function gzipCopy(body: Uint8Array): Uint8Array {
-  return new Uint8Array(gzipSync(body, { level }));
+  return new Uint8Array(gzipSync(body, { level: body.length > small.bytesMax ? level : small.level }));
 }
 
 export function acceptsGzip(accepts: string | undefined): boolean {

@@ -151,13 +151,10 @@ interface CachedInstances {
 
 function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<Selection> {
   const query = instanceQuery(request);
-  if (!query.connect && !hasInstances(scope, query.service)) {
-    // Misses are cheap and unbounded in number, so they must not evict cache entries.
-    checkServiceNodes(scope, query);
-    return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
-  }
   const isLocal = request.PeerName === "";
   const found = scope.incremental("health", query, selectInstances);
+  if (found === undefined)
+    return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
   const proxies = query.connect
     ? found.all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }]))
@@ -172,9 +169,10 @@ function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadRes
 function selectInstances(
   scope: Scope,
   query: ReturnType<typeof instanceQuery>,
-  earlier?: Earlier<CachedInstances>,
-): CachedInstances {
-  const all = checkServiceNodes(scope, query, earlier && { ...earlier, value: earlier.value.all });
+  earlier?: Earlier<CachedInstances | undefined>,
+): CachedInstances | undefined {
+  const all = checkServiceNodes(scope, query, earlier?.value && { ...earlier, value: earlier.value.all });
+  if (all.length === 0 && !query.connect && !hasInstances(scope, query.service)) return undefined;
   const matches = metaMatcher(query.meta);
   const nodes = query.meta === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
   const rule =

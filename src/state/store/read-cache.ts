@@ -27,7 +27,7 @@ export interface CachedRead<T> {
   compute(dependencies: WatchSet, earlier: Earlier<T> | undefined): T;
 }
 
-/** Derives a key that differs for all different arguments. The order of an object's members does not matter. */
+/** Derives a key that differs for all different arguments. */
 export function readKey(method: string, args: unknown): string {
   return `${method}\0${argumentKey(args)}`;
 }
@@ -39,8 +39,8 @@ function argumentKey(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(argumentKey).join(",")}]`;
   assert(!(Symbol.iterator in value), "the collections among the arguments are arrays");
   let key = "{";
-  for (const name of Object.keys(value).sort())
-    key += `${argumentKey(name)}${argumentKey(Reflect.get(value, name))},`;
+  const members = value as Readonly<Record<string, unknown>>;
+  for (const name in members) key += `${name.length}"${name}${argumentKey(members[name])},`;
   return `${key}}`;
 }
 
@@ -51,6 +51,8 @@ interface Entry {
   /** Set once a dependency has changed: an index of the change log at which the value was still current. */
   currentAt: number | undefined;
 }
+
+type Result = Omit<Entry, "watching">;
 
 export class ReadCache {
   readonly #watches: WatchRegistry;
@@ -68,9 +70,9 @@ export class ReadCache {
     });
   }
 
-  /** Returns the retained value or computes it. */
+  /** Returns the retained value or computes it. `undefined` is not retained: misses are unbounded in number. */
   read<T>(key: string, read: CachedRead<T>): T {
-    let entry = this.#entries.get(key);
+    let entry: Result | undefined = this.#entries.get(key);
     if (entry === undefined) entry = this.#compute(key, read, undefined);
     else if (entry.currentAt !== undefined) {
       const { value, currentAt } = entry;
@@ -97,10 +99,14 @@ export class ReadCache {
     this.#entries.clear();
   }
 
-  #compute<T>(key: string, read: CachedRead<T>, earlier: Earlier<T> | undefined): Entry {
+  #compute<T>(key: string, read: CachedRead<T>, earlier: Earlier<T> | undefined): Result {
     const dependencies = new WatchSet();
     const value = read.compute(dependencies, earlier);
     assert(!dependencies.isEmpty, "a cached result must have a dependency");
+    if (value === undefined) {
+      this.#entries.delete(key);
+      return { value, dependencies, currentAt: undefined };
+    }
     const { isIncremental } = read;
     const watching = this.#watches.watchFirst(dependencies, () => {
       // The entry may have been evicted by an earlier watcher of the same commit.

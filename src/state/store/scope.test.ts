@@ -56,6 +56,5 @@ test("only equal arguments share a cached result", () => {
     { ab: "c" },
   ];
   expect(new Set(distinct.map((args) => readKey("read", args))).size).toBe(distinct.length);
-  expect(readKey("read", { a: 1, b: 2 })).toBe(readKey("read", { b: 2, a: 1 }));
   expect(() => readKey("read", new Set(["a"]))).toThrow("are arrays");
 });

@@ -230,8 +230,13 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     [group, value]: readonly [Group, string],
     matches?: (row: Row) => boolean,
   ): Row | undefined {
-    for (const [, row] of this.#entries(scope, group, value).withPrefix(value + keySeparator))
-      if (matches?.(row) ?? true) return row;
+    const entries = this.#entries(scope, group, value);
+    const prefix = value + keySeparator;
+    if (matches === undefined) {
+      const entry = entries.firstEntryFrom(prefix);
+      return entry?.[0].startsWith(prefix) === true ? entry[1] : undefined;
+    }
+    for (const [, row] of entries.withPrefix(prefix)) if (matches(row)) return row;
     return undefined;
   }
 

@@ -17,9 +17,11 @@ export type BodyFraming =
   | { readonly kind: "chunked" };
 
 const token = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+$/;
-/** Visible characters, spaces, tabs and non-ASCII bytes. */
-const fieldText = /^[\t -~\u0080-\u00ff]*$/;
+/** A token, a colon, and then visible characters, spaces, tabs and non-ASCII bytes. */
+const fieldLine = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]+:[\t -~\u0080-\u00ff]*$/;
 const digits = /^0{0,20}[0-9]{1,15}$/;
+/** A value is a slice, which retains the whole head. */
+const retainableHeadLength = 512;
 const noBody: BodyFraming = { kind: "none" };
 
 /** Tests for an RFC 9110 token, such as a method or a field name. */
@@ -30,20 +32,19 @@ export function isToken(text: string): boolean {
 /** Parsed headers with lower-case names. The first of repeated fields wins, as in Consul. */
 export class HeaderFields {
   readonly #values: ReadonlyMap<string, string>;
-  /** Copies of the values read so far. They may outlive the request and must not retain its head. */
-  readonly #taken = new Map<string, string>();
+  /** Copies of the values read so far, if the head is too long to be retained by one that outlives the request. */
+  readonly #taken: Map<string, string> | undefined;
   readonly framing: BodyFraming;
   /** The `Connection` option; `undefined` means the default of the HTTP version. */
   readonly connection: "close" | "keep-alive" | undefined;
   /** The sender waits for `100 Continue` before it sends the body. */
   readonly expectsContinue: boolean;
 
-  constructor(values: ReadonlyMap<string, string>) {
+  constructor(values: ReadonlyMap<string, string>, headLength = Infinity) {
+    this.#taken = headLength > retainableHeadLength ? new Map() : undefined;
     this.#values = values;
     this.framing = framingOf(values);
-    const options = (values.get("connection") ?? "").toLowerCase().split(",");
-    const wants = (option: string): boolean => options.some((one) => one.trim() === option);
-    this.connection = wants("close") ? "close" : wants("keep-alive") ? "keep-alive" : undefined;
+    this.connection = connectionOf(values.get("connection"));
     const expect = values.get("expect") ?? "";
     this.expectsContinue = expect !== "";
     if (expect !== "" && !/(?:^|[\s,])100-continue(?:$|[\s,])/i.test(expect))
@@ -56,22 +57,28 @@ export class HeaderFields {
 
   get(name: string): string | undefined {
     const value = this.#values.get(name);
-    if (value === undefined) return undefined;
+    if (value === undefined || this.#taken === undefined) return value;
     let taken = this.#taken.get(name);
     if (taken === undefined) this.#taken.set(name, (taken = detachString(value)));
     return taken;
   }
 }
 
+function connectionOf(value: string | undefined): HeaderFields["connection"] {
+  if (value === undefined) return undefined;
+  const options = new Set(value.split(",").map((one) => one.trim().toLowerCase()));
+  return options.has("close") ? "close" : options.has("keep-alive") ? "keep-alive" : undefined;
+}
+
 /** Parses lines between the request line and the empty line, in Latin-1. Throws `HttpSyntaxError`. */
-export function parseHeaderFields(text: string): HeaderFields {
+export function parseHeaderFields(text: string, headLength?: number): HeaderFields {
   const values = new Map<string, string>();
   if (text !== "") {
     const lines = text.split("\r\n", headerFieldsMax + 1);
     if (lines.length > headerFieldsMax) throw new HttpSyntaxError(431, "Request Header Fields Too Large");
     for (const line of lines) addField(values, line);
   }
-  return new HeaderFields(values);
+  return new HeaderFields(values, headLength);
 }
 
 /** Headers that determine framing or routing and must not be repeated. */
@@ -79,17 +86,17 @@ const single: ReadonlySet<string> = new Set(["content-length", "transfer-encodin
 
 function addField(values: Map<string, string>, line: string): void {
   const colon = line.indexOf(":");
-  const name = line.slice(0, Math.max(0, colon)).toLowerCase();
-  const value = line.slice(colon + 1);
-  if (!token.test(name) || !fieldText.test(value)) throw new HttpSyntaxError(400, "malformed header field");
-  if (!values.has(name)) values.set(name, trimmed(value));
-  else if (name === "content-length" && values.get(name) === trimmed(value)) return;
+  if (!fieldLine.test(line)) throw new HttpSyntaxError(400, "malformed header field");
+  const name = line.slice(0, colon).toLowerCase();
+  const value = trimmed(line, colon + 1);
+  if (!values.has(name)) values.set(name, value);
+  else if (name === "content-length" && values.get(name) === value) return;
   else if (single.has(name)) throw new HttpSyntaxError(400, `repeated header field ${name}`);
 }
 
 /** Strips spaces and tabs. `trim` would also strip U+00A0, which is a byte of the value. */
-function trimmed(value: string): string {
-  let start = 0;
+function trimmed(value: string, from: number): string {
+  let start = from;
   let end = value.length;
   while (start < end && isBlank(value.charCodeAt(start))) start += 1;
   while (end > start && isBlank(value.charCodeAt(end - 1))) end -= 1;

@@ -41,7 +41,7 @@ export class RequestHeadParser {
     const { method, target, minor } = commonLine.test(text)
       ? splitCommonLine(text, lineEnd)
       : parseLine(lineEnd < 0 ? text : text.slice(0, lineEnd));
-    const fields = this.#fieldsOf(lineEnd < 0 ? "" : text.slice(lineEnd + 2));
+    const fields = this.#fieldsOf(lineEnd < 0 ? "" : text.slice(lineEnd + 2), text.length);
     if (minor === 1 && !fields.has("host")) throw new HttpSyntaxError(400, "missing required Host header");
     // HTTP/1.0 has no chunked encoding, so the framing would be ambiguous.
     if (minor === 0 && fields.framing.kind === "chunked")
@@ -49,11 +49,13 @@ export class RequestHeadParser {
     return { method, target, minor, fields };
   }
 
-  #fieldsOf(text: string): HeaderFields {
+  #fieldsOf(text: string, headLength: number): HeaderFields {
     const last = this.#last;
     if (last?.text === text) return last.fields;
     const parsed =
-      this.#beforeLast?.text === text ? this.#beforeLast : { text, fields: parseHeaderFields(text) };
+      this.#beforeLast?.text === text
+        ? this.#beforeLast
+        : { text, fields: parseHeaderFields(text, headLength) };
     if (text.length <= cachedTextMax) {
       this.#beforeLast = last;
       this.#last = parsed;

@@ -302,6 +302,13 @@ export class MsgpackReader {
     return this.#bytes.subarray(start);
   }
 
+  /** Returns the next two bytes as a number, which rules out most field names with one comparison. */
+  peekPair(): number {
+    const bytes = this.#bytes;
+    const at = this.#at;
+    return at + 1 < bytes.length ? ((bytes[at] as number) << 8) | (bytes[at + 1] as number) : -1;
+  }
+
   /** Consumes `expected` if it comes next. Fast path for field names in their usual order. */
   takeExact(expected: Uint8Array): boolean {
     const bytes = this.#bytes;

@@ -96,7 +96,13 @@ export function writeRequest<Q, R>(
     writer.raw(tenantsKey);
     writer.text(selector);
   }
-  method.request.encode(writer, request);
+  // A server decodes each argument into a new struct, and most fields of a query are zero.
+  writer.isSparse = method.isRetainable === true;
+  try {
+    method.request.encode(writer, request);
+  } finally {
+    writer.isSparse = false;
+  }
 }
 
 /**
@@ -257,11 +263,13 @@ export class PairReader {
     if (this.#values > valuesMax || this.#maps > mapsMax)
       throw new DecodeError(`rpc: a message has more than ${valuesMax} values or ${mapsMax} maps`);
     if (this.#valuesLeft > 0 || this.#at > this.#end) return undefined;
-    const pair = this.#bytes.subarray(this.#start, this.#at);
+    const bytes = this.#bytes;
+    const start = this.#start;
+    const length = this.#at - start;
     this.#start = this.#at;
     this.#beginPair();
-    const isSparse = pair.buffer.byteLength > sharedBufferFactor * pair.length + 1024;
-    return isSparse ? pair.slice() : pair;
+    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024) return bytes.slice(start, this.#at);
+    return length === bytes.length ? bytes : bytes.subarray(start, this.#at);
   }
 
   /** Returns the raw bytes after the last pair and resets the reader. */

@@ -42,11 +42,11 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     decode: (reader) => {
       const count = reader.arrayHeader();
       if (count === null) return null;
-      return reader.nested(() => {
-        const items: T[] = [];
-        for (let i = 0; i < count; i += 1) items.push(item.decode(reader));
-        return items;
-      });
+      const items: T[] = [];
+      reader.enter();
+      for (let i = 0; i < count; i += 1) items.push(item.decode(reader));
+      reader.leave();
+      return items;
     },
     ...jsonMethods<readonly T[] | null>((writer, value) =>
       value === null ? writer.raw("null") : writer.array(value, writeItem),

@@ -25,16 +25,16 @@ const isPlain = Uint8Array.from({ length: 0x80 }, (_, unit) =>
   Number(quoteJson(String.fromCharCode(unit)).length === 3),
 );
 
-/** Constant text, prepared to be copied four bytes at a time. */
+/** Constant text, prepared to be copied eight bytes at a time. As doubles, because no UTF-8 has the bits of a NaN. */
 export interface JsonLiteral {
   readonly length: number;
   readonly words: readonly number[];
 }
 
 export function jsonLiteral(text: string): JsonLiteral {
-  const view = new DataView(encoder.encode(`${text}   `).buffer);
-  const words = Array.from({ length: view.byteLength >> 2 }, (_, at) => view.getInt32(4 * at, true));
-  return { length: view.byteLength - 3, words };
+  const view = new DataView(encoder.encode(text + " ".repeat(7)).buffer);
+  const words = Array.from({ length: view.byteLength >> 3 }, (_, at) => view.getFloat64(8 * at, true));
+  return { length: view.byteLength - 7, words };
 }
 
 export type WriteJson<T> = (writer: JsonWriter, value: T) => void;
@@ -68,10 +68,10 @@ export class JsonWriter {
   }
 
   literal({ length, words }: JsonLiteral): void {
-    this.#reserve(length + 3);
+    this.#reserve(length + 7);
     const view = this.#view;
     const at = this.#at;
-    for (let i = 0; i < words.length; i += 1) view.setInt32(at + 4 * i, words[i] as number, true);
+    for (let i = 0; i < words.length; i += 1) view.setFloat64(at + 8 * i, words[i] as number, true);
     this.#at = at + length;
   }
 

@@ -7,7 +7,7 @@
  *
  * In the source, `p3` is the field at position 3, `c3` its codec, `k3` its wire name and `z3` its zero value.
  */
-import type { MsgpackReader, Origin } from "../msgpack/reader.ts";
+import { MsgpackReader, type Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec, JsonObject } from "./codec.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
@@ -66,6 +66,12 @@ const wordBytesMax = 16;
 /** A sparse writer omits these. It writes a zero struct, which a peer may declare as a pointer and dereference. */
 const omissibleZeros: ReadonlySet<unknown> = new Set([null, "", 0, 0n, false]);
 
+/** Returns the test that a field is not empty. Most are zero, and then need no call. */
+function isFilled(codec: Codec<unknown>, at: number): string {
+  const shortcut = codec.isEmpty(codec.zero) ? `v${at} !== z${at} && ` : "";
+  return `${shortcut}!c${at}.isEmpty(v${at})`;
+}
+
 /** Returns the arguments of `MsgpackWriter.words`. */
 function wordsOf(bytes: Uint8Array): string {
   const wordAt = (at: number): number =>
@@ -91,7 +97,7 @@ export function compileEncoder(fields: readonly WireField[], zero: Loose): Codec
   const counting = fields.map(({ key, codec, omitEmpty, added }, at) => {
     const isSet = omissibleZeros.has(codec.zero) ? `!isSparse || v${at} !== z${at}` : "true";
     return `const v${at} = value[${literal(key)}];
-      const has${at} = ${omitEmpty ? `!c${at}.isEmpty(v${at})` : isSet};
+      const has${at} = ${omitEmpty ? isFilled(codec, at) : isSet};
       if (!has${at}) count -= 1; ${omitEmpty && added !== undefined ? `else writer.recordAddition(p${at}.added);` : ""}`;
   });
   const writing = fields.map(
@@ -150,10 +156,14 @@ export function compileDecoder(
     " && ",
   );
   const inOrder = fields.map(
-    ({ key }, at) => `if (left > 0 && reader.takeExact(k${at})) {
+    (
+      { key, wireKey },
+      at,
+    ) => `if (next === ${new MsgpackReader(wireKey).peekPair()} && reader.takeExact(k${at})) {
       const member = (value[${literal(key)}] = c${at}.decode(reader));
       if (isWide(member)) keepWide(reader, p${at}, value);
-      left -= 1;
+      if (--left === 0) break;
+      next = reader.peekPair();
     }`,
   );
   return compile(
@@ -163,8 +173,9 @@ export function compileDecoder(
       const value = create();
       reader.enter();
       for (; left > 0; left -= 1) {
+        let next = reader.peekPair();
         ${inOrder.join("")}
-        if (left > 0) decodeByName(reader, byName, value);
+        decodeByName(reader, byName, value);
       }
       reader.leave();
       return ${isZero} ? zero : value;
@@ -238,7 +249,7 @@ export function compileRenderer(fields: readonly JsonField[]): WriteJson<Loose> 
     `writer.literal(texts[from * ${width} + ${to}] ??= textBetween(fields, from, ${to}))`;
   const rendering = fields.map(
     ({ key, codec, omitEmpty }, at) => `const v${at} = value[${literal(key)}];
-      if (${omitEmpty ? `!c${at}.isEmpty(v${at})` : `v${at} !== z${at}`}) {
+      if (${omitEmpty ? isFilled(codec, at) : `v${at} !== z${at}`}) {
         ${between(at)};
         if (exacts !== undefined) writer.raw(renderExactly(p${at}, value));
         else ${codec.writeJson === undefined ? `writer.raw(c${at}.json(v${at}))` : `c${at}.writeJson(writer, v${at})`};
