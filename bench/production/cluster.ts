@@ -10,6 +10,9 @@ import { forEachConcurrently, HttpClient } from "../support/http-client.ts";
 import { cpuSecondsOf } from "../support/process-usage.ts";
 
 export const keyCount = 1_000;
+export const coldKeyCount = 100_000;
+const coldTokenCount = 50;
+const transactionSize = 50;
 const instancesPerService = 10;
 const applicationRules = `key_prefix "app/" { policy = "write" } service_prefix "" { policy = "write" }
   node_prefix "" { policy = "read" } session_prefix "" { policy = "write" }`;
@@ -29,11 +32,13 @@ export class ProductionCluster implements AsyncDisposable {
     "X-Consul-Token": this.#managementToken,
   });
   readonly #gossipKey = randomBytes(32).toString("base64");
+  #coldTokens: Promise<readonly string[]> | undefined;
   readonly #failing = new Set<number>();
   /** The servers, then the client agent. */
   readonly #agents: readonly ChildProcess[];
 
-  constructor(program: string, serviceCount: number, { hasHttps = false } = {}) {
+  /** `agent` is the command that runs in place of `program agent`. */
+  constructor(program: string, serviceCount: number, { hasHttps = false, agent = [program, "agent"] } = {}) {
     this.serviceCount = serviceCount;
     for (const line of ["ca create", "cert create -server", "cert create -client"])
       execFileSync(program, ["tls", ...line.split(" ")], { cwd: this.folder });
@@ -43,7 +48,7 @@ export class ProductionCluster implements AsyncDisposable {
         file,
         JSON.stringify({ ...this.#config(host), ...(hasHttps && { ports: { https: 8501 } }) }),
       );
-      return spawn(program, ["agent", "-config-file", file], { stdio: "ignore" });
+      return spawn(agent[0] ?? program, [...agent.slice(1), "-config-file", file], { stdio: "ignore" });
     });
   }
 
@@ -89,14 +94,36 @@ export class ProductionCluster implements AsyncDisposable {
     for (let at = 0; at < instancesPerService; at += 1) {
       const Node = `x${at}`;
       await this.#operator.put("/v1/catalog/register", { Node, Address: `198.18.0.${at + 1}` });
-      await forEachConcurrently({ count: this.serviceCount, concurrency: 32 }, (service) => {
+      await this.#transact(this.serviceCount, (service) => {
         const Service = { ID: `s${service}`, Service: `s${service}`, Port: 1_000 + service, Tags: ["http"] };
-        return this.#operator.put("/v1/txn", [
-          { Service: { Verb: "set", Node, Service } },
-          setCheck(Node, service, "passing"),
-        ]);
+        return [{ Service: { Verb: "set", Node, Service } }, setCheck(Node, service, "passing")];
       });
     }
+  }
+
+  /** Stores the keys below `app/many/` once, and returns the tokens that take turns to read. */
+  prepareColdReads(): Promise<readonly string[]> {
+    return (this.#coldTokens ??= this.#storeColdData());
+  }
+
+  async #storeColdData(): Promise<readonly string[]> {
+    const Value = btoa("value");
+    await this.#transact(coldKeyCount, (key) => [{ KV: { Verb: "set", Key: `app/many/${key}`, Value } }]);
+    const tokens = Array.from({ length: coldTokenCount }, () => randomUUID());
+    for (const SecretID of tokens)
+      await this.#operator.put("/v1/acl/token", { SecretID, Policies: [{ Name: "app" }] });
+    return tokens;
+  }
+
+  #transact(count: number, operationsOf: (at: number) => readonly object[]): Promise<void> {
+    return forEachConcurrently({ count: Math.ceil(count / transactionSize), concurrency: 4 }, (batch) => {
+      const first = batch * transactionSize;
+      const length = Math.min(transactionSize, count - first);
+      return this.#operator.put(
+        "/v1/txn",
+        Array.from({ length }, (_, at) => operationsOf(first + at)).flat(),
+      );
+    });
   }
 
   /** Makes one instance of a service fail, or pass again. */

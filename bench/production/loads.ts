@@ -5,13 +5,15 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { range } from "../dns-load.ts";
-import { keyCount, type ProductionCluster } from "./cluster.ts";
+import { coldKeyCount, keyCount, type ProductionCluster } from "./cluster.ts";
 
 /** Runs for the given time and returns the number of completed operations. */
 type Run = (cluster: ProductionCluster, seconds: number) => Promise<number>;
 
 export interface Load {
   readonly name: string;
+  /** `floor/relay.ts` cannot serve it. */
+  readonly lacksFloor?: true;
   /** Prepares the load, outside the measured time. */
   readonly open: (cluster: ProductionCluster) => Promise<Running>;
 }
@@ -33,8 +35,8 @@ const load = (name: string, run: Run): Load => ({
     }),
 });
 
-/** `request` is the Lua argument list of `wrk.format`, in which `n` counts the requests. */
-function wrk(clients: number, request: string): Run {
+/** `request` is the Lua argument list of `wrk.format`, in which `n` counts the requests. `tokens` take turns. */
+function wrk(clients: number, request: string, tokens: readonly string[] = []): Run {
   return async ({ folder, token, address, serviceCount }, seconds) => {
     const script = join(folder, "load.lua");
     writeFileSync(
@@ -42,7 +44,11 @@ function wrk(clients: number, request: string): Run {
       `wrk.headers["X-Consul-Token"] = "${token}"
       wrk.headers["Accept-Encoding"] = "gzip"
       local n, keys, services = ${randomInt(2 ** 30)}, ${keyCount}, ${serviceCount}
-      request = function() n = n + 1; return wrk.format(${request}) end`,
+      local tokens = {${tokens.map((one) => `"${one}"`).join()}}
+      request = function()
+        n = n + 1
+        if #tokens > 0 then wrk.headers["X-Consul-Token"] = tokens[n % #tokens + 1] end
+        return wrk.format(${request}) end`,
     );
     const args = ["-t1", `-c${clients}`, `-d${seconds}s`, "-s", script, `http://${address}:8500`];
     const { stdout } = await promisify(execFile)("wrk", args);
@@ -123,6 +129,12 @@ async function openWatchers(cluster: ProductionCluster): Promise<Running> {
   return { run: (seconds) => repeat(seconds, change), [Symbol.asyncDispose]: watchers[Symbol.asyncDispose] };
 }
 
+/** Reads that do not recur, so that no agent can repeat a response. */
+const coldLoad = (name: string, runWith: (tokens: readonly string[]) => Run): Load => ({
+  name,
+  open: async (cluster) => load(name, runWith(await cluster.prepareColdReads())).open(cluster),
+});
+
 const readKey = `"GET", "/v1/kv/app/" .. n % keys`;
 const readHealth = (query: string): Run =>
   withChanges(wrk(32, `"GET", "/v1/health/service/s" .. n % services .. "${query}"`));
@@ -132,8 +144,15 @@ export const loads: readonly Load[] = [
   load("KV GET, 32 clients", wrk(32, readKey)),
   load("KV PUT, 32 clients", wrk(32, `"PUT", "/v1/kv/app/" .. n % keys, nil, "value " .. n`)),
   load("health of 10 instances, 32 clients", readHealth("?passing")),
-  load("the same with `?cached`", readHealth("?passing&cached")),
-  load("DNS, 32 queries in flight", withChanges(dnsperf)),
+  { ...load("the same with `?cached`", readHealth("?passing&cached")), lacksFloor: true },
+  { ...load("DNS, 32 queries in flight", withChanges(dnsperf)), lacksFloor: true },
   load("register with a check and deregister, 4 clients", registrations),
-  { name: "a change reaches 4 of 2,000 watchers", open: openWatchers },
+  { name: "a change reaches 4 of 2,000 watchers", open: openWatchers, lacksFloor: true },
+  coldLoad("100,000 keys read once each, with 50 tokens", (tokens) =>
+    wrk(32, `"GET", "/v1/kv/app/many/" .. n * 7919 % ${coldKeyCount}`, tokens),
+  ),
+  // One service less, so that each meets every token.
+  coldLoad("health of changing services, with 50 tokens", (tokens) =>
+    withChanges(wrk(32, `"GET", "/v1/health/service/s" .. n * 7919 % (services - 1) .. "?passing"`, tokens)),
+  ),
 ];

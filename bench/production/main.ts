@@ -2,9 +2,10 @@
  * Benchmarks requests through a client agent of a secured cluster whose data keeps changing:
  *
  *     bun bench/production/main.ts [--peer PROGRAM] [--program PROGRAM] [--services N] [--only PATTERN]
- *                                  [--seconds N] [--rounds N]
+ *                                  [--seconds N] [--rounds N] [--floor]
  *
- * The clusters take turns, and a row gives the median round. Needs `wrk` and `dnsperf`.
+ * The clusters take turns, and a row gives the median round. `--floor` adds `floor/relay.ts`, and the last ratio is then
+ * our share of it. Needs `wrk` and `dnsperf`.
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -20,8 +21,17 @@ const idleSeconds = 30;
 
 const text = { type: "string" } as const;
 const { values: options } = parseArgs({
-  options: { peer: text, program: text, services: text, only: text, seconds: text, rounds: text },
+  options: {
+    peer: text,
+    program: text,
+    services: text,
+    only: text,
+    seconds: text,
+    rounds: text,
+    floor: { type: "boolean" },
+  },
 });
+const serviceCount = Number(options.services ?? 500);
 const rounds = Number(options.rounds ?? 3);
 
 interface Result {
@@ -53,13 +63,13 @@ async function measureLoad(clusters: readonly ProductionCluster[], load: Load): 
   printRow([load.name, ...rates.map(renderFigure), ...ratios(rates, "more"), cpu]);
 }
 
-async function measureIdle(clusters: readonly ProductionCluster[], when: string): Promise<void> {
+async function measureIdle(clusters: readonly ProductionCluster[]): Promise<void> {
   await Bun.sleep(settleSeconds * 1_000);
   const before = clusters.map(({ clientPid }) => cpuSecondsOf(clientPid));
   await Bun.sleep(idleSeconds * 1_000);
   const print = (name: string, measure: (cluster: ProductionCluster, at: number) => number): void => {
     const values = clusters.map(measure);
-    printRow([`${name}, ${when}`, ...values.map(renderFigure), ...ratios(values, "less"), ""]);
+    printRow([`${name}, after the loads`, ...values.map(renderFigure), ...ratios(values, "less"), ""]);
   };
   print(
     "client agent, % of a core",
@@ -78,14 +88,18 @@ async function main(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const clusters = [ours, options.peer ?? []]
     .flat()
-    .map((program) => stack.use(new ProductionCluster(resolve(program), Number(options.services ?? 500))));
-  for (const cluster of clusters) await cluster.waitUntilReady();
-  printHead(["per second", "Proconsul", ...(options.peer === undefined ? [] : ["peer", "ratio"]), "CPU µs"]);
-  if (options.only === undefined) await measureIdle(clusters, "empty");
+    .map((program) => stack.use(new ProductionCluster(resolve(program), serviceCount)));
+  const agent = [process.execPath, join(import.meta.dirname, "../floor/relay.ts")];
+  const floor =
+    options.floor === true ? [stack.use(new ProductionCluster(resolve(ours), serviceCount, { agent }))] : [];
+  for (const cluster of [...clusters, ...floor]) await cluster.waitUntilReady();
+  const others = [...clusters.slice(1).map(() => "peer"), ...floor.map(() => "floor")];
+  printHead(["per second", "Proconsul", ...others, ...others.map((name) => `ratio to ${name}`), "CPU µs"]);
   for (const cluster of clusters) await cluster.populate();
   const chosen = new RegExp(options.only ?? "", "u");
-  for (const load of loads.filter(({ name }) => chosen.test(name))) await measureLoad(clusters, load);
-  if (options.only === undefined) await measureIdle(clusters, "after the loads");
+  for (const load of loads.filter(({ name }) => chosen.test(name)))
+    await measureLoad(load.lacksFloor ? clusters : [...clusters, ...floor], load);
+  if (options.only === undefined) await measureIdle(clusters);
 }
 
 await main();
