@@ -4,12 +4,14 @@
  *     bun bench/beside-etcd.ts [--program PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
  *
  * The clusters take turns, and a row gives the median round. Needs `go`, `etcd` and `etcdctl`.
+ * The floor is `floor/kv-server.ts`. In the row of the own client, Proconsul's is the client library.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { startEtcd } from "../test/support/etcd-server.ts";
 import { program } from "../test/support/program.ts";
 import { BenchCluster } from "./cluster-kit.ts";
+import { measureClientWatchers } from "./support/client-watchers.ts";
 import { buildGoLoads, goLoadOptions, measureGoLoads, printMedians } from "./support/go-loads.ts";
 import { printHead, printRow } from "./support/table.ts";
 
@@ -28,15 +30,27 @@ await cluster.start();
 const statuses = JSON.parse(
   await etcd.ctl("endpoint", "status", "--write-out=json"),
 ) as readonly EtcdStatus[];
+await using floor = Bun.spawn([process.execPath, resolve(import.meta.dirname, "floor/kv-server.ts")]);
+const floorAddress = new TextDecoder().decode((await floor.stdout.getReader().read()).value).trim();
+const floorLoads = ["writes, 64 clients", "linearizable reads, 64 clients", "a change to 1,000 long polls"];
+const chosen = new RegExp(options.only ?? "", "u");
+const leader = `${(await cluster.leader()).address}:8500`;
+const watchers = (seconds: number): Promise<number> => measureClientWatchers(leader, seconds);
 const targets = [
-  ["consul", `${(await cluster.leader()).address}:8500`],
-  ["etcd", statuses.find(({ Status }) => Status.leader === Status.header.member_id)?.Endpoint ?? ""],
-].map((args) => ({ args }));
+  { args: ["consul", leader], loads: { "a change to 1,000 watchers of the own client": watchers } },
+  {
+    args: ["etcd", statuses.find(({ Status }) => Status.leader === Status.header.member_id)?.Endpoint ?? ""],
+  },
+  { args: ["consul", floorAddress], only: `^(${floorLoads.filter((name) => chosen.test(name)).join("|")})$` },
+];
 
 const rates = await measureGoLoads(client, targets, options);
-const spreads = rates.get("spread")?.map((all) => Math.max(...all).toFixed(2));
+const spreads = rates
+  .get("spread")
+  ?.slice(0, 2)
+  .map((all) => Math.max(...all).toFixed(2));
 rates.delete("spread");
-printHead(["per second", "Proconsul", "etcd", "ratio"]);
+printHead(["per second", "Proconsul", "etcd", "floor", "ratio to etcd", "share of the floor"]);
 printMedians(rates);
 if (spreads !== undefined)
-  printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, ""]);
+  printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, "", "", ""]);

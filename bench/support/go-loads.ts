@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { getOrCreate } from "../../src/lib/collections/get-or-create.ts";
 import { printRow, ratios, renderFigure } from "./table.ts";
 
 const run = promisify(execFile);
@@ -20,21 +21,29 @@ export async function buildGoLoads(folder: string): Promise<string> {
   return client;
 }
 
+export interface GoTarget {
+  readonly args: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  /** Overrides the pattern of the loads. */
+  readonly only?: string;
+  /** Further loads by name, which return their rate. */
+  readonly loads?: Readonly<Record<string, (seconds: number) => Promise<number>>>;
+}
+
 export async function measureGoLoads(
   client: string,
-  targets: readonly { readonly args: readonly string[]; readonly env?: Readonly<Record<string, string>> }[],
+  targets: readonly GoTarget[],
   { only = "", seconds = "3", rounds = "3" }: Partial<Record<keyof typeof goLoadOptions, string>>,
 ): Promise<Rates> {
   const rates: Rates = new Map();
   for (let round = 0; round < Number(rounds); round += 1) {
-    for (const [at, { args, env }] of targets.entries()) {
-      const { stdout } = await run(client, [...args, seconds, only], { env: { ...process.env, ...env } });
-      for (const line of stdout.trim().split("\n")) {
-        const [name = "", rate] = line.split("\t");
-        const byTarget = rates.get(name) ?? targets.map(() => []);
-        byTarget[at]?.push(Number(rate));
-        rates.set(name, byTarget);
-      }
+    for (const [at, { args, env, only: pattern = only, loads = {} }] of targets.entries()) {
+      const record = (name: string, rate: number): void =>
+        void getOrCreate(rates, name, () => targets.map(() => []))[at]?.push(rate);
+      const { stdout } = await run(client, [...args, seconds, pattern], { env: { ...process.env, ...env } });
+      for (const [, name = "", rate] of stdout.matchAll(/^(.+)\t(.+)$/gmu)) record(name, Number(rate));
+      for (const [name, load] of Object.entries(loads))
+        if (new RegExp(pattern, "u").test(name)) record(name, await load(Number(seconds)));
     }
   }
   return rates;
@@ -42,7 +51,8 @@ export async function measureGoLoads(
 
 export function printMedians(rates: Rates): void {
   for (const [name, byTarget] of rates) {
-    const medians = byTarget.map((all) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? 0);
-    printRow([name, ...medians.map(renderFigure), ...ratios(medians, "more")]);
+    const medians = byTarget.map((all) => all.toSorted((a, b) => a - b)[all.length >> 1] ?? Number.NaN);
+    const cells = [...medians.map(renderFigure), ...ratios(medians, "more")];
+    printRow([name, ...cells.map((cell) => (cell.startsWith("NaN") ? "" : cell))]);
   }
 }

@@ -180,4 +180,7 @@ func main() {
 	})
 	report("a change to 1,000 long polls", func() float64 { return measureFanOut(duration, target, target.poll) })
 	report("a change to 1,000 streams", func() float64 { return measureFanOut(duration, target, target.stream) })
+	if os.Args[1] == "etcd" {
+		report("a change to 1,000 watchers of the own client", func() float64 { return measureFanOut(duration, target, target.stream) })
+	}
 }
