@@ -43,12 +43,17 @@ export interface ReadMeta {
   readonly ResultsFilteredByACLs: boolean;
 }
 
+interface Reader extends Pick<Wait, "interrupt"> {
+  readonly server: ServerContext;
+  readonly caller: Caller;
+}
+
 /**
  * Runs a read with the requested consistency and blocking. `read` runs once per wake-up. Rejects with `NoLeaderError`
  * if a leader is required.
  */
 export async function blockingRead<T>(
-  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
+  { server, caller, interrupt }: Reader,
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
@@ -56,7 +61,7 @@ export async function blockingRead<T>(
     await server.consensus.verifyLeader();
     await caller.refresh?.();
   }
-  if (options.MinQueryIndex > 0) return waitAndRead({ server, caller }, options, read);
+  if (options.MinQueryIndex > 0) return waitAndRead({ server, caller, interrupt }, options, read);
   for (;;) {
     const { epoch } = caller.scope.changes;
     const found = read(caller.scope);
@@ -68,7 +73,7 @@ export async function blockingRead<T>(
 }
 
 async function waitAndRead<T>(
-  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
+  { server, caller, interrupt }: Reader,
   options: ReadOptions,
   read: Read<T>,
 ): Promise<{ readonly value: T; readonly meta: ReadMeta }> {
@@ -99,7 +104,7 @@ async function waitAndRead<T>(
     }
     if (isOvertaken) continue;
     caller.assertToken?.();
-    const { isReleased } = await waitForChange({ server, caller }, watch, { leftMs });
+    const { isReleased } = await waitForChange({ server, caller }, watch, { leftMs, interrupt });
     if (isReleased) deadlineMs = 0;
     caller.assertToken?.();
   }
@@ -113,7 +118,7 @@ function isBeyondLog({ consensus }: ServerContext, index: number): boolean {
 export interface Wait {
   readonly leftMs: number;
   /** Subscribes to a further reason to end the wait. */
-  readonly interrupt?: (end: () => void) => Disposable;
+  readonly interrupt?: ((end: () => void) => Disposable) | undefined;
 }
 
 export interface Woken {

@@ -3,6 +3,7 @@ import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { AcquisitionGate } from "./coordination/acquisition-gate.ts";
 import { ClaimGate } from "./coordination/claim-gate.ts";
+import { IdleWorkers } from "./coordination/idle-workers.ts";
 import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
@@ -11,6 +12,7 @@ export interface RequestState {
   readonly waitingQueries: WaitingQueries;
   readonly acquisitionGate: AcquisitionGate;
   readonly claimGate: ClaimGate;
+  readonly idleWorkers: IdleWorkers;
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
   readonly restores: RestoreTracker;
@@ -21,6 +23,7 @@ export function newRequestState(): RequestState {
     waitingQueries: new WaitingQueries(),
     acquisitionGate: new AcquisitionGate(),
     claimGate: new ClaimGate(),
+    idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
     restores: new RestoreTracker(),

@@ -1,6 +1,8 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { pause } from "../../lib/async/pause.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
+import { coordinationApply } from "../../wire/rpc/coordination-methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { sequenceMarks, sequenceMarksBytesMax } from "../../state/kv/sequence-marks.ts";
 
@@ -118,6 +120,31 @@ describe("a work queue", () => {
     await world.clock.pass(500);
     expect(workers.filter(({ text }) => text !== undefined)).toHaveLength(2);
     expect(slow).toHaveBeenCalledTimes(3);
+  });
+
+  test("wakes only the longest waiting worker for a pushed or returned item", async () => {
+    const world = await World.open();
+    const workers = [];
+    for (const id of "abcde") workers.push(await world.start(`PUT queue/claim/q/?session=${id}&wait=20s`));
+    const calls = spyOn(world.rpc, "call");
+    const key = await push(world);
+    await world.text("PUT session/destroy/a");
+    await world.clock.pass(1000);
+    expect(workers.map(({ text = "" }) => text.includes(key))).toEqual([true, true, false, false, false]);
+    expect(calls.mock.calls.filter(([{ name }]) => name === coordinationApply.name)).toHaveLength(2);
+  });
+
+  test("wakes the others if a woken worker never claims", async () => {
+    const world = await World.open();
+    const workers = [];
+    for (const id of "ab") workers.push(await world.start(`PUT queue/claim/q/?session=${id}&wait=20s`));
+    spyOn(world.context.claimGate, "claim").mockImplementationOnce(() => {
+      throw new RpcError("the agent has failed");
+    });
+    const key = await push(world);
+    expect(workers[1]?.text).toBeUndefined();
+    await world.clock.pass(300);
+    expect(workers[1]?.text).toContain(key);
   });
 
   test("lets workers wait without writing to the log", async () => {

@@ -1,4 +1,4 @@
-/** Admits one claim to the log for each free item of a queue, although a push wakes all of its idle workers. */
+/** Admits one claim to the log for each free item of a queue, however many workers ask for it. */
 import type { ContenderId } from "../../state/coordination/contenders.ts";
 import { claimProgress, nextItem } from "../../state/coordination/work-queue.ts";
 import type { Scope } from "../../state/store/scope.ts";

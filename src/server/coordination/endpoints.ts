@@ -7,7 +7,7 @@ import { propose } from "../../fsm/propose.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { barrierProgress } from "../../state/coordination/barrier.ts";
 import { contenderProgress } from "../../state/coordination/waiters.ts";
-import { claimProgress } from "../../state/coordination/work-queue.ts";
+import { claimProgress, watchWorker } from "../../state/coordination/work-queue.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
 import { sessionMaxIndex } from "../../state/sessions/session.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -37,7 +37,10 @@ async function apply(
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
   server.consensus.admit?.(coordinationFeature);
   const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
-  return request.Op === "claim" ? server.claimGate.claim(scope, request, write) : write();
+  if (request.Op !== "claim") return write();
+  return server.claimGate
+    .claim(scope, request, write)
+    .finally(() => server.idleWorkers.endOffer(scope, request));
 }
 
 async function proposeRequest(
@@ -93,8 +96,14 @@ function progressOf(scope: Scope, request: ProgressRequest): CoordinationReply {
 const readProgress = endpoint({
   method: methods.coordinationProgress,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const found = progressOf(scope, request);
+    const isWorker = request.Op === "claim";
+    const onOffer = (wake: () => void): Disposable =>
+      server.idleWorkers.add({ scope: caller.scope, clock: server.clock, id: request, wake });
+    const reader = { server, caller, interrupt: isWorker ? onOffer : undefined };
+    const { value, meta } = await blockingRead(reader, request, (scope) => {
+      // A worker does not watch its queue, or a push would wake all of them.
+      if (isWorker) watchWorker(scope, request);
+      const found = progressOf(isWorker ? caller.scope : scope, request);
       // The caller waits for another status, and an idle queue's index moves with every key.
       return { index: found.Status === "waiting" ? 0 : found.StatusIndex, value: found };
     });

@@ -21,9 +21,7 @@ export function nextItem(
   { Key: prefix, Session }: ContenderId,
   skipped = 0,
 ): DirEntry | undefined {
-  const claimed = kvs.first(scope, ["bySession", Session.toLowerCase()], ({ Key }) =>
-    isSequenceKey(prefix, Key),
-  );
+  const claimed = claimedItem(scope, { Key: prefix, Session });
   if (claimed !== undefined) return claimed;
   const start = sequencePrefix(prefix);
   let freeCount = 0;
@@ -32,6 +30,16 @@ export function nextItem(
     if (freeCount > skipped) return entry;
   }
   return undefined;
+}
+
+function claimedItem(scope: Scope, { Key: prefix, Session }: ContenderId): DirEntry | undefined {
+  return kvs.first(scope, ["bySession", Session.toLowerCase()], ({ Key }) => isSequenceKey(prefix, Key));
+}
+
+/** Records the dependencies of `claimProgress`, except for the free items. */
+export function watchWorker(scope: Scope, id: ContenderId): void {
+  sessions.get(scope, id.Session.toLowerCase());
+  claimedItem(scope, id);
 }
 
 /** Is `waiting` while a claim would find nothing, and `paused` when the claim should be made again. */
