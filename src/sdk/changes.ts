@@ -1,57 +1,70 @@
-/** The loop behind every watch: blocking queries with a timeout, backoff and deduplication. */
-import type { ReadOptions } from "../client/http/http-client.ts";
-import { RequestTimeout, requestWaitMsMax } from "../client/http/request-timeout.ts";
+/** The loop behind every watch: shared queries with backoff and deduplication. */
 import type { RetryPolicy } from "../client/http/retry.ts";
-import { watch } from "../client/watch/watch.ts";
+import { pollMs } from "../client/watch/watch.ts";
+import { nextIndex } from "../lib/async/blocking-queries.ts";
 import { pause } from "../lib/async/pause.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
 import type { FollowOptions, WatchOptions } from "./options.ts";
 import { callerSignal, clock } from "./runtime.ts";
+import type { Query, Result, SharedQueries } from "./watches/shared-queries.ts";
 
-/** Result of one blocking query. */
-export interface Snapshot<T> {
-  readonly value: T;
-  readonly index: string;
-  /** Equal for snapshots that count as unchanged. */
-  readonly identity: string;
+interface WatchDeps {
+  readonly call: Call;
+  readonly retry: RetryPolicy;
+  readonly queries: SharedQueries;
 }
 
-/** Timeout of one blocking query, after which the agent counts as unreachable. */
-const timeoutMs = 90_000;
 /** Minimum interval of queries that return the same index. Some routes have an index, but never block. */
 const unchangedIntervalMs = 1_000;
 
-/** Yields the current value, then each changed one. Ends when the signal aborts. */
+/** Yields the current value, then each changed one. Ends when the signal aborts. Waits only while its consumer does. */
 export async function* watchChanges<T>(
-  { call, retry }: { readonly call: Call; readonly retry: RetryPolicy },
-  read: (options: ReadOptions & { readonly signal: AbortSignal }) => Promise<Snapshot<T>>,
+  { call, retry, queries }: WatchDeps,
+  query: Query<T>,
   options: WatchOptions,
 ): AsyncGenerator<T, void, void> {
   const signal = callerSignal(options);
   const restMs = options.minIntervalMs ?? options.restMs ?? 0;
-  let value: T | undefined;
-  let notBeforeMs = 0;
-  const query = async (blocking: ReadOptions) => {
-    const earlyMs = notBeforeMs - clock.monotonicMs();
-    if (earlyMs > 0) await pause(clock, earlyMs, signal);
-    const startMs = clock.monotonicMs();
-    using deadline = new RequestTimeout(clock, signal, timeoutMs);
-    const snapshot = await read({ ...blocking, waitMs: requestWaitMsMax, signal: deadline.signal });
-    if (snapshot.index === blocking.index) notBeforeMs = startMs + unchangedIntervalMs;
-    ({ value } = snapshot);
-    return { value: snapshot.identity, index: snapshot.index };
+  let last: Result<T> | undefined;
+  let yielded: string | undefined;
+  let cancel: (() => void) | undefined;
+  const next = (): Promise<Result<T> | undefined> =>
+    new Promise((resolve, reject) => {
+      const leave = queries.next(query, last, { resolve, reject });
+      cancel = () => {
+        leave();
+        resolve(undefined);
+      };
+    });
+  const backOff = async (error: unknown): Promise<undefined> => {
+    if (signal.aborted) return;
+    const failure = retry.recordFailure(error);
+    last = undefined;
+    errorListenerOf(options)?.(consulErrorOf(failure.error, call));
+    await pause(clock, failure.retryMs, signal);
   };
-  let last: string | undefined;
+  // One listener for the whole watch: adding one takes time in proportion to those that share the signal.
+  const onAbort = (): void => cancel?.();
+  signal.addEventListener("abort", onAbort);
   try {
-    for await (const event of watch(query, { clock, signal, restMs, retry })) {
-      if (event.kind === "failure") errorListenerOf(options)?.(consulErrorOf(event.error, call));
+    while (!signal.aborted) {
+      const startMs = clock.monotonicMs();
+      const result = await next().catch(backOff);
+      if (result === undefined || signal.aborted) continue;
+      retry.succeeded();
+      const { index, identity } = result;
+      const intervalMs = result.hasBlocked && index === last?.index ? unchangedIntervalMs : 0;
+      last = nextIndex(BigInt(last?.index ?? 0), BigInt(index)) > 0 ? result : undefined;
       // Blocking queries also return on unrelated changes, or immediately if the route cannot block.
-      if (event.kind !== "value" || event.reading.value === last) continue;
-      last = event.reading.value;
-      yield value as T;
+      if (identity !== yielded) yield result.value;
+      yielded = identity;
+      const delayMs = Math.max(index === "0" ? pollMs : restMs, startMs + intervalMs - clock.monotonicMs());
+      if (delayMs > 0) await pause(clock, delayMs, signal);
     }
   } catch (error) {
     throw toConsulError(error, call);
+  } finally {
+    signal.removeEventListener("abort", onAbort);
   }
 }
 

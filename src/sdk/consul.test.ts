@@ -289,12 +289,9 @@ test("a watch pauses when a route returns the same index without blocking", asyn
   const results = consul.watch("/v1/catalog/services", {}, { signal: stop.signal });
   await results.next();
   await results.next();
-  using timers = spyOn(clock, "after").mockImplementation(() => ({ [Symbol.dispose]: () => {} }));
+  using _timers = spyOn(clock, "after").mockImplementation(() => ({ [Symbol.dispose]: () => {} }));
   using _now = spyOn(clock, "monotonicMs").mockReturnValue(monotonicMs(0));
   const third = results.next();
-  await setImmediate();
-  // Ends the minimum interval, which is 0.
-  timers.mock.calls[0]?.[1]();
   await setImmediate();
   expect(requests).toHaveLength(2);
   stop.abort();

@@ -28,6 +28,8 @@ import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchO
 import type { PlainRequest } from "./put-sync.ts";
 import { toRequest, type RouteCall } from "./route-call.ts";
 import { backgroundClock, callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
+import { SharedQueries, type Query } from "./watches/shared-queries.ts";
+import type { StreamTopic } from "./watches/shared-streams.ts";
 
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {
@@ -37,6 +39,12 @@ interface Read extends Reply<unknown> {
 interface SendOptions extends CallOptions {
   /** Passes the response body on as it arrives. */
   readonly isStreamed?: boolean;
+}
+
+interface Watched<T> extends Omit<Query<T>, "topic"> {
+  readonly name: string;
+  /** The topic of the change stream that covers the result. */
+  readonly topic?: string;
 }
 
 /** A call as `#within` runs it. */
@@ -59,6 +67,7 @@ export class Exchange {
   readonly #defaults: ConsulOptions;
   readonly #scheduler: Scheduler;
   readonly #credentials: Credentials;
+  readonly #queries = new SharedQueries(clock);
 
   constructor(options: ConsulOptions) {
     this.#defaults = {
@@ -196,7 +205,7 @@ export class Exchange {
   }
 
   /** Yields the response to a GET request, then each changed one. */
-  watch(routeCall: RouteCall, options: WatchOptions): AsyncGenerator<unknown, void, void> {
+  async *watch(routeCall: RouteCall, options: WatchOptions): AsyncGenerator<unknown, void, void> {
     const read = async ({ index, waitMs = 0, signal }: ReadOptions & { readonly signal: AbortSignal }) => {
       const { wait } = routeCall.parameters;
       // A longer wait would only exceed the timeout of the query.
@@ -207,14 +216,32 @@ export class Exchange {
         wait: givenMs > 0 && givenMs < waitMs ? wait : `${waitMs}ms`,
       };
       const reply = await this.#read({ ...routeCall, parameters }, options, signal);
-      if (reply.value instanceof Uint8Array) return { ...reply, identity: `bytes ${toBase64(reply.value)}` };
-      return { ...reply, identity: reply.value === undefined ? "nothing" : `: ${reply.text}` };
+      return { index: reply.index, identity: identityOf(reply), value: copiesOf(reply) };
     };
+    const key = JSON.stringify(routeCall, (_, field: unknown) =>
+      typeof field === "bigint" ? String(field) : field,
+    );
+    for await (const copy of this.changes({ name: `GET ${routeCall.path}`, key, read }, options))
+      yield copy();
+  }
+
+  /** Yields the result of a query, then each changed one. Equal watches receive the same objects. */
+  changes<T>(watched: Watched<T>, options: WatchOptions): AsyncGenerator<T, void, void> {
+    const { token, datacenter, namespace, consistency } = options;
+    const key = JSON.stringify([watched.key, token, datacenter, namespace, consistency]);
     return watchChanges(
-      { call: this.call(`GET ${routeCall.path}`), retry: this.retryPolicy() },
-      read,
+      { call: this.call(watched.name), retry: this.retryPolicy(), queries: this.#queries },
+      { ...watched, key, topic: () => this.#streamTopic(watched.topic, options) },
       options,
     );
+  }
+
+  /** Streams cover only the agent's datacenter, and a stale read may lack the change that a stream has announced. */
+  #streamTopic(name: string | undefined, options: WatchOptions): StreamTopic | undefined {
+    const { token, namespace, datacenter = this.#defaults.datacenter ?? "" } = options;
+    if (name === undefined || datacenter !== "" || this.consistency(options).stale) return undefined;
+    const caller = JSON.stringify([this.#credentials.headers(token), token, namespace]);
+    return { name, caller, client: this.client({ token, namespace, datacenter }) };
   }
 
   /** Makes one attempt. Rejects with the underlying client's errors. */
@@ -286,6 +313,18 @@ function bodyOf(
       signal?.removeEventListener("abort", end);
     }
   })();
+}
+
+function identityOf({ value, text }: Read): string {
+  if (value instanceof Uint8Array) return `bytes ${toBase64(value)}`;
+  return value === undefined ? "nothing" : `: ${text}`;
+}
+
+/** Returns a function that gives each caller a value of its own. */
+function copiesOf({ value, text }: Read): () => unknown {
+  if (value instanceof Uint8Array) return () => new Uint8Array(value);
+  const unused = [value];
+  return () => (typeof value === "object" ? (unused.pop() ?? parse(text)) : value);
 }
 
 function planOf({ method, path, parameters }: RouteCall): Plan {

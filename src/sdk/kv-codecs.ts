@@ -3,6 +3,8 @@ import { messageOf } from "../lib/errors.ts";
 import { ConsulError } from "./errors.ts";
 
 const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Rejects invalid UTF-8, which an update would otherwise corrupt. */
 export const textCodec: KvCodec<string> = {
@@ -13,7 +15,7 @@ export const textCodec: KvCodec<string> = {
       );
     return encoder.encode(value);
   },
-  decode: (bytes) => new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes),
+  decode: (bytes) => strictDecoder.decode(bytes),
 };
 
 export const bytesCodec: KvCodec<Uint8Array> = {
@@ -33,7 +35,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): KvCodec
       return encoder.encode(text);
     },
     decode: (bytes) => {
-      const value = parseJson(new TextDecoder().decode(bytes));
+      const value = parseJson(decoder.decode(bytes));
       return typeof parser === "function" ? parser(value) : parser.parse(value);
     },
   };

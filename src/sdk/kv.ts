@@ -13,7 +13,7 @@ import {
 import { backoffMs } from "../lib/async/backoff.ts";
 import { pause } from "../lib/async/pause.ts";
 import { toBase64 } from "../lib/bytes/base64.ts";
-import { errorListenerOf, watchChanges } from "./changes.ts";
+import { errorListenerOf } from "./changes.ts";
 import { ConsulError } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { checkKeys, toKey } from "./keys.ts";
@@ -212,7 +212,7 @@ export class Kv<T> {
     const path = this.#path(key);
     const read = (client: HttpClient, reading: ReadOptions) => readKey(client, path, reading);
     const decode = ([pair]: readonly KvPair[]) => (pair === undefined ? undefined : this.#decode(pair));
-    return this.#watch({ name: `kv.watch ${path}`, read, decode }, options);
+    return this.#watch({ name: `kv.watch ${path}`, topic: `key:${path}`, read, decode }, options);
   }
 
   /** Like `watch`, for the result of `list`. */
@@ -220,7 +220,7 @@ export class Kv<T> {
     const path = this.#path(prefix);
     const read = (client: HttpClient, reading: ReadOptions) => readTree(client, path, reading);
     return this.#watch(
-      { name: `kv.watchPrefix ${path}`, read, decode: (pairs) => this.#toMap(pairs) },
+      { name: `kv.watchPrefix ${path}`, topic: `kv:${path}`, read, decode: (pairs) => this.#toMap(pairs) },
       options,
     );
   }
@@ -262,11 +262,10 @@ export class Kv<T> {
       const identity = JSON.stringify(found.map(({ Key, Value }) => [Key, toBase64(Value)]));
       return { value: found, index, identity };
     };
-    for await (const pairs of watchChanges(
-      { call: exchange.call(source.name), retry: exchange.retryPolicy() },
-      read,
-      options,
-    )) {
+    const { name, topic } = source;
+    for await (const shared of exchange.changes({ name, key: topic, topic, read }, options)) {
+      // A codec may return or change its input.
+      const pairs = shared.map((pair) => ({ ...pair, Value: new Uint8Array(pair.Value) }));
       const decoded = unlessInvalid(() => source.decode(pairs), errorListenerOf(options));
       if (decoded !== undefined) yield decoded.value;
     }
@@ -306,6 +305,7 @@ async function readTree(client: HttpClient, path: string, reading: ReadOptions):
 /** A watched set of entries. */
 interface Source<V> {
   readonly name: string;
+  readonly topic: string;
   read(client: HttpClient, reading: ReadOptions): Promise<Pairs>;
   decode(pairs: readonly KvPair[]): V;
 }

@@ -46,6 +46,8 @@ export interface FollowOptions extends Pick<ReadOptions, "stale" | "consistent">
   readonly topics: readonly string[];
   /** Event ID to resume after; "" or absent starts from now. */
   readonly after?: string;
+  /** Reads from the leader. By default, any server that has contact with it responds. */
+  readonly leader?: boolean;
   readonly clock: Clock;
   readonly retry?: RetryPolicy;
   /** Aborting ends it. */
@@ -106,6 +108,7 @@ async function* connect(
     withRows,
     stale,
     consistent,
+    leader,
   }: FollowOptions & { readonly withRows?: boolean },
 ): AsyncGenerator<ServerEvent> {
   // Not `using`, whose polyfill would be part of the bundle for browsers.
@@ -118,6 +121,7 @@ async function* connect(
         changes: withRows === true ? undefined : "",
         stale: stale === true ? "" : undefined,
         consistent: consistent === true ? "" : undefined,
+        leader: leader === true ? "" : undefined,
         index: after === "" ? undefined : after,
       },
       signal: timeout.signal,

@@ -28,7 +28,7 @@ export type WatchEvent<T> =
   | { readonly kind: "same" }
   | TransientFailure;
 
-const pollMs = 5_000;
+export const pollMs = 5_000;
 
 /** Reads immediately, then on every change. Rejects with `read`'s error if it is not retryable. */
 export async function* watch<T>(

@@ -7,11 +7,7 @@ import { foldName } from "../../../state/store/fold-name.ts";
 import type { Permission } from "../../../wire/acl/permission.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { quoteJson } from "../../../wire/schema/json-text.ts";
-
-/** Maximum topics per stream; one stream may serve all tabs of a browser. */
-const topicsMax = 256;
-/** Maximum topics of one kind that cover the same row, which is sent once for each. */
-const overlapMax = 8;
+import { streamOverlapMax, streamTopicsMax } from "../../../domain/watches/stream-limits.ts";
 
 /** Topics without an argument. */
 const words = ["catalog", "services", "nodes", "sessions", "locks", "config", "activity"] as const;
@@ -28,10 +24,10 @@ export interface NamedTopic {
 /** Drops repeated topics. Throws `RpcError` with a user-facing message. */
 export function parseTopics(texts: readonly ByteString[]): readonly NamedTopic[] {
   if (texts.length === 0) throw new RpcError(codes.missingTopic.text);
-  if (texts.length > topicsMax)
-    throw new RpcError(`${codes.tooManyTopics.text}: at most ${topicsMax} in one stream`);
+  if (texts.length > streamTopicsMax)
+    throw new RpcError(`${codes.tooManyTopics.text}: at most ${streamTopicsMax} in one stream`);
   const topics = [...new Set(texts)].map((text) => ({ text, topic: parseTopic(text) }));
-  if (topics.length > overlapMax) refuseOverlap(topics);
+  if (topics.length > streamOverlapMax) refuseOverlap(topics);
   return topics;
 }
 
@@ -45,9 +41,9 @@ function refuseOverlap(topics: readonly NamedTopic[]): void {
       const name = foldName(displayText(text));
       spellings.set(name, (count += spellings.get(name) ?? 0));
     }
-    if (count > overlapMax)
+    if (count > streamOverlapMax)
       throw new RpcError(
-        `${codes.tooManyTopics.text} cover the rows of ${quoteJson(displayText(text))}: at most ${overlapMax} in one stream`,
+        `${codes.tooManyTopics.text} cover the rows of ${quoteJson(displayText(text))}: at most ${streamOverlapMax} in one stream`,
       );
   }
 }

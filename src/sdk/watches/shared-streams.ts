@@ -1,0 +1,187 @@
+/**
+ * Lets the watches of a client wait on one change stream, or on a few if their topics exceed its limits.
+ *
+ * The stream only tells a watch when to read. So values, errors and consistency are those of the watch's own request,
+ * and nothing is buffered for a slow consumer. Both go to the leader, so a read includes the change that caused it.
+ */
+import type { HttpClient } from "../../client/http/http-client.ts";
+import { requestWaitMsMax } from "../../client/http/request-timeout.ts";
+import { renderQuery } from "../../client/http/url.ts";
+import { follow } from "../../client/watch/follow.ts";
+import { streamOverlapMax, streamTopicsMax } from "../../domain/watches/stream-limits.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+
+export interface StreamTopic {
+  readonly name: string;
+  /** Equal for topics whose clients have the same credentials and namespace. */
+  readonly caller: string;
+  readonly client: HttpClient;
+}
+
+interface Subscription extends Disposable {
+  /** Resolves when a read that began at `version` may be outdated, or after the wait of a blocking query. */
+  changedSince(version: number, signal: AbortSignal): Promise<void>;
+}
+
+interface TopicState {
+  readonly queryLength: number;
+  readonly wakes: Set<() => void>;
+  /** The version of the last change, or of the start of the subscription; 0 before that. */
+  version: number;
+  subscriberCount: number;
+}
+
+interface Stream extends Omit<StreamTopic, "name"> {
+  readonly topics: Map<string, TopicState>;
+  /** The resume position; "" before the first event. */
+  after: string;
+  hasNewTopics: boolean;
+  connection?: AbortController;
+  update?: Disposable | undefined;
+}
+
+/** Keeps the request line below the 8 KiB of common proxies. */
+const queryLengthMax = 7_000;
+/** Time in which added and removed topics are collected for one reconnection. */
+const updateMs = 25;
+/** Bounds the delay behind a proxy that buffers the stream. */
+const beginMs = 2_000;
+/** Time for which watches use blocking queries if streams do not work, as with Consul. */
+const suspensionMs = 30_000;
+/** A second failure within this time suspends streams. */
+const stableMs = 5_000;
+
+export class SharedStreams {
+  readonly #clock: Clock;
+  readonly #streams = new Set<Stream>();
+  #version = 0;
+  #failedAtMs = -Infinity;
+  #suspendedUntilMs = -Infinity;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Counts the announced changes. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Returns `undefined` if the caller must use a blocking query. */
+  subscribe(topic: StreamTopic): Subscription | undefined {
+    const clock = this.#clock;
+    const queryLength = renderQuery({ topic: topic.name }).length + 1;
+    const stream = this.#streamFor(topic, queryLength);
+    if (stream === undefined) return undefined;
+    const state = getOrCreate(stream.topics, topic.name, () => {
+      stream.hasNewTopics = true;
+      this.#scheduleUpdate(stream);
+      return { queryLength, wakes: new Set<() => void>(), version: 0, subscriberCount: 0 };
+    });
+    const onChange = (wake: () => void): Disposable => {
+      state.wakes.add(wake);
+      return { [Symbol.dispose]: () => void state.wakes.delete(wake) };
+    };
+    state.subscriberCount += 1;
+    return {
+      changedSince: async (version, signal) => {
+        if (state.version <= version)
+          await pauseOrChange(onChange, { clock, delayMs: requestWaitMsMax, signal });
+      },
+      [Symbol.dispose]: () => {
+        state.subscriberCount -= 1;
+        this.#scheduleUpdate(stream);
+      },
+    };
+  }
+
+  #streamFor({ name, caller, client }: StreamTopic, queryLength: number): Stream | undefined {
+    const own = [...this.#streams].filter((stream) => stream.caller === caller);
+    const subscribed = own.find(({ topics }) => topics.has(name));
+    if (subscribed !== undefined) return subscribed;
+    if (queryLength > queryLengthMax || this.#clock.monotonicMs() < this.#suspendedUntilMs) return undefined;
+    const roomy = own.find((one) => hasRoom(one, name, queryLength));
+    const stream = roomy ?? { caller, client, topics: new Map(), after: "", hasNewTopics: false };
+    this.#streams.add(stream);
+    return stream;
+  }
+
+  #scheduleUpdate(stream: Stream): void {
+    if (this.#streams.has(stream)) stream.update ??= this.#clock.after(updateMs, () => this.#update(stream));
+  }
+
+  #update(stream: Stream): void {
+    const { topics } = stream;
+    const { size } = topics;
+    stream.update = undefined;
+    for (const [name, { subscriberCount }] of topics) if (subscriberCount === 0) topics.delete(name);
+    if (topics.size === 0) this.#close(stream);
+    else if (stream.hasNewTopics || topics.size < size) void this.#connect(stream);
+  }
+
+  async #connect(stream: Stream): Promise<void> {
+    const clock = this.#clock;
+    stream.connection?.abort();
+    stream.hasNewTopics = false;
+    const { signal } = (stream.connection = new AbortController());
+    const topics = new Map(stream.topics);
+    const options = { topics: [...topics.keys()], after: stream.after, leader: true, clock, signal };
+    using beginning = clock.after(beginMs, () => this.#fail(stream));
+    // Topics that change faster than the agent responds must not keep the stream from starting.
+    stream.update = beginning;
+    const dispatch = async (): Promise<void> => {
+      for await (const event of follow(stream.client, options)) {
+        if (signal.aborted || event.kind === "failure") return;
+        if (stream.update === beginning) {
+          beginning[Symbol.dispose]();
+          stream.update = undefined;
+          this.#scheduleUpdate(stream);
+          this.#announce([...topics.values()].filter(({ version }) => version === 0));
+        }
+        stream.after = event.id || stream.after;
+        const changed = event.kind === "change" ? topics.get(event.change.topic) : undefined;
+        if (changed !== undefined) this.#announce([changed]);
+        else if (event.kind === "change" || event.isReset) this.#announce(topics.values());
+      }
+    };
+    // Each watch reads after a failure, and so learns whether the error concerns it.
+    await Promise.allSettled([dispatch()]);
+    if (!signal.aborted) this.#fail(stream);
+  }
+
+  #fail({ after, caller }: Stream): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (after === "" || nowMs - this.#failedAtMs < stableMs) this.#suspendedUntilMs = nowMs + suspensionMs;
+    this.#failedAtMs = nowMs;
+    // One outage counts as one failure.
+    for (const stream of this.#streams) if (stream.caller === caller) this.#close(stream);
+  }
+
+  #close(stream: Stream): void {
+    this.#streams.delete(stream);
+    stream.update?.[Symbol.dispose]();
+    stream.connection?.abort();
+    this.#announce(stream.topics.values());
+  }
+
+  #announce(topics: Iterable<TopicState>): void {
+    this.#version += 1;
+    for (const topic of topics) {
+      topic.version = this.#version;
+      for (const wake of topic.wakes) wake();
+    }
+  }
+}
+
+function hasRoom({ topics }: Stream, name: string, queryLength: number): boolean {
+  if (topics.size >= streamTopicsMax) return false;
+  let length = queryLength;
+  let overlap = 1;
+  for (const [other, state] of topics) {
+    length += state.queryLength;
+    if (name.startsWith("kv:") && (name.startsWith(other) || other.startsWith(name))) overlap += 1;
+  }
+  return length <= queryLengthMax && overlap <= streamOverlapMax;
+}
