@@ -36,7 +36,11 @@ export class IdleWorkers {
   /** Wakes the worker at most once, and never synchronously. */
   add(worker: Worker): Disposable {
     const name = qualifiedId(worker.scope.namespace, worker.id.Key);
-    const queue = getOrCreate(this.#queues, name, () => ({ name, workers: new Set(), offers: new Map() }));
+    const queue = getOrCreate(this.#queues, name, (): Queue => ({
+      name,
+      workers: new Set(),
+      offers: new Map(),
+    }));
     queue.workers.add(worker);
     this.endOffer(worker.scope, worker.id);
     return {
