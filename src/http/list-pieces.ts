@@ -13,7 +13,7 @@ import { indenting, JsonWriter, type WriteJson } from "../wire/schema/json-write
 const utf8 = new TextEncoder();
 
 export interface PieceLimits {
-  /** Bytes of compact JSON after which a piece ends. Compression suffers from shorter ones. */
+  /** Bytes of compact JSON after which a piece ends. Shorter ones compress worse; longer ones delay other requests. */
   readonly lengthMax: number;
   /** Shorter pieces are not retained, so that changes cannot fragment a list. */
   readonly lengthMin: number;
@@ -22,7 +22,7 @@ export interface PieceLimits {
 }
 
 const defaultLimits: PieceLimits = {
-  lengthMax: 256 * 1024,
+  lengthMax: 128 * 1024,
   lengthMin: 16 * 1024,
   listBytesMax: 48 * 1024 * 1024,
 };
