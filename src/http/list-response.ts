@@ -55,7 +55,8 @@ export function listResponse<T>(
     });
 }
 
-function wholeResponse<T>(
+/** Like `listResponse`, without paging. */
+export function wholeResponse<T>(
   request: RoutedRequest,
   { renderings }: Pick<HttpContext, "renderings">,
   list: SharedList<T>,

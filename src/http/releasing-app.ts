@@ -38,7 +38,9 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
           reject,
         );
       waiting.add(release);
-      void response.then(resolve, reject).finally(() => waiting.delete(release));
+      const forget = (): boolean => waiting.delete(release);
+      void response.then(forget, forget);
+      void response.then(resolve, reject);
     });
   };
   return {

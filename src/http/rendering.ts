@@ -32,6 +32,7 @@ export class Renderings {
   readonly gzip: Compressor | undefined;
   readonly #clock: Clock | undefined;
   readonly #memos: RetainedMap<string, WeakMap<object, unknown>>;
+  #lastList: readonly object[] = [];
 
   constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
     const slicer = clock && slicerOf(clock);
@@ -47,6 +48,15 @@ export class Renderings {
     const memo = this.#memos.get(key) ?? new WeakMap();
     this.#memos.set(key, memo, key.length + bytes);
     return memo as WeakMap<object, T>;
+  }
+
+  /**
+   * Returns one list for consecutive responses with the same row. A rendering of the stored row itself would live as
+   * long as the row, outside the budget.
+   */
+  listOf(row: object): readonly object[] {
+    if (this.#lastList[0] !== row) this.#lastList = [row];
+    return this.#lastList;
   }
 
   /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */

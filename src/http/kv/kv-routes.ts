@@ -20,7 +20,7 @@ import {
   refuseConflicts,
   separatorOf,
 } from "./kv-params.ts";
-import { listResponse } from "../list-response.ts";
+import { listResponse, wholeResponse, type SharedList } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, plainResponse } from "../respond.ts";
@@ -32,6 +32,11 @@ import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../coordinatio
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
 const entriesJson = list(DirEntry);
 const keysJson = list(byteStr);
+const entryRendering: Pick<SharedList<DirEntry>, "variant" | "write" | "cursorOf"> = {
+  variant: "entries",
+  write: (writer, row) => DirEntry.writeJson(writer, row),
+  cursorOf: ({ Key }) => Key,
+};
 
 function get(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> | HttpResponse {
   const key = decodePath(request.rest);
@@ -59,15 +64,15 @@ function entriesResponse(
   if (first === undefined) return plainResponse(404, "", headers);
   if (!request.query.has("recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-    return jsonResponse(request, entriesJson.json(entries), headers);
+    if (!request.query.has("index")) return jsonResponse(request, entriesJson.json(entries), headers);
+    // A change wakes all watchers of the key together, so they share one rendering.
+    return wholeResponse(request, context, {
+      ...entryRendering,
+      shared: context.renderings.listOf(first),
+      headers,
+    });
   }
-  return listResponse<DirEntry>(request, context, {
-    shared: entries,
-    variant: "entries",
-    headers,
-    write: (writer, row) => DirEntry.writeJson(writer, row),
-    cursorOf: ({ Key }) => Key,
-  });
+  return listResponse(request, context, { ...entryRendering, shared: entries, headers });
 }
 
 const renderKeys = (keys: readonly ByteString[]): string => quoteJsonList(keys) ?? keysJson.json(keys);

@@ -166,8 +166,11 @@ export class WatchRegistry {
       handle[Symbol.dispose]();
       fire();
     };
+    let isActive = true;
     const handle = {
       [Symbol.dispose]: (): void => {
+        if (!isActive) return;
+        isActive = false;
         for (const name of set.topics) remove(this.#topics, name, once);
         for (const name of set.indexes) remove(this.#indexes, name, once);
         for (const key of set.kvKeys) remove(this.#keys, key, once);
