@@ -53,7 +53,7 @@ import {
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
-import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { ownFeatureLevel, parseServer } from "../../wire/gossip/agent-tags.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
@@ -350,8 +350,12 @@ function awaitServers(
 
 /** Returns a server's current RPC address according to gossip, or `undefined`. */
 function addressOf(pool: MemberPool, id: string): string | undefined {
-  const found = serverMembers(pool).find(({ info }) => info.id === id);
-  return found === undefined ? undefined : hostPort(found.info.rpc);
+  // Runs for each Raft request, so it skips the client agents and parses only the matching server.
+  for (const member of pool.servers?.() ?? pool.members()) {
+    const info = member.tags["id"] === id ? parseServer(member) : undefined;
+    if (info !== undefined) return hostPort(info.rpc);
+  }
+  return undefined;
 }
 
 function leave(
