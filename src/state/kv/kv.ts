@@ -169,7 +169,8 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
   if (unchanged) return existing;
   const entry = scope.own<DirEntry>({
     LockIndex: lockIndex,
-    Key: given.Key,
+    // The versions of a key share one string.
+    Key: existing?.Key ?? given.Key,
     Flags: given.Flags,
     Value: ownedValue(given.Value),
     Session: session,

@@ -98,8 +98,9 @@ export class PendingChanges {
   }
 
   list(): RowChange[] {
-    const changes = [...this.keys.values()];
-    for (const change of this.#rows?.values() ?? []) if (change.after !== change.before) changes.push(change);
+    const changes: RowChange[] = [];
+    this.keys.forEach((change) => changes.push(change));
+    this.#rows?.forEach((change) => change.after !== change.before && changes.push(change));
     return changes;
   }
 }
