@@ -202,15 +202,28 @@ export function changeEvents(scope: Scope, resumption: Resumption): readonly Str
   const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
   if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node)))
     return undefined;
-  const result = changesResult(scope, commits, resumption);
+  const touched = withoutUnchangedKeys(topics, commits);
+  const result = changesResult(scope, commits, { ...resumption, topics: touched });
   if (result === undefined) return undefined;
   if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
   const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  cache.current(scope).recordRendered(`${from} ${keyOf(scope, topics)}`, units);
+  cache.current(scope).recordRendered(`${from} ${keyOf(scope, touched)}`, units);
   return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
     ? (result.snapshotEvents ??= events)
     : events;
+}
+
+/** A client may follow hundreds of keys, of which few change at a time. */
+function withoutUnchangedKeys(
+  topics: readonly NamedTopic[],
+  commits: readonly Commit[],
+): readonly NamedTopic[] {
+  if (topics.filter(({ topic }) => topic.kind === "key").length < 2) return topics;
+  const changed = new Set<string>();
+  for (const { changes } of commits)
+    for (const { table, key } of changes) if (table === "kvs") changed.add(key);
+  return topics.filter(({ topic }) => topic.kind !== "key" || changed.has(topic.key));
 }
 
 /** Caches each topic's events too, for subscribers with other topic combinations. */
