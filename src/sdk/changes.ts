@@ -1,7 +1,6 @@
 /** The loop behind every watch: shared queries with backoff and deduplication. */
 import type { RetryPolicy } from "../client/http/retry.ts";
 import { pollMs } from "../client/watch/watch.ts";
-import { nextIndex } from "../lib/async/blocking-queries.ts";
 import { pause } from "../lib/async/pause.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
 import type { FollowOptions, WatchOptions } from "./options.ts";
@@ -13,9 +12,6 @@ interface WatchDeps {
   readonly retry: RetryPolicy;
   readonly queries: SharedQueries;
 }
-
-/** Minimum interval of queries that return the same index. Some routes have an index, but never block. */
-const unchangedIntervalMs = 1_000;
 
 /** Yields the current value, then each changed one. Ends when the signal aborts. Waits only while its consumer does. */
 export async function* watchChanges<T>(
@@ -48,17 +44,16 @@ export async function* watchChanges<T>(
   signal.addEventListener("abort", onAbort);
   try {
     while (!signal.aborted) {
-      const startMs = clock.monotonicMs();
       const result = await next().catch(backOff);
       if (result === undefined || signal.aborted) continue;
       retry.succeeded();
-      const { index, identity } = result;
-      const intervalMs = result.hasBlocked && index === last?.index ? unchangedIntervalMs : 0;
-      last = nextIndex(BigInt(last?.index ?? 0), BigInt(index)) > 0 ? result : undefined;
+      const { index, identity, notBeforeMs } = result;
+      last = result.canBlock ? result : undefined;
       // Blocking queries also return on unrelated changes, or immediately if the route cannot block.
       if (identity !== yielded) yield result.value;
       yielded = identity;
-      const delayMs = Math.max(index === "0" ? pollMs : restMs, startMs + intervalMs - clock.monotonicMs());
+      const earlyMs = notBeforeMs === undefined ? 0 : notBeforeMs - clock.monotonicMs();
+      const delayMs = Math.max(index === "0" ? pollMs : restMs, earlyMs);
       if (delayMs > 0) await pause(clock, delayMs, signal);
     }
   } catch (error) {

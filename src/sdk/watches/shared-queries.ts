@@ -1,6 +1,7 @@
 /** Sends one query for all the watches of a client that await a change of the same result. */
 import type { ReadOptions } from "../../client/http/http-client.ts";
 import { RequestTimeout, requestWaitMsMax } from "../../client/http/request-timeout.ts";
+import { nextIndex } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { SharedStreams, type StreamTopic } from "./shared-streams.ts";
 
@@ -23,8 +24,12 @@ export interface Query<T> {
 export interface Result<T> extends Snapshot<T> {
   /** `SharedStreams.version` before the request. */
   readonly version: number;
-  /** The request was a blocking query. */
-  readonly hasBlocked: boolean;
+  /** False without an index, or if it went backwards. The next read is then a first one. */
+  readonly canBlock: boolean;
+  /** The earliest time of the next query. */
+  readonly notBeforeMs: number | undefined;
+  /** Identifies the query that awaits a change of this result. */
+  readonly nextKey: string;
 }
 
 interface Waiter<T> {
@@ -40,6 +45,8 @@ interface Flight<T> {
 
 /** Timeout of one request, after which the agent counts as unreachable. */
 const timeoutMs = 90_000;
+/** Minimum interval of queries that return the same index. Some routes have an index, but never block. */
+const unchangedIntervalMs = 1_000;
 
 export class SharedQueries {
   readonly #clock: Clock;
@@ -58,7 +65,7 @@ export class SharedQueries {
    * never shared, because a request in flight may predate a write of the caller.
    */
   next<T>(query: Query<T>, last: Result<T> | undefined, waiter: Waiter<T>): () => void {
-    const key = `${last?.index} ${query.key}`;
+    const key = last?.nextKey ?? "";
     const found = this.#flights.get(key) as Flight<T> | undefined;
     // A restored snapshot may have other content at the same index.
     const flight =
@@ -112,9 +119,16 @@ export class SharedQueries {
 
   async #read<T>(query: Query<T>, signal: AbortSignal, index?: string): Promise<Result<T>> {
     const { version } = this.#streams;
+    const startMs = this.#clock.monotonicMs();
     using deadline = new RequestTimeout(this.#clock, signal, timeoutMs);
     const blocking = index === undefined ? {} : { index };
     const snapshot = await query.read({ ...blocking, waitMs: requestWaitMsMax, signal: deadline.signal });
-    return { ...snapshot, version, hasBlocked: index !== undefined };
+    return {
+      ...snapshot,
+      version,
+      canBlock: nextIndex(BigInt(index ?? 0), BigInt(snapshot.index)) > 0,
+      notBeforeMs: snapshot.index === index ? startMs + unchangedIntervalMs : undefined,
+      nextKey: `${snapshot.index} ${query.key}`,
+    };
   }
 }
