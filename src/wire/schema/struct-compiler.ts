@@ -35,7 +35,7 @@ export interface JsonField {
   readonly omitEmpty: boolean;
 }
 
-type Member = Pick<WireField, "key" | "codec">;
+export type Member = Pick<WireField, "key" | "codec">;
 
 const literal = JSON.stringify;
 
@@ -64,7 +64,7 @@ function wireScope(fields: readonly WireField[]): Loose {
 
 const wordBytesMax = 16;
 /** A sparse writer omits these. It writes a zero struct, which a peer may declare as a pointer and dereference. */
-const omissibleZeros: ReadonlySet<unknown> = new Set([null, "", 0, 0n, false]);
+export const omissibleZeros: ReadonlySet<unknown> = new Set([null, "", 0, 0n, false]);
 
 /** Returns the test that a field is not empty. Most are zero, and then need no call. */
 function isFilled(codec: Codec<unknown>, at: number): string {
@@ -136,7 +136,7 @@ function encodeCopy(encode: Codec<Loose>["encode"], value: Loose, isSparse: bool
   return writer.take();
 }
 
-function encodeExactly(writer: MsgpackWriter, { key, codec }: Member, value: Loose): void {
+export function encodeExactly(writer: MsgpackWriter, { key, codec }: Member, value: Loose): void {
   const exact = exactMember(value, key);
   if (exact === undefined) codec.encode(writer, value[key]);
   else writer.bigint(exact);
@@ -193,7 +193,7 @@ export function compileDecoder(
   );
 }
 
-function decodeByName(reader: MsgpackReader, byName: ReadonlyMap<string, Member>, value: Loose): void {
+export function decodeByName(reader: MsgpackReader, byName: ReadonlyMap<string, Member>, value: Loose): void {
   const name = reader.text();
   const field = byName.get(name);
   if (field !== undefined) {

@@ -28,7 +28,9 @@ import {
   type JsonField,
   type Loose,
   type WireField,
+  type Member,
 } from "./struct-compiler.ts";
+import { decodeFields, encodeFields, interpretedCallsMax } from "./struct-interpreter.ts";
 
 const noMembers: JsonObject = {};
 
@@ -133,6 +135,8 @@ export function struct<const D extends Declared>(
   options: StructOptions = {},
 ): StructCodec<StructValue<D>> {
   const derived = once(() => derive(name, fields, options));
+  let encodeCount = 0;
+  let decodeCount = 0;
   const codec: StructCodec<Loose> = {
     name,
     get fieldNames() {
@@ -158,9 +162,15 @@ export function struct<const D extends Declared>(
       value === derived().zero() ||
       derived().entries.every(({ key, spec }) => spec.codec.isEmpty(value[key])),
     json: (value) => jsonText(codec.writeJson, value),
-    // Each replaces itself at its first call, which saves two calls for every nested struct.
-    encode: (writer, value) => (codec.encode = derived().encoder())(writer, value),
-    decode: (reader) => (codec.decode = derived().decoder())(reader),
+    // Each replaces itself once compiled, which saves two calls for every nested struct.
+    encode: (writer, value) =>
+      encodeCount++ < interpretedCallsMax
+        ? encodeFields(writer, derived().wire(), value)
+        : (codec.encode = derived().encoder())(writer, value),
+    decode: (reader) =>
+      decodeCount++ < interpretedCallsMax
+        ? decodeFields(reader, derived().byName(), derived())
+        : (codec.decode = derived().decoder())(reader),
     writeJson: (writer, value) => (codec.writeJson = derived().renderer())(writer, value),
     fromJson: (value, path, origin) => (codec.fromJson = derived().fromJson())(value, path, origin),
   };
@@ -173,6 +183,8 @@ interface Derived {
   readonly zero: () => Loose;
   readonly fieldNames: () => readonly string[];
   readonly copier: () => () => Loose;
+  readonly wire: () => readonly WireField[];
+  readonly byName: () => ReadonlyMap<string, Member>;
   readonly encoder: () => Codec<Loose>["encode"];
   readonly decoder: () => Codec<Loose>["decode"];
   readonly renderer: () => WriteJson<Loose>;
@@ -190,11 +202,12 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
   );
   const fieldNames = once(() => entries.map(({ key }) => key));
   const copier = once(() => compileCopy(zero()));
-  const encoder = once(() => compileEncoder(wireFields(entries), zero()));
-  const decoder = once(() => {
-    const byName = new Map(entries.map(({ key, spec }) => [spec.wire ?? key, { key, codec: spec.codec }]));
-    return compileDecoder(wireFields(entries), byName, { create: copier(), zero: zero() });
-  });
+  const wire = once(() => wireFields(entries));
+  const byName = once(
+    () => new Map(entries.map(({ key, spec }) => [spec.wire ?? key, { key, codec: spec.codec }])),
+  );
+  const encoder = once(() => compileEncoder(wire(), zero()));
+  const decoder = once(() => compileDecoder(wire(), byName(), { create: copier(), zero: zero() }));
   const renderer = once(() => compileRenderer(jsonFields(entries)));
   const fromJson = once(() => {
     const members = entries.map(({ key, spec }) => ({ key, codec: spec.codec }));
@@ -206,7 +219,20 @@ function derive(name: string, fields: Declared, options: StructOptions): Derived
   });
   const shape = once(() => structShape(entries));
   const form = once(() => structForm(name, entries, zero()));
-  return { entries, zero, fieldNames, copier, encoder, decoder, renderer, fromJson, shape, form };
+  return {
+    entries,
+    zero,
+    fieldNames,
+    copier,
+    wire,
+    byName,
+    encoder,
+    decoder,
+    renderer,
+    fromJson,
+    shape,
+    form,
+  };
 }
 
 /** Strips the Go package from a struct name. */
