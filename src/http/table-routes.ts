@@ -44,11 +44,13 @@ export function routesOf<P extends Paths>(
   guard: Guard = (_, handle) => handle,
 ): readonly Route[] {
   const byPattern = new Map<string, Branch[]>();
+  const operations = new Map<string, readonly Entry["operation"][]>();
   const given = handlers as Readonly<Record<string, Readonly<Record<string, Given>>>>;
   for (const entry of entriesOf(area)) {
     const { path, method, operation } = entry;
     const one = { [method]: guard(operation.permissions, handlerOf(entry, given[path]?.[method])) };
     const pattern = patternOf(path);
+    operations.set(pattern, [...(operations.get(pattern) ?? []), operation]);
     const branch = { end: path.includes("{") ? path.slice(path.lastIndexOf("}") + 1) : "", handlers: one };
     const known = byPattern.get(pattern) ?? [];
     byPattern.set(pattern, known);
@@ -59,14 +61,11 @@ export function routesOf<P extends Paths>(
   }
   return [...byPattern].map(([pattern, branches]) => ({
     ...routeOf(pattern, branches),
-    ...traitsOf(area, pattern),
+    ...traitsOf(operations.get(pattern) ?? []),
   }));
 }
 
-function traitsOf(area: Area, pattern: string): Pick<Route, "tenancy" | "isRetainable"> {
-  const operations = entriesOf(area)
-    .filter(({ path }) => patternOf(path) === pattern)
-    .map(({ operation }) => operation);
+function traitsOf(operations: readonly Entry["operation"][]): Pick<Route, "tenancy" | "isRetainable"> {
   const { tenancy } = must(operations[0], "a route has an operation");
   assert(
     operations.every((one) => one.tenancy === tenancy),

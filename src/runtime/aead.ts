@@ -12,7 +12,7 @@ export const systemAead: Aead = {
     cipher.setAAD(aad);
     const head = cipher.update(data);
     const rest = cipher.final();
-    return Uint8Array.from(Buffer.concat([head, rest, cipher.getAuthTag()]));
+    return new Uint8Array(Buffer.concat([head, rest, cipher.getAuthTag()]));
   },
   open: ({ key, nonce, data, aad }) => {
     if (data.length < tagBytes) return undefined;
@@ -22,7 +22,7 @@ export const systemAead: Aead = {
     const head = decipher.update(data.subarray(0, data.length - tagBytes));
     try {
       const rest = decipher.final();
-      return rest.length === 0 ? Uint8Array.from(head) : Uint8Array.from(Buffer.concat([head, rest]));
+      return rest.length === 0 ? new Uint8Array(head) : new Uint8Array(Buffer.concat([head, rest]));
     } catch {
       return undefined; // `final` fails only on an authentication tag mismatch.
     }
@@ -30,7 +30,7 @@ export const systemAead: Aead = {
 };
 
 /** Cryptographically secure nonces. Nonce reuse breaks GCM. */
-export const systemNonces: Pick<Rng, "bytes"> = { bytes: (count) => Uint8Array.from(randomBytes(count)) };
+export const systemNonces: Pick<Rng, "bytes"> = { bytes: (count) => new Uint8Array(randomBytes(count)) };
 
 function cipherOf(key: Uint8Array): CipherGCMTypes {
   switch (key.length) {
