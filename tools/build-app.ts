@@ -108,8 +108,7 @@ async function buildChunks(
     splitting: true,
     minify,
     sourcemap: "linked",
-    external: ["lmdb"],
-    plugins: [ui, readerPlugin, await threadPlugin()],
+    plugins: [ui, installedLmdbPlugin(), readerPlugin, await threadPlugin()],
     naming: { entry: "[name].js" },
   });
 }
