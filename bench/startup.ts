@@ -42,7 +42,13 @@ const peer: Row | undefined =
   values.peer === undefined
     ? undefined
     : { name: "peer, server", program: values.peer, extra: [], samples: [] };
-const rows = peer === undefined ? ours : [...ours, peer];
+const floor: Row = {
+  name: "floor",
+  program: `${process.execPath} ${join(root, "bench/floor/idle-agent.ts")}`,
+  extra: [],
+  samples: [],
+};
+const rows = peer === undefined ? [...ours, floor] : [...ours, peer, floor];
 
 function median({ samples }: Row, key: keyof Startup): number {
   return samples.map((sample) => sample[key]).toSorted((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;
