@@ -49,6 +49,14 @@ const workerCount = availableParallelism() + 2;
 const runtimeSettings = { BUN_JSC_useFTLJIT: "0", BUN_JSC_thresholdForOptimizeAfterWarmUp: "10000" };
 /** Processes of end-to-end tests are even shorter-lived, so the baseline JIT is delayed too. */
 const shortLifeSettings = { BUN_JSC_thresholdForJITAfterWarmUp: "5000" };
+/** Collects garbage only when a heap of 64 MiB is full, not on timers. Saves a quarter of a short run's CPU time. */
+const rareCollectionSettings = {
+  BUN_GC_TIMER_DISABLE: "1",
+  BUN_JSC_collectionTimerMaxPercentCPU: "0.0001",
+  BUN_JSC_largeHeapSize: String(64 * 1024 * 1024),
+};
+/** These assert an agent's peak memory, so they keep the collector's defaults. */
+const memoryTests = /\/(?:request-bounds|unread-connections)\.test\.ts$/u;
 const idleCheckMs = 500;
 const idleShareMin = 0.25;
 
@@ -100,7 +108,13 @@ async function runAll(
   const run = async (group: TestGroup): Promise<void> => {
     const program = startsProcess(group) ? await built : undefined;
     const isEndToEnd = program !== undefined && group.name.startsWith("test/");
-    const env = { ...runtimeSettings, ...(isEndToEnd && shortLifeSettings), ...program };
+    const collectsRarely = isEndToEnd && !group.paths.some((path) => memoryTests.test(path));
+    const env = {
+      ...runtimeSettings,
+      ...(isEndToEnd && shortLifeSettings),
+      ...(collectsRarely && rareCollectionSettings),
+      ...program,
+    };
     running += 1;
     const outcome = await runTestGroup({ root, group, folder, env });
     running -= 1;
