@@ -4,8 +4,8 @@
  *     bun bench/production/main.ts [--peer PROGRAM] [--program PROGRAM] [--services N] [--only PATTERN]
  *                                  [--seconds N] [--rounds N] [--floor]
  *
- * The clusters take turns, and a row gives the median round. `--floor` adds `floor/relay.ts`, and the last ratio is then
- * our share of it. Needs `wrk` and `dnsperf`.
+ * The clusters take turns, and a row gives the median round. `--floor` adds `floor/relay.ts`, and the last ratio is
+ * then our share of it. Needs `wrk` and `dnsperf`.
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
