@@ -23,8 +23,13 @@ describe("an idle process releases memory", () => {
   test.each([
     {
       name: "after ten quiet seconds garbage, after thirty all it can, then pages, and then it is left alone",
-      cpuMs: [quiet, quiet, quiet, quiet, quiet, quiet, quiet, quiet, quiet],
-      due: ["-", "collect", "-", "-", "-", "shrink", "-", "release", "-"],
+      cpuMs: [busy, busy, quiet, quiet, quiet, quiet, quiet, quiet, quiet, quiet, quiet],
+      due: ["-", "-", "-", "collect", "-", "-", "-", "shrink", "-", "release", "-"],
+    },
+    {
+      name: "its startup code after ten seconds, and only once",
+      cpuMs: [busy, quiet, quiet, quiet, quiet, quiet, quiet, quiet],
+      due: ["-", "shrink", "-", "-", "-", "-", "-", "release"],
     },
     {
       name: "never while it is busy",
@@ -34,12 +39,12 @@ describe("an idle process releases memory", () => {
     {
       name: "again after the next busy time",
       cpuMs: [quiet, quiet, quiet, busy, quiet, quiet, quiet],
-      due: ["-", "collect", "-", "-", "-", "collect", "-"],
+      due: ["-", "shrink", "-", "-", "-", "collect", "-"],
     },
     {
       name: "not again for the work that giving back was",
       cpuMs: [quiet, quiet, busy, quiet, quiet, quiet, quiet],
-      due: ["-", "collect", "-", "-", "-", "shrink", "-"],
+      due: ["-", "shrink", "-", "-", "-", "-", "-"],
     },
   ])("$name", ({ cpuMs, due }) => {
     expect(samples(cpuMs)).toEqual(due);

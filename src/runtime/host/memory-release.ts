@@ -9,6 +9,8 @@
  *                                    fast for a second (measured: 20 µs per KV GET instead of 11)
  *          ──▶ idle 40 s: release    pages of the runtime's executable, see `program-pages.ts`
  *
+ * An agent that has been idle since its start shrinks instead of collecting: it will not run its startup code again.
+ *
  * A large heap is not shrunk: that pauses for about 1.5 ms per MiB, and leader leases are short.
  */
 import { unreachable } from "../../lib/assert.ts";
@@ -25,8 +27,8 @@ export interface Usage {
   readonly heapBytes: number;
 }
 
-/** An idle agent uses about 0.5 % of a core, a server of a small cluster 2 %. */
-const quietShareMax = 0.05;
+/** An idle agent uses about 0.5 % of a core, and a leader over 5 % while it recompiles after a shrink. */
+const quietShareMax = 0.1;
 const collectAfterMs = 10_000;
 const shrinkAfterMs = 30_000;
 const releaseAfterMs = 40_000;
@@ -42,7 +44,9 @@ export class MemoryReleaseSchedule {
   #done: readonly MemoryReleaseStep[] = [];
   /** Value of `#quietMs` at the last page release. */
   #releasedMs = 0;
-  #isAfterStep = false;
+  /** The rest of the startup counts as a step. */
+  #isAfterStep = true;
+  #hasBeenBusy = false;
 
   constructor(nowMs: number, { cpuMs }: Usage) {
     this.#last = { nowMs, cpuMs };
@@ -56,6 +60,7 @@ export class MemoryReleaseSchedule {
     const isBurst = isBusy && !this.#isAfterStep;
     this.#last = { nowMs, cpuMs };
     this.#isAfterStep = false;
+    this.#hasBeenBusy ||= isBurst;
     if (isBurst) this.#done = [];
     this.#quietMs = isBurst ? 0 : this.#quietMs + sinceMs;
     const step = this.#due(heapBytes);
@@ -67,8 +72,9 @@ export class MemoryReleaseSchedule {
   }
 
   #due(heapBytes: number): MemoryReleaseStep | undefined {
-    if (this.#quietMs >= collectAfterMs && !this.#done.includes("collect")) return "collect";
     const isSmall = heapBytes <= shrunkHeapBytesMax;
+    if (this.#quietMs >= collectAfterMs && this.#done.length === 0)
+      return isSmall && !this.#hasBeenBusy ? "shrink" : "collect";
     if (this.#quietMs >= shrinkAfterMs && isSmall && !this.#done.includes("shrink")) return "shrink";
     if (this.#quietMs < releaseAfterMs) return undefined;
     const isDue = !this.#done.includes("release") || this.#quietMs >= this.#releasedMs + releaseAgainMs;
