@@ -1,10 +1,16 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { monotonicMs, type Clock } from "../lib/clock.ts";
-import { NoLeaderError, type Consensus, type ConsensusStatus } from "../ports/consensus.ts";
+import {
+  LeadershipLostError,
+  NoLeaderError,
+  type Consensus,
+  type ConsensusStatus,
+} from "../ports/consensus.ts";
+import { rejection } from "../lib/testing/rejection.ts";
 import { ensureNode } from "../state/catalog/nodes.ts";
 import { StateStore } from "../state/store/store.ts";
-import { catalogNodes, catalogNodeServices, statusLeader } from "../wire/rpc/methods.ts";
-import { Node } from "../wire/structs/catalog.ts";
+import { catalogNodes, catalogNodeServices, catalogRegister, statusLeader } from "../wire/rpc/methods.ts";
+import { Node, RegisterRequest } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
 import { catalogEndpoints } from "./endpoints/catalog.ts";
 import type { RootContext } from "./context.ts";
@@ -65,6 +71,20 @@ test("a leader that is not ready in time fails requests with no leader", async (
   expect(await server.call(catalogNodes, request).catch((error: unknown) => error)).toBeInstanceOf(
     NoLeaderError,
   );
+});
+
+test("a loss of leadership retries a consistent read, but not a write, which may have committed", async () => {
+  const store = new StateStore();
+  const consensus = new InstantConsensus(stateMachine(store));
+  const server = serverOn(consensus, store, false);
+  await server.call(catalogNodes, request);
+  const lose = (): Promise<never> => Promise.reject(new LeadershipLostError());
+  const checks = spyOn(consensus, "verifyLeader").mockImplementationOnce(lose);
+  await server.call(catalogNodes, { ...request, RequireConsistent: true });
+  expect(checks).toHaveBeenCalledTimes(2);
+  spyOn(consensus, "propose").mockImplementationOnce(lose);
+  const write = server.call(catalogRegister, RegisterRequest.make({ Node: "a", Address: "127.0.0.1" }));
+  expect(await rejection(write)).toThrow(LeadershipLostError);
 });
 
 /** A follower with a recent leader contact, or none yet. */

@@ -247,9 +247,10 @@ export class Server implements RpcService {
       try {
         return await this.#handle(endpoint, call, caller);
       } catch (error) {
-        // The request had no effect, so it can be retried at the next leader.
+        // A request that had no effect, or is idempotent, can be retried at the next leader.
         const isEarly = error instanceof NotLeaderError || error instanceof NoLeaderError;
-        if (!isEarly && !isTransferring(error)) throw error;
+        const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
+        if (!isEarly && !isRepeatable && !isTransferring(error)) throw error;
         this.#isReady &&= this.#context.consensus.status().role === "leader";
       }
     }
