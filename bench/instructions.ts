@@ -3,8 +3,8 @@
  *
  *     bun bench/instructions.ts [--program PROGRAM] [--only PATTERN]
  *
- * Other load on the host does not move the counts. They exclude the kernel. Needs `valgrind` and an executable from
- * `npm run build`, and takes about five minutes.
+ * The JIT is off, so the counts compare builds and do not predict a rate. They exclude the kernel. Needs `valgrind` and
+ * an executable from `npm run build`.
  */
 import { execFile, spawn } from "node:child_process";
 import { randomInt, randomUUID } from "node:crypto";
@@ -16,7 +16,7 @@ import { until } from "./cluster-kit.ts";
 import { forEachConcurrently, HttpClient } from "./support/http-client.ts";
 import { printHead, printRow } from "./support/table.ts";
 
-const warmUpCount = 960;
+const warmUpCount = 128;
 const measuredCount = 320;
 const instanceCount = 10;
 
@@ -37,8 +37,8 @@ function startAgent(host: number, flags: readonly string[]): number {
   const settings = `node_name = "n${host}", bind_addr = "${network}.${host}", client_addr = "${network}.${host}"
     data_dir = "n${host}", retry_interval = "1s", http_config { threads = 0 }, gossip_lan { probe_interval = "10m" }
     acl { enabled = true, default_policy = "deny", tokens { agent = "${root}", initial_management = "${root}" } }`;
-  // Under valgrind, reaching the top JIT tier would take an hour.
-  const env = { ...process.env, BUN_JSC_useFTLJIT: "0" };
+  // The interpreter's counts do not depend on how far the compiler threads have come.
+  const env = { ...process.env, BUN_JSC_useBaselineJIT: "0", BUN_JSC_useDFGJIT: "0" };
   const args = [...callgrind, program, "agent", `-hcl=${settings}`, ...flags];
   const agent = spawn("valgrind", args, { cwd: folder, env, stdio: "ignore" });
   stack.defer(() => void agent.kill("SIGKILL"));

@@ -23,7 +23,7 @@ interface NamespaceUsage {
 
 /**
  * Resolved tokens by secret. The one that was stored longest ago is evicted first. A lack of bytes evicts from the
- * namespace that uses most, so that a tenant's long rules displace its own tokens.
+ * namespace that uses most, so that a tenant's long rules gain it no more than an equal share.
  */
 export class TokenCache<T extends Resolved> implements Iterable<[string, T]> {
   readonly #entries = new Map<string, T>();
