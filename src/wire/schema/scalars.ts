@@ -28,7 +28,11 @@ export const str: Codec<string> = {
   },
 };
 
-/** A service name whose namespace is in another field. */
+/**
+ * A service name whose namespace is in another field.
+ *
+ * @alias
+ */
 export const bareName: Codec<LocalName> = str;
 
 /** Go `string` that need not be UTF-8: KV keys. JSON shows it as text. */
