@@ -157,6 +157,15 @@ describeInBrowser("service pages", () => {
     );
     await page.evaluate(`scrollTo({ top: 5000 })`);
     const middle = await rowsWhenInPlace(page);
+    // A pending scroll event can arrive before the resize event, and already see the new layout.
+    await page.evaluate(`(() => {
+      const { style } = document.querySelector(".table-body");
+      style.setProperty("--row", "60px");
+      style.translate = "0 -100px";
+      dispatchEvent(new Event("scroll"));
+      style.removeProperty("--row");
+      style.removeProperty("translate");
+    })()`);
     await page.setViewportSize({ width: 400, height: 700 });
     await page.locator(".table-row", { has: page.getByText(middle, { exact: true }) }).waitFor();
     expect(await rowsWhenInPlace(page)).toBe(middle);

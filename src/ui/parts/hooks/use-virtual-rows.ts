@@ -74,7 +74,10 @@ export function useVirtualRows(
   const firstSeen = useRef(0);
   useLayoutEffect(() => {
     const onScroll = (): void => {
-      const now = seenRows(cached.current ?? heights, viewOf(list.current, isBox));
+      const known = cached.current ?? heights;
+      // During a rotation, a scroll event can precede the resize event. The heights then do not match the layout.
+      if (rowPxOf(list.current) !== known.rowPx) return;
+      const now = seenRows(known, viewOf(list.current, isBox));
       firstSeen.current = now.first;
       const isShortAbove = now.first - spareLeastCount < drawn.current.first && drawn.current.first > 0;
       const isShortBelow = now.last + spareLeastCount > drawn.current.last && drawn.current.last < count - 1;
@@ -99,6 +102,7 @@ export function useVirtualRows(
       return redraw(undefined);
     }
     if (measureRows(list.current, heights)) redraw(undefined);
+    firstSeen.current = anchorOffset.current || seen.first;
     if (anchorOffset.current === 0) return;
     const byPx = heights.startOf(anchorOffset.current) - viewOf(list.current, isBox).topPx;
     anchorOffset.current = 0;
