@@ -195,8 +195,10 @@ async function load(page: Page, url: string): Promise<WatchedPage> {
 }
 
 const interrupted = "net::ERR_NETWORK_CHANGED";
+/** The error page of an aborted load may appear so late that it interrupts the next attempt. */
+const lateErrorPage = 'interrupted by another navigation to "chrome-error:';
 
-/** Loads a page, retrying when Chromium aborts because another test changed the network interfaces. */
+/** Loads a page, retrying when Chromium aborts because an address of the host changed. */
 async function loadWithRetry(page: Page, url: string): Promise<void> {
   let isComplete = false;
   const record = (request: Request): void => {
@@ -206,7 +208,7 @@ async function loadWithRetry(page: Page, url: string): Promise<void> {
   while (!isComplete) {
     isComplete = true;
     await page.goto(url).catch((error: unknown) => {
-      if (!String(error).includes(interrupted)) throw error;
+      if (![interrupted, lateErrorPage].some((text) => String(error).includes(text))) throw error;
       isComplete = false;
     });
   }

@@ -90,13 +90,13 @@ export function namespaceNetwork(hostCount: number): TestNetwork {
   const cuts: (readonly [number, string])[] = [];
   try {
     run("ip", "link", "add", bridge, "type", "bridge");
-    run("ip", "link", "set", bridge, "addrgenmode", "none", "up");
+    raiseWithoutAddress(bridge);
     address = claimSubnet(bridge);
     for (const host of hosts) {
       const outside = `${tag}h${host}`.slice(0, 15);
       run("ip", "netns", "add", name(host));
       run("ip", "link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", name(host));
-      run("ip", "link", "set", outside, "addrgenmode", "none", "master", bridge, "up");
+      raiseWithoutAddress(outside, "master", bridge);
       const inside = ["-n", name(host)];
       run("ip", ...inside, "link", "set", "lo", "up");
       run("ip", ...inside, "addr", "add", `${address(host)}/28`, "dev", "eth0");
@@ -129,6 +129,12 @@ export function namespaceNetwork(hostCount: number): TestNetwork {
     },
     [Symbol.dispose]: undo,
   };
+}
+
+/** Takes two commands, because the kernel raises a link, and adds its IPv6 address, before it reads `addrgenmode`. */
+function raiseWithoutAddress(link: string, ...settings: readonly string[]): void {
+  run("ip", "link", "set", link, "addrgenmode", "none");
+  run("ip", "link", "set", link, ...settings, "up");
 }
 
 function run(program: string, ...argv: readonly string[]): void {
