@@ -2,7 +2,8 @@
  * Recognizes errors by their text, which is all that Consul's RPC and HTTP API carry. No other file may do that.
  *
  * Each function takes a thrown value or a message. Quoted text is ignored, since it comes from a user: a key named
- * "Permission denied" does not make its error a denial.
+ * "Permission denied" does not make its error a denial. Consul's single quotes have no escapes, so an apostrophe in a
+ * name ends them, and the rest of that name can still match.
  */
 import { makingCallPrefix, type ErrorCode } from "./code.ts";
 import * as codes from "./codes.ts";
