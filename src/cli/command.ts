@@ -140,16 +140,16 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
   };
 }
 
-/** Awaits `work`. A `ProconsulError` fails the command with `explain(message)`. */
+/** Awaits `work`. A `ProconsulError` fails the command with `explain(message, error)`. */
 export async function orFail<Value>(
   work: Promise<Value>,
-  explain: (reason: string) => string,
+  explain: (reason: string, error: ProconsulError) => string,
 ): Promise<Value> {
   try {
     return await work;
   } catch (error) {
     if (error instanceof ProconsulError && !(error instanceof CommandFailure)) {
-      throw new CommandFailure(explain(error.message));
+      throw new CommandFailure(explain(error.message, error));
     }
     throw error;
   }

@@ -1,6 +1,7 @@
 /** Explains the state of the quorum, and answers whether a server may stop. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode, isDenial } from "../../../domain/errors/match.ts";
+import { StatusError } from "../../../client/http/errors.ts";
 import { diagnoseQuorum, mayStop, type Diagnosis } from "../../../client/operator/diagnose.ts";
 import { renderGoDuration } from "../../../lib/go/duration.ts";
 import { boolFlag, durationFlag } from "../../../lib/go/flag-table.ts";
@@ -12,11 +13,11 @@ import { withProgress } from "../../output/progress.ts";
 /** Exit code 1 means that the command itself failed. */
 const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
 
-function explainFailure(reason: string): string {
+function explainFailure(reason: string, error: Error): string {
   const isToken = isDenial(reason) || hasCode(reason, codes.noLeader, codes.noServers);
   const hint = isToken
     ? "\nThe token needs agent permissions on this node. Without a leader, use the agent's acl.tokens.agent_recovery."
-    : reason.includes("404")
+    : error instanceof StatusError && error.status === 404
       ? "\nThis command needs a current Proconsul agent, which may be a client."
       : "";
   return `Error querying the agent: ${reason}${hint}`;
