@@ -257,7 +257,7 @@ export class Kv<T> {
   async *#watch<V>(source: Source<V>, options: WatchOptions): AsyncGenerator<V, void, void> {
     const exchange = this.#exchange;
     const read = async (blocking: ReadOptions) => {
-      const reading = { ...blocking, ...exchange.consistency(options) };
+      const reading = { ...exchange.consistency(options), ...blocking };
       const { found, index } = await source.read(exchange.client(options), reading);
       const identity = JSON.stringify(found.map(({ Key, Value }) => [Key, toBase64(Value)]));
       return { value: found, index, identity };

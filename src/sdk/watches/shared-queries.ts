@@ -32,6 +32,11 @@ export interface Result<T> extends Snapshot<T> {
   readonly nextKey: string;
 }
 
+interface ReadMode {
+  readonly index?: string;
+  readonly consistent?: true;
+}
+
 interface Waiter<T> {
   resolve(result: Result<T>): void;
   reject(error: unknown): void;
@@ -104,25 +109,33 @@ export class SharedQueries {
 
   async #awaitChange<T>(query: Query<T>, last: Result<T>, signal: AbortSignal): Promise<Result<T>> {
     const topic = query.topic?.();
-    if (topic === undefined) return this.#read(query, signal, last.index);
+    if (topic === undefined) return this.#read(query, signal, { index: last.index });
     // For a single query, a stream would save no connection and cost a round trip.
     using subscription = this.#streamableCount > 0 ? this.#streams.subscribe(topic) : undefined;
     this.#streamableCount += 1;
     try {
-      await subscription?.changedSince(last.version, signal);
+      if (subscription === undefined) return await this.#read(query, signal, { index: last.index });
+      const changedIndex = await subscription.changedSince(last.version, signal);
       signal.throwIfAborted();
-      return await this.#read(query, signal, subscription === undefined ? last.index : undefined);
+      return await this.#readAtLeast(query, signal, Math.max(changedIndex, Number(last.index)));
     } finally {
       this.#streamableCount -= 1;
     }
   }
 
-  async #read<T>(query: Query<T>, signal: AbortSignal, index?: string): Promise<Result<T>> {
+  /** A deposed leader may respond without the announced change, and the stream does not announce it again. */
+  async #readAtLeast<T>(query: Query<T>, signal: AbortSignal, index: number): Promise<Result<T>> {
+    const result = index === Infinity ? undefined : await this.#read(query, signal);
+    if (result !== undefined && Number(result.index) >= index) return result;
+    return this.#read(query, signal, { consistent: true });
+  }
+
+  async #read<T>(query: Query<T>, signal: AbortSignal, mode: ReadMode = {}): Promise<Result<T>> {
+    const { index } = mode;
     const { version } = this.#streams;
     const startMs = this.#clock.monotonicMs();
     using deadline = new RequestTimeout(this.#clock, signal, timeoutMs);
-    const blocking = index === undefined ? {} : { index };
-    const snapshot = await query.read({ ...blocking, waitMs: requestWaitMsMax, signal: deadline.signal });
+    const snapshot = await query.read({ ...mode, waitMs: requestWaitMsMax, signal: deadline.signal });
     return {
       ...snapshot,
       version,

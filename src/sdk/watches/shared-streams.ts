@@ -2,7 +2,7 @@
  * Lets the watches of a client wait on one change stream, or on a few if their topics exceed its limits.
  *
  * The stream only tells a watch when to read. So values, errors and consistency are those of the watch's own request,
- * and nothing is buffered for a slow consumer. Both go to the leader, so a read includes the change that caused it.
+ * and nothing is buffered for a slow consumer.
  */
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { requestWaitMsMax } from "../../client/http/request-timeout.ts";
@@ -21,8 +21,11 @@ export interface StreamTopic {
 }
 
 interface Subscription extends Disposable {
-  /** Resolves when a read that began at `version` may be outdated, or after the wait of a blocking query. */
-  changedSince(version: number, signal: AbortSignal): Promise<void>;
+  /**
+   * Resolves when a read that began at `version` may be outdated, or after the wait of a blocking query. Returns the
+   * index that the next read must reach: 0 for any, and `Infinity` if the stream may have skipped changes.
+   */
+  changedSince(version: number, signal: AbortSignal): Promise<number>;
 }
 
 interface TopicState {
@@ -30,6 +33,8 @@ interface TopicState {
   readonly wakes: Set<() => void>;
   /** The version of the last change, or of the start of the subscription; 0 before that. */
   version: number;
+  /** The result of `changedSince` for this version. */
+  index: number;
   subscriberCount: number;
 }
 
@@ -78,7 +83,7 @@ export class SharedStreams {
     const state = getOrCreate(stream.topics, topic.name, () => {
       stream.hasNewTopics = true;
       this.#scheduleUpdate(stream);
-      return { queryLength, wakes: new Set<() => void>(), version: 0, subscriberCount: 0 };
+      return { queryLength, wakes: new Set<() => void>(), version: 0, index: 0, subscriberCount: 0 };
     });
     const onChange = (wake: () => void): Disposable => {
       state.wakes.add(wake);
@@ -89,6 +94,7 @@ export class SharedStreams {
       changedSince: async (version, signal) => {
         if (state.version <= version)
           await pauseOrChange(onChange, { clock, delayMs: requestWaitMsMax, signal });
+        return state.version > version ? state.index : 0;
       },
       [Symbol.dispose]: () => {
         state.subscriberCount -= 1;
@@ -138,12 +144,15 @@ export class SharedStreams {
           beginning[Symbol.dispose]();
           stream.update = undefined;
           this.#scheduleUpdate(stream);
-          this.#announce([...topics.values()].filter(({ version }) => version === 0));
+          const added = [...topics.values()].filter(({ version }) => version === 0);
+          this.#announce(added, Infinity);
         }
         stream.after = event.id || stream.after;
-        const changed = event.kind === "change" ? topics.get(event.change.topic) : undefined;
-        if (changed !== undefined) this.#announce([changed]);
-        else if (event.kind === "change" || event.isReset) this.#announce(topics.values());
+        if (event.kind === "change") {
+          const changed = topics.get(event.change.topic);
+          if (changed === undefined) this.#announce(topics.values(), Infinity);
+          else this.#announce([changed], event.change.index);
+        } else if (event.isReset) this.#announce(topics.values(), Infinity);
       }
     };
     // Each watch reads after a failure, and so learns whether the error concerns it.
@@ -163,13 +172,14 @@ export class SharedStreams {
     this.#streams.delete(stream);
     stream.update?.[Symbol.dispose]();
     stream.connection?.abort();
-    this.#announce(stream.topics.values());
+    this.#announce(stream.topics.values(), 0);
   }
 
-  #announce(topics: Iterable<TopicState>): void {
+  #announce(topics: Iterable<TopicState>, index: number): void {
     this.#version += 1;
     for (const topic of topics) {
       topic.version = this.#version;
+      topic.index = index;
       for (const wake of topic.wakes) wake();
     }
   }

@@ -101,6 +101,37 @@ test.each(["watch", "watchPrefix"] as const)("a %s that loses its permission end
   expect(await changes).toEqual(keys);
 });
 
+test.each(["before", "after"])("a deposed leader hides no write made %s the stream began", async (when) => {
+  const [key, other] = [`deposed/${when}`, "deposed/other"];
+  let outdated: { body: string; headers: Record<string, string> } | undefined;
+  let readCount = 0;
+  const consul = new Consul({
+    address: agent.address,
+    token,
+    fetch: async (url: string, init: RequestInit) => {
+      if (!url.includes(`/v1/kv/${key}`)) return fetch(url, init);
+      const isUnverified = !/index=|consistent/u.test(url);
+      const reply = await fetch(url, init);
+      const current = { body: await reply.text(), headers: Object.fromEntries(reply.headers) };
+      outdated ??= current;
+      readCount += 1;
+      const { body, headers } = isUnverified ? outdated : current;
+      return new Response(body, { headers });
+    },
+  });
+  const stop = new AbortController();
+  const open = (name: string) => consul.kv.watch(name, { signal: stop.signal });
+  await agent.consul.kv.put(key, "old");
+  const watches = [open(other), open(key)];
+  await nextOf(watches);
+  if (when === "before") await agent.consul.kv.put(key, "new");
+  const [, change] = watches.map((watch) => watch.next());
+  await until("the read at the start of the stream", () => readCount > 1);
+  await agent.consul.kv.put(key, "new");
+  expect((await change)?.value).toBe("new");
+  stop.abort();
+});
+
 test("topics fill streams up to their limits, and a change announces only its own", async () => {
   const { settings, sent } = observe();
   const clock = new ManualClock();
