@@ -36,6 +36,8 @@ interface TopicState {
   /** The result of `changedSince` for this version. */
   index: number;
   subscriberCount: number;
+  /** The time at which the last subscription ended. */
+  releasedAtMs: number;
 }
 
 interface Stream extends Omit<StreamTopic, "name"> {
@@ -51,6 +53,8 @@ interface Stream extends Omit<StreamTopic, "name"> {
 const queryLengthMax = 7_000;
 /** Time in which added and removed topics are collected for one reconnection. */
 const updateMs = 25;
+/** Minimum time for which a topic awaits a busy consumer. A reconnection may make all watches of the stream read. */
+const lingerMs = 10_000;
 /** Bounds the delay behind a proxy that buffers the stream. */
 const beginMs = 2_000;
 /** Time for which watches use blocking queries if streams do not work, as with Consul. */
@@ -83,7 +87,8 @@ export class SharedStreams {
     const state = getOrCreate(stream.topics, topic.name, () => {
       stream.hasNewTopics = true;
       this.#scheduleUpdate(stream);
-      return { queryLength, wakes: new Set<() => void>(), version: 0, index: 0, subscriberCount: 0 };
+      const wakes = new Set<() => void>();
+      return { queryLength, wakes, version: 0, index: 0, subscriberCount: 0, releasedAtMs: 0 };
     });
     const onChange = (wake: () => void): Disposable => {
       state.wakes.add(wake);
@@ -98,6 +103,7 @@ export class SharedStreams {
       },
       [Symbol.dispose]: () => {
         state.subscriberCount -= 1;
+        state.releasedAtMs = clock.monotonicMs();
         this.#scheduleUpdate(stream);
       },
     };
@@ -122,9 +128,12 @@ export class SharedStreams {
     const { topics } = stream;
     const { size } = topics;
     stream.update = undefined;
-    for (const [name, { subscriberCount }] of topics) if (subscriberCount === 0) topics.delete(name);
-    if (topics.size === 0) this.#close(stream);
-    else if (stream.hasNewTopics || topics.size < size) void this.#connect(stream);
+    if ([...topics.values()].every(({ subscriberCount }) => subscriberCount === 0))
+      return this.#close(stream);
+    const expiredMs = this.#clock.monotonicMs() - lingerMs;
+    for (const [name, { subscriberCount, releasedAtMs }] of topics)
+      if (subscriberCount === 0 && releasedAtMs <= expiredMs) topics.delete(name);
+    if (stream.hasNewTopics || topics.size < size) void this.#connect(stream);
   }
 
   async #connect(stream: Stream): Promise<void> {

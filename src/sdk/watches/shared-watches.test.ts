@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { program } from "../../../test/support/program.ts";
+import { must } from "../../lib/assert.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { until } from "../../runtime/testing/until.ts";
@@ -150,5 +151,40 @@ test("topics fill streams up to their limits, and a change announces only its ow
   expect([new Set(woken), sent("/v1/stream").length]).toEqual([new Set([20, 299]), 2]);
   for (const one of all) one[Symbol.dispose]();
   await clock.pass(100);
+  expect(sent("/v1/stream").map((one) => one.signal?.aborted)).toEqual([true, true]);
+});
+
+test("a slow consumer neither reconnects the stream nor wakes the other watches", async () => {
+  // Without a history, a stream that resumes over a replaced value is reset.
+  await agent.consul.put("/v1/kv-history/limits", { body: { Rules: [{ Prefix: "slow/", MaxVersions: 0 }] } });
+  const { settings, sent } = observe();
+  const clock = new ManualClock();
+  const streams = new SharedStreams(clock);
+  const client = new Exchange(settings).client({});
+  const { signal } = new AbortController();
+  const subscribe = (key: string) => must(streams.subscribe({ name: `key:${key}`, caller: "", client }), key);
+  const [idle, first] = [subscribe("slow/idle"), subscribe("slow/hot")];
+  await clock.pass(100);
+  await idle.changedSince(0, signal);
+  const { version } = streams;
+  let isWoken = false;
+  void idle.changedSince(version, signal).then(() => (isWoken = true));
+  first[Symbol.dispose]();
+  await clock.pass(100);
+  for (const value of "ab") await agent.consul.kv.put("slow/hot", value);
+  const second = subscribe("slow/hot");
+  await clock.pass(100);
+  await second.changedSince(version, signal);
+  await clock.pass(100);
+  expect([isWoken, sent("/v1/stream").length]).toEqual([false, 1]);
+
+  second[Symbol.dispose]();
+  await clock.pass(11_000);
+  subscribe("slow/idle")[Symbol.dispose]();
+  await clock.pass(100);
+  await until("a stream without the unused topic", () => sent("/v1/stream").length === 2);
+  expect(sent("hot")).toHaveLength(1);
+  idle[Symbol.dispose]();
+  await clock.pass(2100);
   expect(sent("/v1/stream").map((one) => one.signal?.aborted)).toEqual([true, true]);
 });
