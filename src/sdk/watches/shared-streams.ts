@@ -65,9 +65,9 @@ const stableMs = 5_000;
 export class SharedStreams {
   readonly #clock: Clock;
   readonly #streams = new Set<Stream>();
+  /** The last failure of each caller, since a revoked token says nothing about the streams of another. */
+  readonly #failures = new Map<string, { readonly atMs: number; readonly isSuspended: boolean }>();
   #version = 0;
-  #failedAtMs = -Infinity;
-  #suspendedUntilMs = -Infinity;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -113,7 +113,9 @@ export class SharedStreams {
     const own = [...this.#streams].filter((stream) => stream.caller === caller);
     const subscribed = own.find(({ topics }) => topics.has(name));
     if (subscribed !== undefined) return subscribed;
-    if (queryLength > queryLengthMax || this.#clock.monotonicMs() < this.#suspendedUntilMs) return undefined;
+    const failure = this.#failures.get(caller);
+    const isSuspended = failure?.isSuspended && this.#clock.monotonicMs() - failure.atMs < suspensionMs;
+    if (queryLength > queryLengthMax || isSuspended === true) return undefined;
     const roomy = own.find((one) => hasRoom(one, name, queryLength));
     const stream = roomy ?? { caller, client, topics: new Map(), after: "", hasNewTopics: false };
     this.#streams.add(stream);
@@ -171,8 +173,10 @@ export class SharedStreams {
 
   #fail({ after, caller }: Stream): void {
     const nowMs = this.#clock.monotonicMs();
-    if (after === "" || nowMs - this.#failedAtMs < stableMs) this.#suspendedUntilMs = nowMs + suspensionMs;
-    this.#failedAtMs = nowMs;
+    const failures = this.#failures;
+    for (const [other, { atMs }] of failures) if (nowMs - atMs >= suspensionMs) failures.delete(other);
+    const isSuspended = after === "" || nowMs - (failures.get(caller)?.atMs ?? -Infinity) < stableMs;
+    failures.set(caller, { atMs: nowMs, isSuspended });
     // One outage counts as one failure.
     for (const stream of this.#streams) if (stream.caller === caller) this.#close(stream);
   }

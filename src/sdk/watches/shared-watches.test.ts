@@ -188,3 +188,17 @@ test("a slow consumer neither reconnects the stream nor wakes the other watches"
   await clock.pass(2100);
   expect(sent("/v1/stream").map((one) => one.signal?.aborted)).toEqual([true, true]);
 });
+
+test("a refused token does not suspend the streams of another", async () => {
+  const clock = new ManualClock();
+  const streams = new SharedStreams(clock);
+  const exchange = new Exchange(observe().settings);
+  const subscribe = (caller: string) =>
+    streams.subscribe({ name: "key:a", caller, client: exchange.client({ token: caller }) });
+  using refused = subscribe("revoked");
+  await clock.pass(100);
+  await refused?.changedSince(0, new AbortController().signal);
+  expect(subscribe("revoked")).toBeUndefined();
+  using other = subscribe(token);
+  expect(other).toBeDefined();
+});
