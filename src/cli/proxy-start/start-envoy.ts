@@ -1,4 +1,6 @@
 /** Execs Envoy. The bootstrap config goes through a pipe, since it holds a token that must not be left on disk. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { hexText } from "../../lib/bytes/hex-text.ts";
 import { CommandFailure, orFail } from "../command.ts";
 import type { CliHost } from "../host.ts";
@@ -39,7 +41,7 @@ export async function startEnvoy(host: CliHost, start: EnvoyStart): Promise<numb
 
 async function checkVersion(host: CliHost, program: string): Promise<void> {
   const text = await orFail(host.outputOf([program, "--version"]), (reason) =>
-    reason.includes("not found in $PATH")
+    hasCode(reason, codes.programNotFound)
       ? `Couldn't find envoy binary: ${reason}`
       : `Couldn't get envoy version for compatibility check: ${reason}`,
   );

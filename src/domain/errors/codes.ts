@@ -161,3 +161,10 @@ export const replicationPauseChanged: StatusCode = {
   text: "the ID does not match the paused objects: list them again",
   status: 409,
 };
+
+// Child processes
+export const programNotFound: ErrorCode = { text: "executable file not found" };
+
+// Raft
+/** Response to an unknown RPC type. Counts as a granted pre-vote, so that a mixed cluster can elect a leader. */
+export const unexpectedCommand: ErrorCode = { text: "unexpected command", at: "anywhere" };

@@ -96,6 +96,11 @@ export function isIndefinite(error: unknown): boolean {
   );
 }
 
+/** Tests whether a connection failed in TLS. The texts come from Go or from the runtime's TLS library. */
+export function isTlsFailure(error: unknown): boolean {
+  return /tls|x509|certificate|handshake/iu.test(messageOf(error));
+}
+
 /** Returns the servers' `session_ttl_min` from their refusal of a TTL. */
 export function parseSessionTtlMin(error: unknown): string | undefined {
   return hasCode(error, codes.invalidSessionTtl)

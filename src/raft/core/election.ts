@@ -13,9 +13,6 @@ import type { RequestPreVoteRequest, RequestVoteRequest } from "./messages.ts";
 import { rpcTimeoutMs } from "./options.ts";
 import type { RaftState } from "./state.ts";
 
-/** Error returned by peers without pre-vote support. Counts as a grant, so that a mixed cluster can elect a leader. */
-export const unexpectedCommand = "unexpected command";
-
 export type ElectionKind = "preVote" | "vote";
 
 /** Vote tally of one candidate in one round. A set of voters, so duplicate responses count once. */

@@ -1,4 +1,5 @@
 /** Explains why a program cannot be started: Go's wording first, since people search for it, then the cause. */
+import * as codes from "../../domain/errors/codes.ts";
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { ChildError } from "../../lib/errors/child-error.ts";
@@ -43,7 +44,9 @@ function isExecutableFile(path: string): boolean {
 
 export function notFoundError(program: string): ChildError {
   const cause = { code: "ENOENT" };
-  return new ChildError(`exec: ${JSON.stringify(program)}: executable file not found in $PATH`, { cause });
+  return new ChildError(`exec: ${JSON.stringify(program)}: ${codes.programNotFound.text} in $PATH`, {
+    cause,
+  });
 }
 
 /** Translates the runtime's failure to execute the file at `path`. */

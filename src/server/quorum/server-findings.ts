@@ -1,11 +1,10 @@
 /** Finds problems of single servers and between servers, with or without a leader. Pure. */
+import { isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, newestLogFirst, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { predatesRecovery } from "./recovery-marker.ts";
-
-const tlsError = /tls|x509|certificate|handshake/iu;
 
 export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
@@ -86,7 +85,7 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
       `${who} was declared lost in the recovery, and does not respond: ${error}.`,
       `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${Name}".`,
     ]);
-  if (tlsError.test(error))
+  if (isTlsFailure(error))
     return finding("warning", "tls", [`${who} fails the TLS handshake: ${error}.`, tlsRemedy]);
   if (Gossip === "alive")
     return finding("warning", "rpc", [
@@ -110,7 +109,7 @@ function linkFindings({ responding }: ClusterFacts, from: RespondingServer): rea
     if (to === undefined) return [];
     const isOneWay = !to.Partial && !(to.Report.Unreachable ?? []).some((one) => one.ID === from.ID);
     const fact = `${from.Name} cannot reach ${to.Name}${isOneWay ? ", although the reverse works" : ""}: ${error}.`;
-    if (tlsError.test(error)) return [finding("warning", "tls", [fact, tlsRemedy])];
+    if (isTlsFailure(error)) return [finding("warning", "tls", [fact, tlsRemedy])];
     const remedy = `Allow TCP from ${from.Name} to ${to.Address}.`;
     return [finding("warning", isOneWay ? "one-way" : "unreachable", [fact, remedy])];
   });

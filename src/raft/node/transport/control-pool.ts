@@ -1,4 +1,5 @@
 /** Connection pool for votes and TimeoutNow. Each connection carries one request at a time. */
+import * as codes from "../../../domain/errors/codes.ts";
 import { ResponseTimeoutError, RequestLane, toTransportResult } from "./request-lane.ts";
 import type { LaneResult, LaneDeps, LaneRequest } from "./request-lane.ts";
 import type { TransportResult } from "./transport.ts";
@@ -7,8 +8,6 @@ import type { TransportResult } from "./transport.ts";
 const idleMax = 3;
 /** Further concurrent requests fail. The core normally has at most a vote and a TimeoutNow in flight. */
 const busyMax = 16;
-/** Error that raft 1.7 and later return for an unknown RPC type. The core treats it as a granted pre-vote. */
-const unexpectedCommand = "unexpected command";
 
 export class ControlPool {
   readonly #deps: LaneDeps;
@@ -37,7 +36,7 @@ export class ControlPool {
     const result = await this.#sendOn(new RequestLane(this.#deps), request);
     // Peers without pre-vote support close the connection. That must not block this server's election.
     if (result.kind === "gone" && request.kind === "requestPreVote")
-      return { kind: "failed", remoteError: unexpectedCommand };
+      return { kind: "failed", remoteError: codes.unexpectedCommand.text };
     return toTransportResult(result);
   }
 
