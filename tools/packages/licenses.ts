@@ -19,6 +19,11 @@ const nativeLicenses: Readonly<Record<string, readonly string[]>> = {
   ),
 };
 
+/** Sources whose leading comments are the only license notices of their package. Bundling removes them. */
+const noticeSources: Readonly<Record<string, readonly string[]>> = {
+  "@bufbuild/protobuf": ["dist/esm/wire/binary-encoding.js", "dist/esm/wire/varint.js"],
+};
+
 /** Returns one section for each package that `src` imports, and for their dependencies. */
 export function thirdPartyLicenses(root: string): string {
   const read = (path: string): string => readFileSync(join(root, path), "utf8").trim();
@@ -47,12 +52,26 @@ export function thirdPartyLicenses(root: string): string {
     const { version, license = "see below" } = packages[path] ?? { version: "" };
     return [
       `==== ${name} ${version} (${license})`,
-      ...(files.length > 0
-        ? files.map(read)
-        : [`The package has no license file. See https://www.npmjs.com/package/${name}.`]),
+      ...(files.length > 0 ? files.map(read) : noticesWithoutFile(join(root, path), name)),
     ].join("\n\n");
   });
   return `Proconsul's builds bundle the following software.\n\n${sections.join("\n\n")}\n`;
+}
+
+/** Throws unless the package's notices are known, because most licenses require a copy with the code. */
+function noticesWithoutFile(folder: string, name: string): readonly string[] {
+  const read = (path: string): string => readFileSync(join(folder, path), "utf8");
+  const sources = noticeSources[name];
+  if (sources !== undefined) return sources.map((path) => leadingComment(read(path)));
+  const { license, author } = JSON.parse(read("package.json")) as Readonly<Record<string, unknown>>;
+  if (license !== "MIT" || typeof author !== "string")
+    throw new Error(`${name} has no license file: add the sources with its notices to noticeSources`);
+  const terms = readFileSync(join(import.meta.dirname, "mit-terms.txt"), "utf8").trim();
+  return [`By ${author}. The package declares the MIT License, whose standard terms follow.`, terms];
+}
+
+function leadingComment(source: string): string {
+  return (/^(?:\/\/.*\n)+/u.exec(source)?.[0] ?? "").replaceAll(/^\/\/ ?/gmu, "").trim();
 }
 
 /** Writes the file into `folder`, which is created if missing. */

@@ -26,6 +26,13 @@ test("the licenses cover the dependencies, the web UI's packages and the native 
     expect(text).toContain(words);
 }, 120_000);
 
+test("a package without a license file still gets its notices and terms", () => {
+  const sections = thirdPartyLicenses(root).split(/^==== /mu);
+  const sectionOf = (name: string) => sections.find((one) => one.startsWith(`${name} `));
+  expect(sectionOf("@bufbuild/protobuf")).toMatch(/Buf Technologies.*Google Inc.*in binary form/su);
+  expect(sectionOf("weak-lru-cache")).toMatch(/Kris Zyp.*Permission is hereby granted/su);
+}, 120_000);
+
 test.each([
   ["deploy/systemd/proconsul.service", "Environment=", 1],
   ["deploy/systemd/proconsul-snapshot.service", "Environment=", 1],
