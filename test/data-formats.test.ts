@@ -6,6 +6,7 @@
  * has a history, and the check `db` has changed its status. In format 5, the service `web` is only in the registration
  * journal, and in format 6 only in the padding of the Raft journal. Their snapshots are those of format 4.
  * Format 7 is the directory of format 6 after a start and a write. Format 8 adds a counter in a namespace.
+ * Format 9 adds a write with an idempotency key.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -88,7 +89,7 @@ async function expectHistories(agent: AgentProcess, format: number): Promise<voi
   expect(await read(agent, history)).toMatchObject([{ From: "warning", To: "critical" }, ...earlier]);
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);

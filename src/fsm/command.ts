@@ -41,6 +41,7 @@ export const commandType = {
   extendedTxn: 60,
   crossNamespaceTxn: 59,
   coordination: 63,
+  mirror: 56,
   leaderAnnouncement: 53,
 } as const;
 

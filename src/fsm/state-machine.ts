@@ -33,6 +33,7 @@ import { manualVirtualIps } from "./virtual-ip-commands.ts";
 import { coordinationCommand } from "./coordination/command.ts";
 import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
 import { storedTables } from "../state/stored-tables.ts";
+import { mirrorCommand } from "./mirrors/command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -47,6 +48,7 @@ const commands: readonly AnyCommand[] = [
   txnCommand,
   extendedTxnCommand,
   coordinationCommand,
+  mirrorCommand,
   autopilotCommand,
   systemMetadataCommand,
   federationCommand,

@@ -17,6 +17,7 @@ import { plainRoutes } from "./table-routes.ts";
 import { uiRoutes } from "./ui/ui-routes.ts";
 import type { Route } from "./types.ts";
 import { coordinationRoutes } from "./coordination/routes.ts";
+import { mirrorRoutes } from "./kv/mirror-routes.ts";
 
 /** Excludes routes that need the agent itself: local services, streams and snapshots. */
 export const serverRoutes: readonly Route[] = [
@@ -24,6 +25,7 @@ export const serverRoutes: readonly Route[] = [
   ...kvRoutes,
   ...namespaceRoutes,
   ...kvHistoryRoutes,
+  ...mirrorRoutes,
   ...txnRoutes,
   ...coordinationRoutes,
   ...uiRoutes,

@@ -27,6 +27,7 @@ import type { Scope } from "../state/store/scope.ts";
 import type { ReplicationGuard } from "./federation/guard/guard.ts";
 import type { Checks } from "../wire/acl/access.ts";
 import { enforce } from "../acl/declared-checks.ts";
+import type { OpenMirrorSource } from "../ports/mirror-source.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -93,6 +94,8 @@ export interface ServerContext extends RequestState {
   readonly authority?: CaService;
   /** Cluster peering; absent if `peering.enabled` is off. */
   readonly peering?: PeeringDeps;
+  /** Reaches the sources of mirrors; absent on a host without a network. */
+  readonly mirrorSources?: OpenMirrorSource | undefined;
   /** Failover targets of prepared queries; absent without a WAN pool. */
   readonly otherDatacenters?: QueryDatacenters;
   /** Absent if peering is disabled. */

@@ -7,6 +7,7 @@ import { IdleWorkers } from "./coordination/idle-workers.ts";
 import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
+import { MirrorStatuses } from "./mirrors/status.ts";
 
 export interface RequestState {
   readonly waitingQueries: WaitingQueries;
@@ -15,6 +16,7 @@ export interface RequestState {
   readonly idleWorkers: IdleWorkers;
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
+  readonly mirrorStatuses: MirrorStatuses;
   readonly restores: RestoreTracker;
 }
 
@@ -26,6 +28,7 @@ export function newRequestState(): RequestState {
     idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
+    mirrorStatuses: new MirrorStatuses(),
     restores: new RestoreTracker(),
   };
 }

@@ -37,6 +37,7 @@ import { txnEndpoints } from "./endpoints/kv/txn.ts";
 import { virtualIpEndpoints } from "./endpoints/mesh/virtual-ip.ts";
 import { namespaceEndpoints } from "./namespaces/endpoints.ts";
 import { coordinationEndpoints } from "./coordination/endpoints.ts";
+import { mirrorEndpoints } from "./mirrors/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
@@ -62,6 +63,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...kvEndpoints,
     ...kvRangeEndpoints,
     ...meshListEndpoints,
+    ...mirrorEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,
     ...peeringExchangeEndpoints,

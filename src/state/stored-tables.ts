@@ -6,9 +6,15 @@ import type { Scope } from "./store/scope.ts";
 import { anyTable, type AnyTable, type TableAddition } from "./store/table.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { namespaceScopes } from "./namespaces/table.ts";
+import { mirrors } from "./kv/mirrors.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */
-export const storedTables: readonly AnyTable[] = [anyTable(sessions), anyTable(kvs), anyTable(contenders)];
+export const storedTables: readonly AnyTable[] = [
+  anyTable(sessions),
+  anyTable(kvs),
+  anyTable(contenders),
+  anyTable(mirrors),
+];
 
 /** Describes the tables that Consul lacks and that have rows in any namespace. */
 export function addedTablesInUse(scope: Scope): readonly TableAddition[] {

@@ -20,7 +20,7 @@ const bounds: Readonly<Record<Bound, string>> = {
     "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks",
   evicted: "activityLog passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
-    peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata`,
+    peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata mirrors`,
   constant: "modes globalEntryChange appliedFeatures tally",
 };
 

@@ -30,6 +30,9 @@ export function dataWrites({ session }: Ids): readonly Write[] {
     ["PUT txn", [{ KV: { Verb: "set", Key: "k/a", Value: "Mg==" } }, { KV: { Verb: "set", Key: "k/b" } }]],
     ["PUT kv-history/revert?key=k/a&version={version}"],
     [`PUT kv/k/a?acquire=${session}&queue=0s`, "3"],
+    ["PUT mirror/a", { From: ["127.0.0.1:0"], Prefix: "copy/" }],
+    ["PUT mirror/a/pause"],
+    ["PUT mirror/a/resume"],
     ["PUT kv/k/q/?sequence", "item"],
     ...["claim/k/q/", "release/{item}", "claim/k/q/", "ack/{item}"].map((path): Write => [
       `PUT queue/${path}?session=${session}`,
@@ -83,6 +86,7 @@ export function accessAndMeshWrites(ids: Ids, namespace: string): readonly Write
 export function removals(ids: Ids): readonly Write[] {
   const deleted = [
     "kv/k/?recurse",
+    "mirror/a",
     "health/floor/a",
     "config/service-defaults/a",
     "connect/intentions/exact?source=a&destination=b",

@@ -32,6 +32,7 @@ const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT
 /** Writes whose response is more than a boolean, but holds only what the caller sent or created. */
 const echoingWrites = words(`
   PUT /v1/namespace, PUT /v1/namespace/{name},
+  PUT /v1/mirror/{name}, PUT /v1/mirror/{name}/pause, PUT /v1/mirror/{name}/resume,
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
   PUT /v1/event/fire/{name}, POST /v1/operator/raft/transfer-leader, PUT /v1/operator/feature/{name},
   PUT /v1/agent/may-stop, PUT /v1/acl/bootstrap, PUT /v1/acl/token, PUT /v1/acl/token/{accessor},
@@ -75,6 +76,7 @@ export const withoutSecret = words(`
   GET /v1/kv-history/limits, GET /v1/openapi.json, GET /v1/operator/autopilot/configuration,
   GET /v1/operator/autopilot/health, GET /v1/operator/autopilot/state,
   GET /v1/operator/backup, GET /v1/activity/counts, GET /v1/agent/metrics/history, GET /v1/health/timelines,
+  GET /v1/mirrors, GET /v1/mirrors/feeds, GET /v1/mirror/{name},
   GET /v1/leases, GET /v1/operator/rollback, GET /v1/operator/replication,
   GET /v1/operator/external-checks, GET /v1/operator/feature/{name}, GET /v1/operator/features,
   GET /v1/operator/keyring, GET /v1/operator/raft/configuration, GET /v1/operator/usage,

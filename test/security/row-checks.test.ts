@@ -26,6 +26,12 @@ import { PreparedQuery } from "../../src/wire/structs/prepared-query.ts";
 import { DirEntry } from "../../src/wire/structs/kv.ts";
 import { Session } from "../../src/wire/structs/session.ts";
 import { World } from "../wake-ups/world.ts";
+import { mirrorCommand } from "../../src/fsm/mirrors/command.ts";
+import { propose } from "../../src/fsm/propose.ts";
+import { must } from "../../src/lib/assert.ts";
+import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
+import { mirrors } from "../../src/state/kv/mirrors.ts";
+import { MirrorCommand, MirrorDefinition, MirrorDeletion } from "../../src/wire/mirrors/structs.ts";
 
 const world = new World();
 const { clock } = world.context;
@@ -82,12 +88,28 @@ async function fillCatalog(): Promise<void> {
   await world.server.call(federationStateApply, { ...common, Op: "upsert", State });
 }
 
+const Mirror = MirrorDefinition.make({ Name: "web", From: ["127.0.0.1:0"], Prefix: utf8ByteString("copy/") });
+
+/** Stores a mirror that a deletion has stopped. */
+async function fillMirror(): Promise<void> {
+  await write("mirror/web", { From: Mirror.From, Prefix: Mirror.Prefix });
+  const { consensus, store } = world.context;
+  const { Name, ModifyIndex, Progress } = must(mirrors.get(store, "web"), "the mirror is stored");
+  const Deletion = MirrorDeletion.make({ Keys: [utf8ByteString("copy/a")] });
+  await propose(
+    consensus,
+    mirrorCommand,
+    MirrorCommand.make({ Op: "hold", Name, ModifyIndex, Progress, Deletion }),
+  );
+}
+
 /** Request fields that select the stored rows. */
 let fields: object;
 
 beforeAll(async () => {
   await world.start();
   await fillCatalog();
+  await fillMirror();
   const SessionID = await write("session/create", { Node: "n1", NodeChecks: [] });
   await write(`kv/a/held?acquire=${SessionID}`, "");
   for (const method of ["PUT", "DELETE"]) await write("kv/a/deleted", "", method);
@@ -146,6 +168,7 @@ const requests: Readonly<Record<string, readonly object[]>> = {
   "Internal.ServiceGateways": [{ ServiceKind: "terminating-gateway" }],
   "KVS.Apply": ["set", "delete-tree"].map((Op) => ({ Op, DirEnt: { ...DirEntry.zero, Key: "b" } })),
   "KVS.Purge": [{}, { IsPrefix: true }],
+  "Mirror.Write": [{ Mirror }],
   "Peering.Establish": [{ PeerName: "west", PeeringToken }],
   "PreparedQuery.Apply": [{ Op: "create", Query }],
   "PreparedQuery.ExecuteRemote": [{ Query }],

@@ -47,6 +47,12 @@ const namespace = async (manage: Manage): Promise<readonly string[]> => {
   await manage("PUT", "/v1/namespace", { Name });
   return [Name];
 };
+/** Nothing can listen on port 0. */
+const mirrorBody = { From: ["127.0.0.1:0"], Prefix: "m-copy/" };
+const mirror = async (manage: Manage): Promise<readonly string[]> => {
+  await manage("PUT", "/v1/mirror/m", mirrorBody);
+  return ["m"];
+};
 const lease = (): unknown => ({ Node: `m-${text(Math.random())}`, TTL: "1h", Service: { Name: "m-leased" } });
 const leased = async (manage: Manage): Promise<readonly string[]> => [
   idOf(await manage("PUT", "/v1/lease/register", lease())),
@@ -305,6 +311,13 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/autopilot/state": {},
   "GET /v1/operator/usage": {},
   "GET /v1/operator/rollback": {},
+  "GET /v1/mirrors": {},
+  "GET /v1/mirrors/feeds": { query: "prefix=m/" },
+  "GET /v1/mirror/{name}": { names: mirror },
+  "PUT /v1/mirror/{name}": { ...names("m"), body: () => mirrorBody },
+  "DELETE /v1/mirror/{name}": { names: mirror },
+  "PUT /v1/mirror/{name}/pause": { names: mirror },
+  "PUT /v1/mirror/{name}/resume": { names: mirror },
   "GET /v1/operator/backup": {},
   "PUT /v1/operator/backup": { body: () => ({ MaxAge: "2h" }) },
   "GET /v1/operator/replication": {},

@@ -42,6 +42,7 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("dns", "dropped limited stale_queries"),
   ...family("external_checks", "written"),
   ...family("lease", "expired removed"),
+  ...family("mirror", "changes errors"),
   ...family("namespace", "rate_limited"),
   ...family(
     "grpc.server",

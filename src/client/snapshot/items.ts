@@ -15,6 +15,7 @@ import { configKinds } from "../../wire/structs/config/entry.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import type { JsonRecord } from "../json/shape.ts";
+import { without } from "./fields.ts";
 
 /** Records by kind, then by key. They stay encoded, since most are equal in both states. */
 export type StateItems = ReadonlyMap<string, ReadonlyMap<string, RawRecord>>;
@@ -22,6 +23,7 @@ export type StateItems = ReadonlyMap<string, ReadonlyMap<string, RawRecord>>;
 /** For each record type: its kind, and the fields that identify a record. */
 const identities: Readonly<Record<string, readonly [kind: string, ...fields: string[]]>> = {
   Namespace: ["namespace", "Name"],
+  Mirror: ["mirror", "Name"],
   Session: ["session", "ID"],
   PreparedQuery: ["prepared-query", "ID"],
   Autopilot: ["autopilot"],
@@ -154,6 +156,8 @@ export function fieldsOf(record: RawRecord): JsonRecord {
   if (!hasSchema) throw new DecodeError(`a record of the type ${name} cannot be decoded`);
   const data = parseExactJson(json) as JsonRecord;
   if (name === "ConfigEntry") return data["Entry"] as JsonRecord;
+  // The progress changes with each copied key.
+  if (name === "Mirror") return without(data, ["Progress", "Feeds"]);
   if (name !== "Register") return data;
   // The record of a service or check repeats its node.
   return (data["Service"] ?? data["Check"] ?? data) as JsonRecord;

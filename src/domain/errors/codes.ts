@@ -134,6 +134,12 @@ export const conflictingUse: StatusCode = { text: "Conflicting use of key", stat
 export const usedKey: StatusCode = { text: "The idempotency key was already used", status: 422 };
 export const queueFull: StatusCode = { text: "Too many sessions at key", status: 429 };
 
+// Mirrors
+export const invalidMirror: StatusCode = { text: "Invalid mirror", status: 400 };
+export const mirrorNotFound: StatusCode = { text: "Mirror not found", status: 404 };
+export const mirrorConflict: StatusCode = { text: "Conflicting mirror", status: 409 };
+export const mirroredKey: StatusCode = { text: "Key is mirrored", status: 409 };
+
 // Service mesh
 export const connectOff: ErrorCode = { text: "Connect must be enabled in order to use this endpoint" };
 export const featureOff: ErrorCode = { text: "must be enabled in order to use this endpoint", at: "end" };

@@ -26,6 +26,7 @@ const generalCodes = [
   codes.unstorable,
   codes.invalidTemplatedPolicy,
   codes.tryLater,
+  codes.mirroredKey,
 ];
 
 /** Gives the error of an RPC the status of its code, if the operation declares that code. */

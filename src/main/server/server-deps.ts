@@ -24,6 +24,7 @@ import type { CallServer } from "./datacenter-rpc.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import type { ClusterMembership } from "../../server/leader/autopilot/autopilot.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
+import type { OpenMirrorSource } from "../../ports/mirror-source.ts";
 
 export interface ServerDeps {
   readonly config: Config;
@@ -85,6 +86,8 @@ export interface ServerHost {
   watch(machine: StateMachine, store: StateStore): StateMachine;
   /** Wraps the pool that the leader's tasks and autopilot use. */
   pool(pool: MemberPool): MemberPool;
+  /** Replaces HTTP as the way to the sources of mirrors. */
+  readonly mirrorSources?: OpenMirrorSource;
   /** Overrides Raft's rules, to break one on purpose. */
   readonly raftRules?: Rules;
 }

@@ -47,6 +47,8 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
+import { httpMirrorSources } from "../../client/kv/mirror-source.ts";
+import { nodeTransports } from "../../runtime/http/transport.ts";
 
 export interface RunningServer {
   readonly server: Server;
@@ -103,6 +105,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     initialAutopilot: initialAutopilot(config),
     pool,
     coordinates,
+    mirrorSources: mirrorSourcesOf(deps),
     ...accessible,
     prepareToLead: (cause) => recordLeadership(context, cause).then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
@@ -148,6 +151,10 @@ function drivenMachine(deps: ServerDeps, store: StateStore): StateMachine {
   machine.onGap((type) => deps.log.named("server").error(gapText, { type }));
   const measured = instrumentFsm(machine, deps);
   return deps.host?.watch(measured, store) ?? measured;
+}
+
+function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSources"] {
+  return host === undefined ? httpMirrorSources({ transports: nodeTransports, clock }) : host.mirrorSources;
 }
 
 function isPrimary({ datacenter, primaryDatacenter }: Config): boolean {

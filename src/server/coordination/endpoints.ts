@@ -23,6 +23,7 @@ import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { listLocks } from "./lock-list.ts";
+import { refuseMirrored } from "../mirrors/local-writes.ts";
 
 /** Proposals of one acquisition that race with the release of a plain lock and a change of the sessions. */
 const attemptsMax = 16;
@@ -35,6 +36,7 @@ async function apply(
   const { scope } = caller;
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
+  if (request.Op !== "pause") refuseMirrored(scope, request.Key, request.Op === "claim" ? "tree" : "key");
   server.consensus.admit?.(coordinationFeature);
   const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
   if (request.Op !== "claim") return write();

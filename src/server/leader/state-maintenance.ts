@@ -1,6 +1,6 @@
 /**
  * The leader's state maintenance: expires keys and their history, reaps tombstones, enables and releases virtual IPs,
- * binds routes to API gateways, turns the health history on, and reports the minimum healthy shares.
+ * binds routes to API gateways, turns the health history on, reports the minimum healthy shares, and runs mirrors.
  */
 import { registerCommand } from "../../fsm/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -26,6 +26,7 @@ import type { LeaderRoutine } from "./leader-routine.ts";
 import { nodes } from "../../state/catalog/tables.ts";
 import { contenderTimeouts } from "../coordination/timeouts.ts";
 import { historyShrinking } from "../namespaces/history-shrinking.ts";
+import { mirrorRoutine } from "../mirrors/routine.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -104,6 +105,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
     kvHistoryTrim(context, log),
     historyShrinking(context, log),
     new FloorMonitor(context, log),
+    mirrorRoutine(context, log),
   ];
 }
 

@@ -17,6 +17,7 @@ import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
 import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
 import { loggedAdditions } from "../stored-additions.ts";
 import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
+import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 
 type Feature = keyof typeof featureLevels;
 
@@ -49,6 +50,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   ],
   historyAllowance: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }))],
   clockSteps: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "clock-step" }))],
+  mirrors: [Uint8Array.of(mirrorCommand.type, emptyMap)],
 };
 
 const cases = Object.entries(commandsOf).flatMap(([feature, commands]) =>

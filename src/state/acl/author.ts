@@ -1,11 +1,14 @@
 import type { Scope } from "../store/scope.ts";
 import { aclTokens } from "./tables.ts";
+import { mirrorOfAccessor } from "../../domain/mirrors.ts";
 
 /**
- * Names the token that made a change; "" if it is gone. A reader of the change learns nothing else about it. Tokens of
- * other teams have no name, since their administrators could reuse the accessor ID of a deleted one.
+ * Names the mirror or token that made a change; "" if the token is gone. A reader of the change learns nothing else
+ * about it. Tokens of other teams have no name, since their administrators could reuse a deleted one's accessor ID.
  */
 export function authorOf(scope: Scope, accessorId: string): string {
+  const mirror = mirrorOfAccessor(accessorId);
+  if (mirror !== undefined) return `mirror ${mirror}`;
   const token =
     accessorId === ""
       ? undefined

@@ -24,6 +24,7 @@ export const replayLevels = {
   "clock-step": featureLevels.clockSteps,
   "cross-namespace": featureLevels.crossNamespaceTxns,
   "imported-queue": featureLevels.sequenceOffsets,
+  mirror: featureLevels.mirrors,
 } as const;
 export type LoggedFeature = keyof typeof replayLevels;
 const loggedFeatures = Object.keys(replayLevels) as readonly LoggedFeature[];

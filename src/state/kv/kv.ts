@@ -18,6 +18,7 @@ import { kvs, expiryOf, ownedValue } from "./tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { holdersOf, isHolding, isReserved, removeContender } from "../coordination/contenders.ts";
 import { markSequence } from "./sequence-marks.ts";
+import { noteKeyChange } from "./mirrors.ts";
 
 /** Entries below a prefix. */
 export interface KvListing {
@@ -179,6 +180,7 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
     ExpiresAt: given.ExpiresAt,
   });
   kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
+  noteKeyChange(scope, index, entry.Key);
   if (existing === undefined) markSequence(scope, index, entry.Key);
   if (hasSameContent) recordMetadataChange(scope, index, existing);
   else recordChange(scope, index, entry.Key, existing ?? null);
@@ -189,6 +191,7 @@ function remove(scope: Scope, index: number, entry: DirEntry): void {
   recordChange(scope, index, entry.Key, entry);
   recordDeletion(scope, index, entry);
   kvs.delete(scope, index, entry.Key);
+  noteKeyChange(scope, index, entry.Key);
   markSequence(scope, index, entry.Key);
   if (entry.Session !== "")
     for (const holder of holdersOf(scope, entry.Key)) removeContender(scope, index, holder);

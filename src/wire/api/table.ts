@@ -31,6 +31,7 @@ import { queryApi } from "./queries.ts";
 import { quorumApi } from "./quorum.ts";
 import { virtualIpApi } from "./virtual-ips.ts";
 import { coordinationApi } from "./coordination.ts";
+import { mirrorApi } from "./mirrors.ts";
 
 export const openApiArea = area(
   "OpenAPI",
@@ -50,6 +51,7 @@ export const openApiArea = area(
 const table = [
   kvApi,
   kvHistoryApi,
+  mirrorApi,
   txnApi,
   sessionApi,
   coordinationApi,

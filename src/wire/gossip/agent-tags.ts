@@ -25,6 +25,7 @@ export const featureLevels = {
   quotaExemption: 8,
   logCompaction: 8,
   clockSteps: 8,
+  mirrors: 9,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

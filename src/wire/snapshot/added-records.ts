@@ -1,4 +1,5 @@
 /** Generated from `src/state/stored-tables.ts` by `UPDATE_DOCS=1 npm test -- tools/docs`. */
 export const addedRecordNames: Readonly<Record<number, string>> = {
   63: "LockContender",
+  56: "Mirror",
 };

@@ -22,6 +22,7 @@ import { Session } from "../structs/session.ts";
 import { FreeVirtualIp, ServiceVirtualIp } from "../structs/virtual-ip.ts";
 import type { RawRecord } from "./record-splitter.ts";
 import { recordTypeName } from "./record-types.ts";
+import { StoredMirror } from "../mirrors/structs.ts";
 
 type Render = (reader: MsgpackReader) => string;
 
@@ -42,6 +43,7 @@ const renderers: Readonly<Record<string, Render>> = {
   Register: msgpack(RegisterRequest),
   Namespace: msgpack(Namespace),
   KVS: msgpack(DirEntry),
+  Mirror: msgpack(StoredMirror),
   Session: msgpack(Session),
   Tombstone: msgpack(DirEntry),
   CoordinateBatchUpdate: msgpack(list(Coordinate)),

@@ -39,7 +39,7 @@ import {
   type ScopedContext,
 } from "../../context.ts";
 import { unlessRefused } from "../../refused.ts";
-import { kvPreApply } from "./kv-pre-apply.ts";
+import { authorizeKvOperation, kvPreApply } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../../state/kv/tables.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { permits } from "../../../acl/declared-checks.ts";
@@ -128,7 +128,7 @@ async function purge(
   { Key, IsPrefix }: KeyPurgeRequest,
   caller: Caller,
 ): Promise<boolean> {
-  kvPreApply(server, caller, { verb: IsPrefix ? "delete-tree" : "delete", entry: DirEntry.make({ Key }) });
+  authorizeKvOperation(caller, { verb: IsPrefix ? "delete-tree" : "delete", entry: DirEntry.make({ Key }) });
   const Op = IsPrefix ? "purge-tree" : "purge";
   const SkipsCompaction = clusterLevel(server).supports(featureLevels.format7);
   await propose(server.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op, Key, SkipsCompaction }));

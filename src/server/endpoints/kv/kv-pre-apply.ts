@@ -7,10 +7,11 @@
 import { requirePermission } from "../../../acl/authorizer.ts";
 import { displayText } from "../../../lib/bytes/byte-string.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import type { DirEntry } from "../../../wire/structs/kv.ts";
+import { kvWriteVerbs, type DirEntry } from "../../../wire/structs/kv.ts";
 import type { Caller, ServerContext } from "../../context.ts";
 import { enforce } from "../../../acl/declared-checks.ts";
 import { keyRead, keyWrite, treeWrite } from "../../../wire/acl/row-checks.ts";
+import { refuseMirrored } from "../../mirrors/local-writes.ts";
 
 /** A KV operation from KVS.Apply or a transaction. */
 export interface KvOperation {
@@ -20,8 +21,9 @@ export interface KvOperation {
 
 /** Returns false while a lock delay applies. Throws `RpcError` or `PermissionDeniedError`. */
 export function kvPreApply(server: ServerContext, caller: Caller, { verb, entry }: KvOperation): boolean {
-  if (entry.Key === "" && verb !== "delete-tree") throw new RpcError("Must provide key");
-  authorize(caller, { verb, entry });
+  authorizeKvOperation(caller, { verb, entry });
+  if (kvWriteVerbs.has(verb))
+    refuseMirrored(caller.scope, entry.Key, verb === "delete-tree" ? "tree" : "key");
   if (verb !== "lock") return true;
   const leftMs = server.lockDelays.remainingMs(entry.Key);
   if (leftMs <= 0) return true;
@@ -33,7 +35,8 @@ export function kvPreApply(server: ServerContext, caller: Caller, { verb, entry 
 }
 
 /** Transaction reads are filtered afterwards. Checks need `key:read`, because their outcome reveals data. */
-function authorize({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation): void {
+export function authorizeKvOperation({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation): void {
+  if (Key === "" && verb !== "delete-tree") throw new RpcError("Must provide key");
   switch (verb) {
     case "delete-tree":
     case "sequence":

@@ -12,12 +12,13 @@ import { common } from "./common.ts";
 import { external } from "./external.ts";
 import { gateways } from "./gateways.ts";
 import { mesh } from "./mesh.ts";
+import { mirrors } from "./mirrors.ts";
 import { quorum } from "./quorum.ts";
 
 const docs = new Map<string, string>();
 const suffixes = new Set<string>();
 
-for (const section of [common, catalog, cluster, acl, mesh, external, quorum, gateways]
+for (const section of [common, catalog, cluster, acl, mesh, external, quorum, gateways, mirrors]
   .join("")
   .split("\n[")
   .slice(1)) {

@@ -1,0 +1,258 @@
+/** The source of a mirror over HTTP: the change stream of Proconsul, or else blocking queries. */
+import * as wireMirrors from "../../wire/mirrors/structs.ts";
+import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
+import { blockingQueries } from "../../lib/async/blocking-queries.ts";
+import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import type {
+  MirrorSource,
+  OpenMirrorSource,
+  SourceEntry,
+  SourceEvent,
+  SourceFeed,
+  SourceSettings,
+} from "../../ports/mirror-source.ts";
+import { parseAddress } from "../http/address.ts";
+import { ClientUseError, StatusError, TransportError } from "../http/errors.ts";
+import { HttpClient, readJson, readQuery, readRequest, type ReadOptions } from "../http/http-client.ts";
+import { mayBeFiltered } from "../http/indexed-read.ts";
+import { RequestTimeout } from "../http/request-timeout.ts";
+import { apiRoute } from "../http/route.ts";
+import type { ServerEvent } from "../http/server-events.ts";
+import { renderExchangeFailure } from "../http/transport-text.ts";
+import type { HttpTransport, TransportOpener } from "../http/transport.ts";
+import { readerOf } from "../json/derive.ts";
+import { parseExactJson } from "../json/exact-json.ts";
+import { toList, toRecord } from "../json/shape.ts";
+import { endOf, streamWithResume, toChange } from "../watch/follow.ts";
+import { kvReadTree, requestKey, toPair, type KvPair } from "./kv.ts";
+
+const toFeed = readerOf(wireMirrors.MirrorFeed);
+
+/** As long as the interval of a stream's heartbeats. */
+const waitMs = 15_000;
+/** Longest silence in a response, after its wait. */
+const silenceMs = 10_000;
+/** Bounds the rate of listings. */
+const restMs = 10;
+const probesMax = 256;
+/** Base64 and field names make a listing larger than its entries. */
+const responseBytesMax = 2 * mirrorBytesMax;
+
+export interface MirrorSourceDeps {
+  readonly transports: TransportOpener;
+  readonly clock: Clock;
+}
+
+export function httpMirrorSources(deps: MirrorSourceDeps): OpenMirrorSource {
+  return (settings) => new HttpSource(deps, settings);
+}
+
+function rethrow(error: unknown): never {
+  throw error;
+}
+
+/** Matches the response of Consul, or of an agent with Consul servers, to a route of Proconsul. */
+function lacksRoute(error: unknown): boolean {
+  return error instanceof StatusError && (error.status === 404 || error.status === 501);
+}
+
+function tooLarge(): DecodeError {
+  return new DecodeError(`the source's prefix has more than ${mirrorBytesMax / 1024 / 1024} MiB`);
+}
+
+class HttpSource implements MirrorSource {
+  readonly #clock: Clock;
+  readonly #transport: HttpTransport;
+  readonly #client: HttpClient;
+  readonly #address: string;
+  readonly #prefix: string;
+  #hasFeeds = true;
+
+  constructor({ transports, clock }: MirrorSourceDeps, settings: SourceSettings) {
+    const { CACert, ClientCert, PrivateKey, ServerName } = settings.tls;
+    const tls = {
+      authorities: CACert === "" ? undefined : [CACert],
+      certificate: ClientCert || undefined,
+      key: PrivateKey || undefined,
+      serverName: ServerName || undefined,
+      verify: true,
+    };
+    const address = parseAddress(settings.address, false);
+    this.#clock = clock;
+    this.#address = settings.address;
+    this.#prefix = displayText(settings.prefix);
+    this.#transport = transports.open(address.endpoint, tls);
+    this.#client = new HttpClient(this.#transport, {
+      ...address,
+      tls,
+      token: settings.token,
+      renderFailure: renderExchangeFailure,
+      basicAuth: undefined,
+      datacenter: undefined,
+      namespace: settings.namespace || undefined,
+      partition: undefined,
+    });
+  }
+
+  [Symbol.dispose](): void {
+    this.#transport.close();
+  }
+
+  async *follow(position: string, signal: AbortSignal): AsyncGenerator<SourceEvent> {
+    const assembler = new CommitAssembler();
+    const options = {
+      topics: [`kv:${this.#prefix}`],
+      after: position,
+      withRows: true,
+      consistent: true,
+      clock: this.#clock,
+      retry: { succeeded: () => undefined, recordFailure: rethrow },
+      signal,
+    };
+    try {
+      for await (const event of streamWithResume(this.#client, options, (one) => assembler.add(one)))
+        if (event.kind !== "failure") yield event;
+    } catch (error) {
+      if (!lacksRoute(error)) throw error;
+      yield* this.#poll(signal);
+    }
+  }
+
+  /** Blocks on the names of one folder, which have the index of the whole tree, so an idle source sends no values. */
+  async *#poll(signal: AbortSignal): AsyncGenerator<SourceEvent> {
+    const query = async (last: SourceEvent | undefined): Promise<SourceEvent> => {
+      if (last === undefined) return this.#list(signal);
+      const blocking = { index: String(Math.max(1, last.index)), waitMs, signal };
+      const { index } = await this.#readHeaders(this.#prefix, { keys: "", separator: "/" }, blocking);
+      return index === last.index ? { ...last, kind: "commit", entries: new Map() } : this.#list(signal);
+    };
+    const loop = { clock: this.#clock, signal, query, failed: rethrow, restMs: () => restMs };
+    for await (const outcome of blockingQueries(loop)) if (outcome.kind === "result") yield outcome.result;
+  }
+
+  async #list(signal: AbortSignal): Promise<SourceEvent> {
+    const { found, index, isFiltered } = await this.#bounded({ signal }, (options) =>
+      kvReadTree(this.#client, this.#prefix, options),
+    );
+    if (found.length === 0 && isFiltered)
+      throw new ClientUseError(`the token may read no key below ${JSON.stringify(this.#prefix)}`);
+    const entries = new Entries<SourceEntry>();
+    for (const pair of found) entries.add(pair.Key, toEntry(pair));
+    return { kind: "state", entries: entries.byKey, index: Number(index), position: "" };
+  }
+
+  async feeds(signal: AbortSignal): Promise<readonly SourceFeed[]> {
+    if (!this.#hasFeeds) return [];
+    try {
+      const json = await this.#bounded({ signal }, async (options) => {
+        const query = { prefix: this.#prefix, ...readQuery(options) };
+        const request = { ...apiRoute("GET /v1/mirrors/feeds"), query, ...readRequest(options) };
+        return readJson((await this.#client.request(request)).body);
+      });
+      return toList(json)
+        .map((one) => toFeed(one))
+        .map((feed) => ({ ...feed, Prefix: utf8ByteString(feed.Prefix), Path: utf8ByteString(feed.Path) }));
+    } catch (error) {
+      if (!lacksRoute(error)) throw error;
+      this.#hasFeeds = false;
+      return [];
+    }
+  }
+
+  /** A read of one key tells a hidden key from a deleted one. */
+  async hidesAny(keys: readonly ByteString[], signal: AbortSignal): Promise<boolean> {
+    const { isFiltered } = await this.#readHeaders(this.#prefix, { keys: "", separator: "/" }, { signal });
+    // Agents do not tell a request without a token that they have filtered its results.
+    if (!isFiltered && !this.#client.isAnonymous) return false;
+    if (isFiltered && keys.length > probesMax) return true;
+    const stride = Math.ceil(keys.length / probesMax);
+    try {
+      for (const key of keys.filter((_, at) => at % stride === 0))
+        if (key !== "") await this.#readHeaders(displayText(key), {}, { signal });
+      return false;
+    } catch (error) {
+      if (error instanceof StatusError && error.status === 403) return true;
+      throw error;
+    }
+  }
+
+  #readHeaders(
+    key: string,
+    query: Readonly<Record<string, string>>,
+    given: ReadOptions & { readonly signal: AbortSignal },
+  ): Promise<{ readonly index: number; readonly isFiltered: boolean }> {
+    return this.#bounded(given, async (options) => {
+      const reply = await requestKey(this.#client, key, { ...options, query });
+      for await (const chunk of reply.body) void chunk;
+      return { index: reply.index ?? 0, isFiltered: mayBeFiltered(this.#client, reply) };
+    });
+  }
+
+  /** Runs a consistent read, and ends it if the source falls silent or sends too much. */
+  async #bounded<T>(
+    given: ReadOptions & { readonly signal: AbortSignal },
+    read: (options: ReadOptions) => Promise<T>,
+  ): Promise<T> {
+    using timeout = new RequestTimeout(this.#clock, given.signal, (given.waitMs ?? 0) + silenceMs);
+    let bytes = 0;
+    const onBytes = (count: number): void => {
+      if ((bytes += count) > responseBytesMax) throw tooLarge();
+      timeout.renew(silenceMs);
+    };
+    try {
+      return await read({ ...given, consistent: true, signal: timeout.signal, onBytes });
+    } catch (cause) {
+      if (!timeout.signal.aborted) throw cause;
+      throw new TransportError(`${this.#address} did not respond in time`, { cause });
+    }
+  }
+}
+
+function toEntry({ Value, Flags }: KvPair): SourceEntry {
+  return { value: Value, flags: Flags };
+}
+
+/** The entries of one event, within the size limit. */
+class Entries<Entry extends SourceEntry | null> {
+  readonly byKey = new Map<ByteString, Entry>();
+  #bytes = 0;
+
+  add(key: string, entry: Entry): void {
+    // The API replaces the bytes of a name that is not UTF-8, so it is not that of the stored key.
+    if (key.includes("\ufffd")) return;
+    this.#bytes += mirrorEntryBytes + key.length + (entry?.value.length ?? 0);
+    if (this.#bytes > mirrorBytesMax) throw tooLarge();
+    this.byKey.set(utf8ByteString(key), entry);
+  }
+}
+
+/** Groups the events of one connection into whole snapshots and commits. */
+class CommitAssembler {
+  #snapshot: Entries<SourceEntry> | undefined;
+  #commit = new Entries<SourceEntry | null>();
+  #id = "";
+
+  *add({ event, data, id }: ServerEvent): Generator<SourceEvent> {
+    const about = data === "" ? {} : toRecord(parseExactJson(data));
+    if (event === "error") throw endOf(about);
+    if (event === "snapshot-begin") [this.#snapshot, this.#commit] = [new Entries(), new Entries()];
+    if (event === "delete") this.#commit.add(toChange(event, about).key, null);
+    if (event === "put") {
+      const pair = toPair(toChange(event, about).row);
+      (this.#snapshot ?? this.#commit).add(pair.Key, toEntry(pair));
+    }
+    // Only the last event of a commit has an ID. The others repeat the previous one.
+    const isBoundary = id !== "" && (id !== this.#id || data === "" || event === "snapshot-end");
+    if (!isBoundary) return;
+    const position = { index: Number.parseInt(id, 10), position: id };
+    if (!Number.isSafeInteger(position.index) || position.index < 0 || id.length > 256)
+      throw new DecodeError("the stream has an invalid event ID");
+    const [snapshot, commit] = [this.#snapshot, this.#commit];
+    [this.#id, this.#snapshot, this.#commit] = [id, undefined, new Entries()];
+    yield snapshot === undefined
+      ? { kind: "commit", entries: commit.byKey, ...position }
+      : { kind: "state", entries: snapshot.byKey, ...position };
+  }
+}

@@ -1,0 +1,241 @@
+/**
+ * Drives the core for one generation of a mirror. One loop reads the source and another proposes, so the commits that
+ * arrive during a proposal merge into the next.
+ */
+import { mirrorAccessor } from "../../domain/mirrors.ts";
+import { namespaceText } from "../../domain/namespaces.ts";
+import { mirrorCommand } from "../../fsm/mirrors/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
+import { pause, pauseOrChange } from "../../lib/async/pause.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import type { MetricLabel } from "../../lib/metrics.ts";
+import { escapeInline } from "../../lib/text/characters.ts";
+import { hidden } from "../../lib/text/secret-text.ts";
+import { sourceHeartbeatMsMax, type MirrorSource, type SourceEvent } from "../../ports/mirror-source.ts";
+import { mirrors, sourceKeyOf } from "../../state/kv/mirrors.ts";
+import { kvs } from "../../state/kv/tables.ts";
+import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/mirrors/structs.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { changeStamp } from "../change-stamp.ts";
+import type { RootContext } from "../context.ts";
+import { unlessRefused } from "../refused.ts";
+import { MirrorCore, type Now } from "./core.ts";
+import { sourceSettings } from "./definition.ts";
+import { boundedFeeds, copiedFeeds, loopProblem } from "./feeds.ts";
+
+const retryPolicy = { firstMs: 100, maxMs: 10_000 };
+/** A connection that lasted this long resets the backoff. A source may also fail after each first event. */
+const stableMs = 10_000;
+const feedsIntervalMs = 30_000;
+const errorLengthMax = 500;
+
+interface Failure {
+  readonly text: string;
+  readonly wallMs: number;
+}
+
+export function mirrorLabels(namespace: string, name: string): readonly MetricLabel[] {
+  return [
+    { name: "mirror", value: name },
+    { name: "namespace", value: namespaceText(namespace) },
+  ];
+}
+
+export class MirrorRun {
+  /** The mirror when its generation began. */
+  readonly mirror: StoredMirror;
+  readonly #context: RootContext;
+  readonly #log: Log;
+  readonly #core: MirrorCore;
+  readonly #labels: readonly MetricLabel[];
+  readonly #ending = new AbortController();
+  readonly #failures: { read?: Failure | undefined; write?: Failure | undefined } = {};
+  #wake: (() => void) | undefined;
+  /** "" unless the current connection has delivered an event. */
+  #address = "";
+  #contactMs: number;
+  #feedsCheckedMs = -Infinity;
+
+  constructor(context: RootContext, log: Log, mirror: StoredMirror) {
+    this.mirror = mirror;
+    this.#context = context;
+    this.#log = log;
+    this.#core = new MirrorCore(mirror);
+    this.#labels = mirrorLabels(context.store.namespace, mirror.Name);
+    this.#contactMs = context.clock.monotonicMs();
+  }
+
+  start(): void {
+    void this.#read(this.#ending.signal);
+    void this.#write(this.#ending.signal);
+  }
+
+  stop(): void {
+    this.#ending.abort();
+  }
+
+  status(stored: StoredMirror): MirrorStatus {
+    const core = this.#core;
+    const nowMs = this.#context.clock.monotonicMs();
+    const failure = this.#failures.write ?? this.#failures.read;
+    const silentMs = nowMs - this.#contactMs;
+    const isInContact = this.#address !== "" && silentMs <= sourceHeartbeatMsMax;
+    const lagMs = Math.max(isInContact ? 0 : silentMs, nowMs - (core.dueMs ?? nowMs));
+    const hasCopy = stored.Progress.SyncedAt !== 0;
+    return {
+      State: failure !== undefined ? "failing" : isInContact && hasCopy ? "following" : "connecting",
+      Address: this.#address,
+      SourceIndex: core.applied.index,
+      Keys: core.keyCount(stored, kvs.scan(this.#context.store)),
+      Pending: core.pendingCount,
+      Lag: Math.floor(lagMs) * millisecondNs,
+      LastSync: core.applied.receivedAt,
+      LastError: failure?.text ?? "",
+      LastErrorAt: failure?.wallMs ?? 0,
+      Deletion: null,
+    };
+  }
+
+  /** Connects to the addresses in turn. Never rejects. */
+  async #read(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#context;
+    const addresses = this.mirror.From ?? [];
+    let failureCount = 0;
+    for (let turn = 0; !signal.aborted; turn += 1) {
+      const startMs = clock.monotonicMs();
+      try {
+        await this.#follow(addresses[turn % addresses.length] ?? "", signal);
+      } catch (error) {
+        if (!signal.aborted) this.#fail("read", error);
+      }
+      if (this.#address !== "" && clock.monotonicMs() - startMs > stableMs) failureCount = 0;
+      this.#address = "";
+      await this.#backOff(Math.floor(failureCount / addresses.length), signal);
+      failureCount += 1;
+    }
+  }
+
+  async #follow(address: string, signal: AbortSignal): Promise<void> {
+    const { clock, mirrorSources } = this.#context;
+    if (mirrorSources === undefined) throw new RpcError("this server cannot reach other clusters");
+    using source = mirrorSources(sourceSettings(this.mirror, address));
+    await this.#checkFeeds(source, signal);
+    for await (const event of source.follow(this.#core.position, signal)) {
+      // A reset may come from another cluster, or from a token that has lost the whole prefix.
+      if (event.kind === "state" && this.#address !== "") await this.#checkFeeds(source, signal);
+      await this.#receive(source, event, signal);
+      if (signal.aborted) return;
+      if (this.#failures.read !== undefined)
+        this.#log.info("a mirror has reached its source", { mirror: this.mirror.Name, address });
+      [this.#address, this.#contactMs, this.#failures.read] = [address, clock.monotonicMs(), undefined];
+      if (clock.monotonicMs() - this.#feedsCheckedMs > feedsIntervalMs)
+        await this.#checkFeeds(source, signal);
+    }
+  }
+
+  async #receive(source: MirrorSource, event: SourceEvent, signal: AbortSignal): Promise<void> {
+    const step = this.#core.toStep(event, kvs.scan(this.#context.store));
+    const missing = step.isComparison
+      ? [...step.changes].flatMap(([key, entry]) => (entry === null ? sourceKeyOf(this.mirror, key) : []))
+      : [];
+    const hidesKeys = missing.length > 0 && (await source.hidesAny(missing, signal));
+    if (!this.#core.enqueue({ ...step, hidesKeys }, this.#now()))
+      throw new RpcError("too many changes wait to be applied");
+    this.#wake?.();
+  }
+
+  /** Throws `RpcError` for a loop. Asks again after a change, so that two new mirrors cannot miss each other. */
+  async #checkFeeds(source: MirrorSource, signal: AbortSignal): Promise<void> {
+    const { store, clock } = this.#context;
+    const { Name, ModifyIndex } = this.mirror;
+    for (let round = 0; round < 2; round += 1) {
+      const feeds = copiedFeeds(this.mirror, await source.feeds(signal));
+      const problem = loopProblem(store, this.mirror, feeds);
+      if (problem !== undefined) throw new RpcError(problem);
+      const Feeds = boundedFeeds(feeds);
+      if (signal.aborted || isSameValue(Feeds, mirrors.get(store, Name)?.Feeds ?? [])) break;
+      await this.#propose(MirrorCommand.make({ Op: "feeds", Name, ModifyIndex, Feeds }));
+    }
+    this.#feedsCheckedMs = clock.monotonicMs();
+  }
+
+  /** Applies the due steps. Never rejects. */
+  async #write(signal: AbortSignal): Promise<void> {
+    let failureCount = 0;
+    while (!signal.aborted) {
+      try {
+        await this.#applyOrWait(signal);
+        failureCount = 0;
+      } catch (error) {
+        if (signal.aborted) return;
+        this.#fail("write", error);
+        await this.#backOff(failureCount, signal);
+        failureCount += 1;
+      }
+    }
+  }
+
+  async #applyOrWait(signal: AbortSignal): Promise<void> {
+    const { store, clock, metrics } = this.#context;
+    const { Name, Progress } = this.mirror;
+    const stored = mirrors.get(store, Name);
+    if (stored?.Progress.Generation !== Progress.Generation) return this.stop();
+    const plan = this.#core.plan(stored, kvs.scan(store), this.#now());
+    if (plan.kind === "wait") {
+      this.#failures.write = undefined;
+      const watch = (wake: () => void): Disposable => {
+        this.#wake = wake;
+        return { [Symbol.dispose]: () => (this.#wake = undefined) };
+      };
+      const delayMs = plan.untilMs === undefined ? undefined : Math.ceil(plan.untilMs - clock.monotonicMs());
+      return pauseOrChange(watch, { clock, delayMs, signal });
+    }
+    const { Puts, Deletes, Deletion } = plan.command;
+    const stamp = changeStamp(this.#context, { keysOf: store });
+    const Stamp = stamp && { ...stamp, AccessorID: mirrorAccessor(Name) };
+    this.#core.settle(await this.#propose({ ...plan.command, Stamp }));
+    this.#failures.write = undefined;
+    metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
+    if (Deletion !== null)
+      this.#log.warn("a mirror has stopped until an operator confirms a deletion", {
+        mirror: Name,
+        namespace: namespaceText(store.namespace),
+        reason: Deletion.Reason,
+        keys: Deletion.Count,
+      });
+  }
+
+  async #propose(command: MirrorCommand): Promise<StoredMirror> {
+    return unlessRefused(await propose(this.#context.consensus, mirrorCommand, command));
+  }
+
+  /** A source chooses the text, and may repeat the token in it. Logs only the first failure in a row. */
+  #fail(side: "read" | "write", error: unknown): void {
+    const { Name, Token } = this.mirror;
+    const { clock, metrics, store } = this.#context;
+    const message = Token === "" ? messageOf(error) : messageOf(error).replaceAll(Token, hidden);
+    const text = escapeInline(message.slice(0, errorLengthMax));
+    if (this.#failures[side] === undefined)
+      this.#log.warn("a mirror is failing", {
+        mirror: Name,
+        namespace: namespaceText(store.namespace),
+        error: text,
+      });
+    this.#failures[side] = { text, wallMs: clock.wallMs() };
+    metrics.count("mirror.errors", 1, this.#labels);
+  }
+
+  #backOff(retry: number, signal: AbortSignal): Promise<void> {
+    const jitter = equalJitter((limit) => this.#context.random(limit));
+    return pause(this.#context.clock, backoffMs(retryPolicy, retry, jitter), signal);
+  }
+
+  #now(): Now {
+    const { clock } = this.#context;
+    return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
+  }
+}

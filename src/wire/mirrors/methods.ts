@@ -1,0 +1,41 @@
+/** RPCs of mirrors. Proconsul extensions. */
+import { keyRead, treeWrite } from "../acl/row-checks.ts";
+import { featureLevels, type Feature } from "../gossip/agent-tags.ts";
+import { leaderRead, write } from "../rpc/method.ts";
+import { bool } from "../schema/scalars.ts";
+import {
+  IndexedMirrors,
+  Mirror,
+  MirrorFeeds,
+  MirrorFeedsRequest,
+  MirrorListRequest,
+  MirrorRequest,
+  MirrorWriteRequest,
+} from "./structs.ts";
+
+export const mirrorsFeature: Feature = { subject: "A mirror", level: featureLevels.mirrors };
+
+/** A mirror writes its target, and a pause or a deletion lets others do so. */
+const writing = { access: { requires: "operator:write", checks: treeWrite }, tenancy: "namespace" } as const;
+
+export const mirrorList = leaderRead("Mirror.List", {
+  request: MirrorListRequest,
+  reply: IndexedMirrors,
+  access: { requires: "operator:read", checks: keyRead },
+  tenancy: "namespace",
+});
+export const mirrorFeeds = leaderRead("Mirror.Feeds", {
+  request: MirrorFeedsRequest,
+  reply: MirrorFeeds,
+  access: { requires: "key:read", on: "Prefix" },
+  tenancy: "namespace",
+});
+export const mirrorWrite = write("Mirror.Write", {
+  ...writing,
+  request: MirrorWriteRequest,
+  reply: Mirror,
+  feature: mirrorsFeature,
+});
+export const mirrorPause = write("Mirror.Pause", { ...writing, request: MirrorRequest, reply: Mirror });
+export const mirrorResume = write("Mirror.Resume", { ...writing, request: MirrorRequest, reply: Mirror });
+export const mirrorDelete = write("Mirror.Delete", { ...writing, request: MirrorRequest, reply: bool });
