@@ -1,13 +1,15 @@
 /** Sources for backups, certificates and the security checklist. They work without a leader. */
-import * as wireBackup from "../../../wire/structs/backup.ts";
-import * as wireConnectCa from "../../../wire/structs/connect-ca.ts";
 import { toMetrics } from "../../../client/agent/metrics.ts";
 import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
 import { read } from "../../../client/http/indexed-read.ts";
-import { instant, text, type Read } from "../../../client/json/reader.ts";
 import { apiRoute } from "../../../client/http/route.ts";
-import { pickOf } from "../../../client/json/derive.ts";
-import type { Gauges } from "../../model/cluster/certificates.ts";
+import type { Gauges } from "../../../client/agent/certificates.ts";
+import {
+  readBackup,
+  readMeshRoots,
+  type Backup,
+  type MeshRoots,
+} from "../../../client/operator/safeguards.ts";
 import type { Source } from "../live.ts";
 
 const pollIntervalMs = 30_000;
@@ -30,23 +32,17 @@ export const gauges: Source<Gauges> = {
   },
 };
 
-const toBackup = pickOf(wireBackup.BackupStatus, { VerifiedAt: instant, MaxAge: text });
-
-export const lastBackup: Source<Read<typeof toBackup>> = {
+export const lastBackup: Source<Backup> = {
   key: "last-backup",
   topics: [],
   pollIntervalMs,
-  read: (agent, options) =>
-    read(agent, apiRoute("GET /v1/operator/backup"), { ...options, stale: true, to: toBackup }),
+  read: readBackup,
 };
 
-const toRoots = pickOf(wireConnectCa.CaRootList, { Roots: { Name: true, Active: true, NotAfter: instant } });
-
 /** Root certificates of the service mesh. */
-export const meshRoots: Source<Read<typeof toRoots>> = {
+export const meshRoots: Source<MeshRoots> = {
   key: "mesh-roots",
   topics: [],
   pollIntervalMs,
-  read: (agent, options) =>
-    read(agent, apiRoute("GET /v1/connect/ca/roots"), { ...options, stale: true, to: toRoots }),
+  read: readMeshRoots,
 };

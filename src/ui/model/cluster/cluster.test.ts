@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { renderRecoveryPeers } from "./quorum.ts";
-import { certificatesOf, type Gauges } from "./certificates.ts";
+import { certificatesOf, type Gauges } from "../../../client/agent/certificates.ts";
 import { healthOfCluster, viewOfDiagnosis } from "./servers.ts";
 
 const member = (Name: string, Status: number, Tags = {}) => ({ Name, Addr: "10.0.0.1", Status, Tags });

@@ -1,7 +1,7 @@
 /** The agent's security findings and the expiry of certificates. */
 import type { JSX } from "preact";
 import { gauges, meshRoots, securityChecklist } from "../../data/sources/safeguards.ts";
-import { certificatesOf, type Certificate } from "../../model/cluster/certificates.ts";
+import { certificatesOf, type Certificate } from "../../../client/agent/certificates.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";

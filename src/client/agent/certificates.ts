@@ -1,7 +1,7 @@
 /** Derives the expiry of certificates from an agent's gauges. */
 
 export interface Gauges {
-  /** Browser time of the reading. The gauges count seconds from it. */
+  /** Local time of the reading. The gauges count seconds from it. */
   readonly atMs: number;
   readonly all: readonly {
     readonly Name: string;
