@@ -47,6 +47,8 @@ export interface AgentSettings extends IntentionSettings {
   readonly server: boolean;
   /** The compatible Consul version. */
   readonly version: string;
+  /** Proconsul's own version. */
+  readonly productVersion: string;
   readonly revision: string;
   /** RFC 3339. */
   readonly buildDate: string;

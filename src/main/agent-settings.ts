@@ -17,6 +17,7 @@ export function agentSettings(config: Config, nodeId: string, build: BuildInfo):
     primaryDatacenter: config.primaryDatacenter,
     server: config.server,
     version: build.compatibleVersion,
+    productVersion: build.version,
     revision: build.revision,
     buildDate: build.buildDate,
     advertiseAddress: config.addresses.advertiseLan,

@@ -130,6 +130,7 @@ export const testSettings: AgentSettings = {
   primaryDatacenter: "dc1",
   server: true,
   version: "1.16.4",
+  productVersion: "0.1.0",
   revision: "",
   buildDate: "",
   advertiseAddress: "127.0.0.1",

@@ -99,10 +99,11 @@ function timeOrZero(text: string): string {
 }
 
 function version(agent: Agent, request: RoutedRequest): HttpResponse {
-  const { revision, buildDate, version: human } = agent.settings;
+  const { revision, buildDate, version: human, productVersion } = agent.settings;
   return jsonResponse(
     request,
     JSON.stringify({ SHA: revision, BuildDate: timeOrZero(buildDate), HumanVersion: human, FIPS: "" }),
+    { "X-Proconsul-Version": productVersion },
   );
 }
 

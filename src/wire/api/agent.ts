@@ -55,7 +55,8 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
   },
   "/v1/agent/version": {
     GET: {
-      summary: "Reads the agent's version.",
+      summary:
+        "Reads the Consul version that the agent is compatible with. The header `X-Proconsul-Version` has its own.",
       permissions: [],
       tenancy: "cluster",
       response: AgentVersion,
