@@ -6,6 +6,7 @@
  */
 import { aclCommands } from "./acl-registry.ts";
 import { namespaceCommands } from "./commands/namespace/registry.ts";
+import { sitesCommands } from "./commands/sites/registry.ts";
 import { groupSynopses } from "./help/group-synopses.ts";
 import { kvCommands } from "./kv-registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
@@ -13,6 +14,7 @@ import { coordinationCommands } from "./coordination-registry.ts";
 
 const commands: readonly RegistryEntry[] = [
   ...aclCommands,
+  ...sitesCommands,
   { name: "agent", synopsis: "Runs an agent", load: async () => undefined },
   {
     name: "activity",

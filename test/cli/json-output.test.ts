@@ -87,6 +87,9 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   rtt: ["n1"],
   "services exported-services": [""],
   "services imported-services": [""],
+  "sites diff": ["/", "-kind=config,policies"],
+  "sites find": ["web"],
+  "sites status": [""],
   "snapshot decode": [snapshot],
   "snapshot diff": [`${snapshot} ${snapshot}`],
   "snapshot inspect": [snapshot],
@@ -139,7 +142,11 @@ async function run(line: string): Promise<CommandResult> {
     .replaceAll(/\{(\w+)\}/gu, (_, name: string) => known.get(name) ?? "")
     .trim()
     .split(" ");
-  const env = { CONSUL_HTTP_ADDR: agent.httpUrl, CONSUL_HTTP_TOKEN: root };
+  const env = {
+    CONSUL_HTTP_ADDR: agent.httpUrl,
+    CONSUL_HTTP_TOKEN: root,
+    PROCONSUL_SITES: join(folder, "sites.json"),
+  };
   if (needsProcess.test(line)) return runCommand(program, words, env);
   const written = { stdout: "", stderr: "" };
   const sink = (name: keyof typeof written): typeof host.stdout => ({
@@ -204,6 +211,7 @@ beforeAll(async () => {
     startAgent(undefined, { dataDir: stopped }),
   ]);
   agent = running;
+  fileOf("sites.json", { site: { here: { address: agent.httpUrl, token_env: "CONSUL_HTTP_TOKEN" } } });
   await durable.end("SIGKILL");
   await durable[Symbol.asyncDispose]();
   await new Promise<void>((resolve) => envoy.listen(0, "127.0.0.1", resolve));

@@ -28,6 +28,7 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   peering: "Manages cluster peering",
   queue: "Appends and processes the items of work queues",
   services: "Registers and removes services of the agent",
+  sites: "Works with many independent clusters at once",
   snapshot: "Saves, restores and inspects the servers' state",
   tls: "Creates TLS certificates and a certificate authority",
   "tls ca": "Creates a certificate authority",

@@ -112,6 +112,25 @@ copy of the log is damaged.`,
     about: `Registers and removes services of the local agent. For the services of the whole datacenter
 see "{program} catalog".`,
   },
+  sites: {
+    tail: withArgs,
+    about: `Works with many independent clusters at once. A file in HCL or JSON lists them:
+
+    defaults {
+      ca_file = "ca.pem"
+    }
+    site "ams" {
+      address    = "https://ams.example.com:8501"
+      token_file = "tokens/ams"
+      wave       = 1
+      labels     = { region = "eu" }
+    }
+
+Further keys are token_env, namespace, ui_url, ca_path, cert_file, key_file, tls_server_name and tls_skip_verify. Paths
+are relative to the file. CONSUL_HTTP_TOKEN and the other connection variables do not apply. Sites may run Consul.
+
+    $ {program} sites status -sites=sites.hcl`,
+  },
   snapshot: {
     tail: withArgs,
     about: `Saves and restores the servers' state: KV entries, catalog, prepared queries, sessions and ACLs.

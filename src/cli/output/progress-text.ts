@@ -1,7 +1,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import { renderByteSize } from "./byte-size.ts";
 
-type CountedUnit = "bytes" | "keys" | "instances" | "items";
+type CountedUnit = "bytes" | "keys" | "instances" | "items" | "sites";
 
 /** Unit of progress; "time" if nothing can be counted, "none" if the line cannot be redrawn either. */
 export type ProgressUnit = CountedUnit | "time" | "none";
@@ -50,6 +50,7 @@ function count(amount: number, unit: CountedUnit): string {
     case "keys":
     case "instances":
     case "items":
+    case "sites":
       return (amount < 1 ? Math.ceil(amount * 10) / 10 : Math.round(amount)).toLocaleString("en-US");
     default:
       return unreachable(unit);

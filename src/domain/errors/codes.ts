@@ -143,6 +143,7 @@ export const mirroredKey: StatusCode = { text: "Key is mirrored", status: 409 };
 // Service mesh
 export const connectOff: ErrorCode = { text: "Connect must be enabled in order to use this endpoint" };
 export const featureOff: ErrorCode = { text: "must be enabled in order to use this endpoint", at: "end" };
+export const unknownEntryKind: ErrorCode = { text: "invalid config entry kind" };
 export const caInitializing: ErrorCode = { text: "CA has not finished initializing" };
 export const caNotReady: ErrorCode = { text: "CA is uninitialized and unable to sign certificates yet" };
 export const otherTrustDomain: ErrorCode = { text: "SPIFFE ID in CSR from a different trust domain" };

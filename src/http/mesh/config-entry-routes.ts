@@ -106,7 +106,7 @@ async function remove(received: RoutedRequest): Promise<HttpResponse> {
   const change = changeOf(received, "delete");
   const { kind, name } = parseKindAndName(received);
   if (name === undefined) throw new HttpError(404, "Must provide both a kind and name to delete");
-  if (!isConfigKind(kind)) throw new HttpError(400, `invalid config entry kind: ${kind}`);
+  if (!isConfigKind(kind)) throw new HttpError(400, `${codes.unknownEntryKind.text}: ${kind}`);
   const { request, value: args } = addressed(received, emptyEntry(kind, name)).map(change);
   if (args.Entry.Namespace === anyNamespace) {
     // A server without namespaces would delete the default namespace's entry of this name.

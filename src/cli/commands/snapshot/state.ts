@@ -54,10 +54,14 @@ export function decodeItems(host: CliHost, { state }: SnapshotState, namespace: 
 }
 
 /** Expands the values of `-kind`, which may be lists with commas, and groups. Throws `CommandFailure`. */
-export function parseKinds(values: readonly string[], allowed: readonly string[]): readonly string[] {
+export function parseKinds(
+  values: readonly string[],
+  allowed: readonly string[],
+  groups = kindGroups,
+): readonly string[] {
   const expand = (name: string): readonly string[] =>
-    (kindGroups.get(name) ?? [name]).filter((kind) => allowed.includes(kind));
-  const names = [...kindGroups.keys(), ...allowed].filter((name) => expand(name).length > 0);
+    (groups.get(name) ?? [name]).filter((kind) => allowed.includes(kind));
+  const names = [...groups.keys(), ...allowed].filter((name) => expand(name).length > 0);
   return values
     .flatMap((value) => value.split(","))
     .flatMap((name) => {

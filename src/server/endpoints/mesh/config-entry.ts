@@ -55,7 +55,7 @@ import { isStranger } from "../../../acl/authorizer.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
 function knownKind(kind: string): ConfigKind {
-  if (!isConfigKind(kind)) throw new RpcError(`invalid config entry kind: ${kind}`);
+  if (!isConfigKind(kind)) throw new RpcError(`${codes.unknownEntryKind.text}: ${kind}`);
   return kind;
 }
 

@@ -1,0 +1,88 @@
+import { expect, test } from "bun:test";
+import { runFake, type FakeOutcome, type FakeWorld } from "../../testing/fake-host.ts";
+
+const file = `
+site "ams" { address = "ams:1"  token_file = "tokens/ams"  labels { region = "eu"  tier = "core" } }
+site "lon" { address = "lon:1"  token_env = "LON"  namespace = "shop"  labels { region = "eu" } }
+site "nyc" { address = "nyc:1"  labels { region = "us"  tier = "core" } }
+site "sin" { address = "sin:1"  token_file = "~/sin"  labels { region = "ap" } }
+`;
+const files = { "fleet/sites.hcl": file, "fleet/tokens/ams": "\ufeffams-token\r\n", "/me/sin": "sin-token" };
+const env = { PROCONSUL_SITES: "fleet/sites.hcl", LON: "lon-token", HOME: "/me" };
+
+function find(flags: string, world: FakeWorld = {}): Promise<FakeOutcome> {
+  return runFake(["sites", "find", ...flags.split(" ").filter(Boolean), "web"], {
+    respond: ({ target }) => ({ body: target.startsWith("/v1/status") ? '"a"' : "[]" }),
+    files,
+    env,
+    ...world,
+  });
+}
+
+test("each site gets its own token, and nothing from the variables of a single cluster", async () => {
+  const single = {
+    CONSUL_HTTP_TOKEN: "other",
+    CONSUL_HTTP_TOKEN_FILE: "/me/sin",
+    CONSUL_HTTP_AUTH: "user:other",
+    CONSUL_HTTP_SSL: "true",
+    CONSUL_CACERT: "missing.pem",
+    CONSUL_NAMESPACE: "other",
+  };
+  const { exit, sent, opened } = await find("", { env: { ...env, ...single } });
+  expect(opened).toEqual(["http://ams:1", "http://lon:1", "http://nyc:1", "http://sin:1"]);
+  expect(
+    sent
+      .slice(0, 4)
+      .map(({ target, headers }) => [target, headers["X-Consul-Token"], headers["Authorization"]]),
+  ).toEqual([
+    ["/v1/status/leader", "ams-token", undefined],
+    ["/v1/status/leader?ns=shop", "lon-token", undefined],
+    ["/v1/status/leader", undefined, undefined],
+    ["/v1/status/leader", "sin-token", undefined],
+  ]);
+  expect(exit).toBe(0);
+});
+
+test.each([
+  ["-site=nyc,ams", "ams nyc"],
+  ["-label=region=eu", "ams lon"],
+  ["-label=region=eu -label=region=us -label=tier=core", "ams nyc"],
+  ["-label=region=eu -site=lon -site=sin", "lon"],
+])("%s selects %s", async (flags, names) => {
+  expect((await find(flags)).opened).toEqual(names.split(" ").map((name) => `http://${name}:1`));
+});
+
+test("reads a file in UTF-16, and only the credentials of the selected sites", async () => {
+  const saved = Buffer.from(`\ufeff${file.replaceAll("\n", "\r\n")}`, "utf16le");
+  expect(await find("-sites=s.txt -site=nyc", { files: { "s.txt": saved } })).toMatchObject({
+    exit: 0,
+    stderr: "",
+  });
+});
+
+test.each<[string, FakeWorld, string]>([
+  ["", { env: {} }, "Missing file of sites: set -sites or PROCONSUL_SITES"],
+  ["-sites=x", {}, "Error reading the sites: open x: no such file or directory"],
+  ["-sites=x", { files: { x: 'site "a" {' } }, "Error in x: At 1:"],
+  ["-site=amz", {}, 'No site has the name "amz"; did you mean "ams"?'],
+  ["-site=", {}, 'No site has the name ""'],
+  ["-label=regoin=eu", {}, 'No site has the label "regoin=eu"; did you mean "region=eu"?'],
+  ["-label=eu", {}, 'Invalid -label "eu": use KEY=VALUE'],
+  ["-label=region=us -site=ams", {}, "No site matches all of -site and -label"],
+  ["-timeout=0s", {}, "Invalid -timeout: it must be positive"],
+  ["", { env: { ...env, LON: "" } }, 'site "lon": the variable LON is unset or empty'],
+  ["", { files: { "fleet/sites.hcl": file } }, 'site "ams": open fleet/tokens/ams: no such file'],
+  ["", { files: { ...files, "/me/sin": "\n" } }, 'site "sin": the token file /me/sin is empty'],
+  ["", { files: { ...files, "/me/sin": "a\nb" } }, 'site "sin": the token file /me/sin has a second line'],
+  [
+    "-sites=d/x",
+    { files: { "d/x": 'site "a" { address = "a"  ca_file = "ca.pem" }' } },
+    'Error in d/x: site "a": Error loading CA File: open d/ca.pem',
+  ],
+])("case %#: %p asks no site", async (flags, world, message) => {
+  expect(await find(flags, world)).toMatchObject({
+    exit: 1,
+    sent: [],
+    stderr: expect.stringContaining(message),
+  });
+});

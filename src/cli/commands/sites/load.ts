@@ -1,0 +1,100 @@
+/** Turns the sites file into clients. Only the file decides which token and which TLS settings a site gets. */
+import { dirname, isAbsolute, join } from "node:path";
+import { HttpClient } from "../../../client/http/http-client.ts";
+import { ClientSettingsError } from "../../../client/http/errors.ts";
+import { resolveClientSettings, type ClientSettings } from "../../../client/http/settings.ts";
+import type { Site } from "../../../client/sites/site.ts";
+import { parseSitesFile, type SiteDefinition } from "../../../client/sites/sites-file.ts";
+import { parseToken } from "../../../domain/token-text.ts";
+import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
+import type { CliFiles, CliHost } from "../../host.ts";
+import type { SitesFlagValues } from "./flags.ts";
+import { selectSites } from "./select.ts";
+
+type LoadContext = Pick<CommandContext, "defer"> & {
+  readonly host: Pick<CliHost, "env" | "files" | "transports">;
+  readonly flags: Pick<SitesFlagValues, "sites" | "site" | "label">;
+};
+
+/**
+ * Returns the selected sites in the file's order. Only their credentials are read. Their connections close when the
+ * command ends. Rejects with `CommandFailure`.
+ */
+export async function loadSites({ host, flags, defer }: LoadContext): Promise<readonly Site[]> {
+  const path = flags.sites || host.env["PROCONSUL_SITES"] || "";
+  if (path === "") throw new CommandFailure("Missing file of sites: set -sites or PROCONSUL_SITES");
+  const bytes = await orFail(host.files.read(path), (reason) => `Error reading the sites: ${reason}`);
+  const parse = async (): Promise<readonly SiteDefinition[]> => parseSitesFile(decodeTextFile(bytes));
+  const definitions = await orFail(parse(), (reason) => `Error in ${path}: ${reason}`);
+  const sources = { env: host.env, files: host.files, read: readOnce(host.files), folder: dirname(path) };
+  const sites: Site[] = [];
+  for (const definition of selectSites(definitions, flags)) {
+    const { name, wave, labels, address, uiUrl } = definition;
+    const settings = await orFail(
+      settingsOf(definition, sources),
+      (reason) => `Error in ${path}: site "${name}": ${reason}`,
+    );
+    const transport = host.transports.open(settings.endpoint, settings.tls);
+    defer(() => transport.close());
+    sites.push({ name, wave, labels, address, uiUrl, client: new HttpClient(transport, settings) });
+  }
+  return sites;
+}
+
+/** Sites often share a file, and a pipe can be read only once. */
+function readOnce(files: CliFiles): CliFiles["read"] {
+  const contents = new Map<string, Uint8Array>();
+  return async (path) => {
+    const bytes = contents.get(path) ?? (await files.read(path));
+    contents.set(path, bytes);
+    return bytes;
+  };
+}
+
+interface Sources extends Pick<CliHost, "env" | "files">, Pick<CliFiles, "read"> {
+  /** Directory of the sites file. */
+  readonly folder: string;
+}
+
+async function settingsOf({ address, settings }: SiteDefinition, sources: Sources): Promise<ClientSettings> {
+  const tlsPath = (path: string | undefined): string | undefined =>
+    path && address.startsWith("https:") ? pathOf(path, sources) : undefined;
+  const resolved = await resolveClientSettings(
+    {
+      address,
+      namespace: settings.namespace,
+      caFile: tlsPath(settings.ca_file),
+      caPath: tlsPath(settings.ca_path),
+      certFile: tlsPath(settings.cert_file),
+      keyFile: tlsPath(settings.key_file),
+      serverName: settings.tls_server_name,
+    },
+    // The variables of one cluster must not reach the others. Without them and a token file, nothing warns.
+    { env: {}, read: sources.read, listFiles: (path) => sources.files.listTree(path), warn: () => undefined },
+  );
+  const tls = { ...resolved.tls, verify: settings.tls_skip_verify !== true };
+  return { ...resolved, tls, token: await tokenOf(settings, sources) };
+}
+
+/** An empty token is an error: the site would silently be asked as the anonymous user. */
+async function tokenOf(
+  { token_file, token_env }: SiteDefinition["settings"],
+  sources: Sources,
+): Promise<string> {
+  const required = (text: string, source: string): string => {
+    const token = parseToken(text, source);
+    if (token === "") throw new ClientSettingsError(`${source} is ${token_env ? "unset or empty" : "empty"}`);
+    return token;
+  };
+  if (token_env) return required(sources.env[token_env] ?? "", `the variable ${token_env}`);
+  if (!token_file) return "";
+  const path = pathOf(token_file, sources);
+  return required(decodeTextFile(await sources.read(path)), `the token file ${path}`);
+}
+
+function pathOf(path: string, { env, folder }: Sources): string {
+  const home = env["HOME"];
+  if (path.startsWith("~/") && home) return join(home, path.slice(2));
+  return isAbsolute(path) ? path : join(folder, path);
+}

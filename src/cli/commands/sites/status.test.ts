@@ -1,0 +1,96 @@
+import { expect, test } from "bun:test";
+import { StandInSites } from "../../../client/sites/testing/stand-in-sites.ts";
+import { runSites, startMs } from "./testing/run-sites.ts";
+
+const hourMs = 3_600_000;
+
+function mixedSites(): StandInSites {
+  const world = new StandInSites();
+  world.add("ams", { backupAtMs: startMs - hourMs, labels: { region: "eu" } });
+  world.add("ber", { product: "consul", certificateSeconds: undefined });
+  world.add("cph", { denied: /operator|metrics/u, filtered: /health/u });
+  world.add("dub", { leader: "", backupAtMs: startMs - 5 * hourMs });
+  world.add("fra", { fault: "frozen" });
+  world.add("gva", { criticalChecks: 2, warningChecks: 1, certificateSeconds: -5 });
+  world.add("hel", {
+    servers: { "hel-1": true, "hel-2": true, "hel\n3": false },
+    certificateSeconds: 864_000,
+  });
+  world.add("ist", { fault: "refused" });
+  world.add("jnb", { intercept: (target) => (target.includes("metrics") ? "hang" : undefined) });
+  return world;
+}
+
+test("shows what is known of each site, worst first", async () => {
+  const { exit, stdout, stderr } = await runSites(mixedSites(), "status");
+  expect(stdout).toMatchInlineSnapshot(`
+    "Site  Status       Leader         Tolerance  Version          Failing  Certificate  Backup
+    fra   unreachable
+    ist   unreachable
+    dub   leaderless   none           ?          Proconsul 0.3.0  0        200d         5h ago
+    gva   critical     gva-1          1          Proconsul 0.3.0  3        expired      never
+    hel   warning      hel-1          0          Proconsul 0.3.0  0        10d          never
+    cph   unknown      10.0.0.1:8300  ?          Proconsul 0.3.0  0+?      ?            ?
+    jnb   unknown      jnb-1          1          Proconsul 0.3.0  0        ?            never
+    ams   passing      ams-1          1          Proconsul 0.3.0  0        200d         60m ago
+    ber   passing      ber-1          1          1.16.4           0        -            -
+
+    dub: no leader
+    dub: the backup is overdue
+    gva: 2 critical checks
+    gva: the agent's certificate has expired
+    gva: 1 warning check
+    hel: unhealthy servers: hel\\n3
+    hel: the agent's certificate expires soon
+    cph: ACLs may hide checks from the token
+    cph: servers, backup, certificate unknown: status 403: Permission denied
+    jnb: certificate unknown: timed out
+
+    9 sites: 2 unreachable, 1 leaderless, 1 critical, 1 warning, 2 unknown, 2 passing
+    "
+  `);
+  expect(stderr).toMatchInlineSnapshot(`
+    "2 sites did not answer:
+      fra: timed out
+      ist: dial tcp sites.test:80: connect: connection refused
+    "
+  `);
+  expect(exit).toBe(1);
+});
+
+test("JSON has each part, or the reason why it is unknown", async () => {
+  const { stdout } = await runSites(mixedSites(), "status -format=json -site=ams,ber,dub,fra");
+  expect(JSON.parse(stdout)).toMatchObject({
+    Sites: [
+      { Site: "fra", Status: "unreachable" },
+      { Site: "dub", Leader: "", Servers: null, Checks: { Critical: 0 }, Unknown: { Servers: "no leader" } },
+      {
+        Site: "ams",
+        Status: "passing",
+        Labels: { region: "eu" },
+        Servers: { Leader: "ams-1", Count: 3, FailureTolerance: 1 },
+        Certificate: { Kind: "agent", ExpiresAt: expect.stringMatching(/^2024-06-01T22:13/u) },
+        Backup: { VerifiedAt: "2023-11-14T21:13:20.000Z" },
+      },
+      { Site: "ber", Status: "passing", Version: "1.16.4", Backup: null, Certificate: null },
+    ],
+    Failed: [{ Site: "fra", Address: "http://sites.test/fra", Error: "timed out" }],
+  });
+});
+
+test("an unhealthy site has answered", async () => {
+  expect(await runSites(mixedSites(), "status -site=dub,gva")).toMatchObject({ exit: 0, stderr: "" });
+});
+
+test.each([
+  { status: 200, body: "<html>" },
+  { status: 200, body: "[[1]]" },
+  { status: 429, body: "rate limit exceeded" },
+  { status: 502, body: "" },
+])("the reply $status $body makes only its parts unknown", async (reply) => {
+  const world = new StandInSites();
+  world.add("a", {
+    intercept: (target) => (target.includes("leader") ? undefined : { ...reply, headers: {} }),
+  });
+  expect((await runSites(world, "status")).stdout).toMatch(/^a +unknown +10\.0\.0\.1:8300( +\?)+$/mu);
+});

@@ -1,0 +1,132 @@
+/** Runs one piece of work against many sites in parallel. A site that fails or freezes affects no other. */
+import type { Clock } from "../../lib/clock.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { escapeInline } from "../../lib/text/characters.ts";
+import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
+import { StatusError, TransportError } from "../http/errors.ts";
+import { RequestTimeout } from "../http/request-timeout.ts";
+import type { Site } from "./site.ts";
+
+export interface SiteAnswer<Value> {
+  readonly kind: "answered";
+  readonly site: Site;
+  readonly value: Value;
+}
+
+export interface SiteFailure {
+  readonly kind: "failed";
+  readonly site: Site;
+  /** One short line, with control characters escaped. */
+  readonly reason: string;
+  /** `undefined` after a timeout. */
+  readonly error: ProconsulError | undefined;
+}
+
+export type SiteOutcome<Value> = SiteAnswer<Value> | SiteFailure;
+
+/** Controls of the work on one site. */
+export interface SiteCall<Value> {
+  /** Aborts when the site's outcome is decided. Pass it to every request. */
+  readonly signal: AbortSignal;
+  /** Restarts the timeout, for long transfers that make progress. */
+  readonly renew: () => void;
+  /** Sets the value with which a timeout counts as an answer. */
+  readonly setPartial: (value: Value) => void;
+}
+
+export type SiteWork<Value> = (site: Site, call: SiteCall<Value>) => Promise<Value>;
+
+export interface AskOptions<Value = unknown> {
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  /** Abandons all sites. The call then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives each outcome as soon as it is known. */
+  readonly onOutcome?: (outcome: SiteOutcome<Value>) => void;
+}
+
+export const timedOut = "timed out";
+const reasonLengthMax = 300;
+
+/**
+ * Returns one outcome for each site, in their order. A `ProconsulError` or the timeout fails only that site, also if
+ * `work` ignores its signal. Any other error is a bug, and rejects.
+ */
+export async function askAll<Value>(
+  sites: readonly Site[],
+  work: SiteWork<Value>,
+  { clock, timeoutMs, signal, onOutcome }: AskOptions<NoInfer<Value>>,
+): Promise<readonly SiteOutcome<Value>[]> {
+  signal?.throwIfAborted();
+  // One listener serves all sites: Node warns about more than ten on a signal.
+  const calls = sites.map((site) => ({
+    site,
+    timeout: new RequestTimeout(clock, new AbortController().signal, timeoutMs),
+  }));
+  const endAll = (): void => calls.forEach(({ timeout }) => timeout.end());
+  signal?.addEventListener("abort", endAll);
+  try {
+    return await Promise.all(
+      calls.map(async ({ site, timeout }) => {
+        const outcome = await outcomeOf(site, work, { timeout, timeoutMs });
+        timeout.end();
+        signal?.throwIfAborted();
+        onOutcome?.(outcome);
+        return outcome;
+      }),
+    );
+  } finally {
+    signal?.removeEventListener("abort", endAll);
+    endAll();
+  }
+}
+
+function outcomeOf<Value>(
+  site: Site,
+  work: SiteWork<Value>,
+  { timeout, timeoutMs }: { readonly timeout: RequestTimeout; readonly timeoutMs: number },
+): Promise<SiteOutcome<Value>> {
+  const { signal } = timeout;
+  return new Promise((resolve, reject) => {
+    let atTimeout: SiteOutcome<Value> = { kind: "failed", site, reason: timedOut, error: undefined };
+    signal.addEventListener("abort", () => resolve(atTimeout));
+    const call: SiteCall<Value> = {
+      signal,
+      renew: () => {
+        if (!signal.aborted) timeout.renew(timeoutMs);
+      },
+      setPartial: (value) => {
+        atTimeout = { kind: "answered", site, value };
+      },
+    };
+    work(site, call).then(
+      (value) => resolve({ kind: "answered", site, value }),
+      (error: unknown) => {
+        if (error instanceof ProconsulError)
+          resolve({ kind: "failed", site, reason: reasonOf(error), error });
+        else reject(error);
+      },
+    );
+  });
+}
+
+/** Describes a failed request in one line. The text may come from the site. */
+export function reasonOf(error: ProconsulError): string {
+  const text = escapeInline(withoutUrlSecrets(causeText(error)).replaceAll(/\s+/gu, " "));
+  return text.length > reasonLengthMax ? `${text.slice(0, reasonLengthMax)}…` : text;
+}
+
+function causeText(error: ProconsulError): string {
+  if (error instanceof StatusError) return `status ${error.status}${error.body && `: ${error.body}`}`;
+  if (!(error instanceof TransportError)) return error.message;
+  const text = error.message.replace(/^\w+ "[^"]*": /u, "");
+  return /\bEMFILE\b/u.test(text) ? "too many open files on this machine: raise ulimit -n" : text;
+}
+
+export function answersOf<Value>(outcomes: readonly SiteOutcome<Value>[]): readonly SiteAnswer<Value>[] {
+  return outcomes.filter((outcome) => outcome.kind === "answered");
+}
+
+export function failuresOf(outcomes: readonly SiteOutcome<unknown>[]): readonly SiteFailure[] {
+  return outcomes.filter((outcome) => outcome.kind === "failed");
+}

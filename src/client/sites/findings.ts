@@ -1,0 +1,80 @@
+/** Judges a site's status: its problems, and how bad the worst one is. */
+import type { SiteOutcome } from "./ask-all.ts";
+import { factNames, noLeader, type Fact, type SiteStatus } from "./status.ts";
+
+/** Worst first. A site is "unknown" if nothing is wrong with the parts that could be read, but some could not. */
+export const severities = ["unreachable", "leaderless", "critical", "warning", "unknown", "passing"] as const;
+export type Severity = (typeof severities)[number];
+
+export interface Finding {
+  readonly severity: Exclude<Severity, "passing">;
+  /** May hold text from the site. */
+  readonly text: string;
+}
+
+const rankOf = (severity: Severity): number => severities.indexOf(severity);
+
+/** Lists a site's problems, worst first. */
+export function findingsOf(outcome: SiteOutcome<SiteStatus>): readonly Finding[] {
+  if (outcome.kind === "failed") return [{ severity: "unreachable", text: outcome.reason }];
+  const status = outcome.value;
+  return [...problemsOf(status), ...gapsOf(status)].sort((a, b) => rankOf(a.severity) - rankOf(b.severity));
+}
+
+export function severityOf(outcome: SiteOutcome<SiteStatus>): Severity {
+  return findingsOf(outcome)[0]?.severity ?? "passing";
+}
+
+/** Sorts by severity. Equal sites keep their order. */
+export function worstFirst(outcomes: readonly SiteOutcome<SiteStatus>[]): readonly SiteOutcome<SiteStatus>[] {
+  return outcomes
+    .map((outcome) => ({ outcome, rank: rankOf(severityOf(outcome)) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ outcome }) => outcome);
+}
+
+export function valueOf<Value>(fact: Fact<Value>): Value | undefined {
+  return fact.kind === "known" ? fact.value : undefined;
+}
+
+const certificateNames = {
+  root: "the mesh's root certificate",
+  signer: "the mesh's signing certificate",
+  agent: "the agent's certificate",
+  leaf: "a leaf certificate",
+} as const;
+
+function* problemsOf(status: SiteStatus): Generator<Finding> {
+  const { atMs, leader } = status;
+  if (leader === "") yield { severity: "leaderless", text: noLeader };
+  const { unhealthy = [] } = valueOf(status.servers) ?? {};
+  if (unhealthy.length > 0) yield { severity: "warning", text: `unhealthy servers: ${unhealthy.join(", ")}` };
+  for (const severity of ["critical", "warning"] as const) {
+    const count = valueOf(status.checks)?.[severity] ?? 0;
+    if (count > 0) yield { severity, text: `${count} ${severity} ${count === 1 ? "check" : "checks"}` };
+  }
+  const certificate = valueOf(status.certificate);
+  if (certificate !== undefined && certificate.health !== "passing") {
+    const name = certificateNames[certificate.kind];
+    yield certificate.endMs <= atMs
+      ? { severity: "critical", text: `${name} has expired` }
+      : { severity: "warning", text: `${name} expires soon` };
+  }
+  const backup = valueOf(status.backup);
+  if (backup !== undefined && atMs - backup.atMs > backup.maxAgeMs)
+    yield { severity: "warning", text: "the backup is overdue" };
+}
+
+/** Names the parts that could not be read, those with the same reason together. */
+function* gapsOf(status: SiteStatus): Generator<Finding> {
+  if (valueOf(status.checks)?.isFiltered === true)
+    yield { severity: "unknown", text: "ACLs may hide checks from the token" };
+  const byReason = new Map<string, readonly string[]>();
+  for (const name of factNames) {
+    const fact = status[name];
+    if (fact.kind === "unknown" && (fact.reason !== noLeader || status.leader !== ""))
+      byReason.set(fact.reason, [...(byReason.get(fact.reason) ?? []), name]);
+  }
+  for (const [reason, names] of byReason)
+    yield { severity: "unknown", text: `${names.join(", ")} unknown: ${reason}` };
+}

@@ -1,0 +1,173 @@
+/** The state of each site. Its parts are read separately, so that a denied or absent one does not hide the others. */
+import * as wireOperatorState from "../../wire/structs/operator-state.ts";
+import * as wireResponses from "../../wire/api/responses.ts";
+import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
+import { certificatesOf, type Certificate } from "../agent/certificates.ts";
+import { agentVersion } from "../agent/version.ts";
+import { failingChecks } from "../catalog/health.ts";
+import { call } from "../http/api.ts";
+import { StatusError } from "../http/errors.ts";
+import { readText, type HttpClient } from "../http/http-client.ts";
+import { problemOf } from "../http/problem.ts";
+import { apiRoute } from "../http/route.ts";
+import { pickOf } from "../json/derive.ts";
+import { parseExactJson } from "../json/exact-json.ts";
+import { readBackup, readMeshRoots } from "../operator/safeguards.ts";
+import { statusLeader } from "../operator/status.ts";
+import { askAll, reasonOf, timedOut, type AskOptions, type SiteCall, type SiteOutcome } from "./ask-all.ts";
+import type { Site } from "./site.ts";
+
+export type Fact<Value> =
+  | { readonly kind: "known"; readonly value: Value }
+  /** The site lacks the feature: it runs Consul or an earlier release. */
+  | { readonly kind: "unsupported" }
+  | { readonly kind: "unknown"; readonly reason: string };
+
+interface Facts {
+  readonly servers: {
+    readonly leaderName: string;
+    readonly count: number;
+    /** Node names. */
+    readonly unhealthy: readonly string[];
+    readonly failureTolerance: number;
+  };
+  /** Version of the agent at the site's address. */
+  readonly version: string;
+  /** Counts of failing checks. With `isFiltered`, ACLs may have hidden more. */
+  readonly checks: { readonly critical: number; readonly warning: number; readonly isFiltered: boolean };
+  /** The next to expire, of the mesh's CA and the agent's own; `undefined` if there is none. */
+  readonly certificate: Certificate | undefined;
+  /** The last verified backup; `undefined` if none was reported. */
+  readonly backup: { readonly atMs: number; readonly maxAgeMs: number } | undefined;
+}
+
+export type FactName = keyof Facts;
+
+export type SiteStatus = {
+  /** Wall time of the reading. */
+  readonly atMs: number;
+  /** Raft address; "" if there is no leader. */
+  readonly leader: string;
+} & { readonly [Name in FactName]: Fact<Facts[Name]> };
+
+interface Source {
+  readonly client: HttpClient;
+  readonly signal: AbortSignal;
+  readonly atMs: number;
+}
+
+/** In the order of their requests, the most important first. */
+const readers: { readonly [Name in FactName]: (source: Source) => Promise<Facts[Name]> } = {
+  servers: readServers,
+  checks: readChecks,
+  version: ({ client, signal }) => agentVersion(client, { signal }),
+  backup: readLastBackup,
+  certificate: readNextExpiry,
+};
+export const factNames = Object.keys(readers) as readonly FactName[];
+
+/** Connections to one site. With two, 400 sites stay within the common limit of 1,024 open files. */
+const connectionsMax = 2;
+export const noLeader = "no leader";
+
+/** A site has answered once it has named its leader, or said that it has none. */
+export function siteStatuses(
+  sites: readonly Site[],
+  options: AskOptions<SiteStatus>,
+): Promise<readonly SiteOutcome<SiteStatus>[]> {
+  return askAll<SiteStatus>(sites, (site, asked) => readStatus(site, asked, options.clock.wallMs()), options);
+}
+
+async function readStatus(
+  { client }: Site,
+  { signal, setPartial }: SiteCall<SiteStatus>,
+  atMs: number,
+): Promise<SiteStatus> {
+  const leader = await statusLeader(client, { signal });
+  const pending = { kind: "unknown", reason: timedOut } as const;
+  let status: SiteStatus = {
+    atMs,
+    leader,
+    // Only a leader knows the servers' health. Without one, the request would wait for an election.
+    servers: leader === "" ? { kind: "unknown", reason: noLeader } : pending,
+    version: pending,
+    checks: pending,
+    certificate: pending,
+    backup: pending,
+  };
+  setPartial(status);
+  const names = factNames.filter((name) => status[name] === pending);
+  await forEachConcurrent(names, connectionsMax, async (name) => {
+    if (signal.aborted) return;
+    const fact = await factOf<unknown>(readers[name]({ client, signal, atMs }));
+    status = { ...status, [name]: fact };
+    setPartial(status);
+  });
+  return status;
+}
+
+async function factOf<Value>(reading: Promise<Value>): Promise<Fact<Value>> {
+  try {
+    return { kind: "known", value: await reading };
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    const kind = problemOf(error)?.kind;
+    if (kind === "absent" || kind === "missing") return { kind: "unsupported" };
+    return { kind: "unknown", reason: kind === "leaderless" ? noLeader : reasonOf(error) };
+  }
+}
+
+const toHealth = pickOf(wireOperatorState.OperatorHealthReply, {
+  FailureTolerance: true,
+  Servers: { Name: true, Leader: true, Healthy: true },
+});
+
+async function readServers({ client, signal }: Source): Promise<Facts["servers"]> {
+  const route = apiRoute("GET /v1/operator/autopilot/health");
+  const reply = await client.request({ ...route, accept: [200, 429], signal });
+  const body = (await readText(reply.body)).trim();
+  // An unhealthy cluster answers 429 with the same JSON. A rate limit answers 429 with text.
+  if (reply.status === 429 && !body.startsWith("{")) throw new StatusError(reply.status, body);
+  const { FailureTolerance, Servers } = toHealth(parseExactJson(body));
+  return {
+    leaderName: Servers.find(({ Leader }) => Leader)?.Name ?? "",
+    count: Servers.length,
+    unhealthy: Servers.filter(({ Healthy }) => !Healthy).map(({ Name }) => Name),
+    failureTolerance: FailureTolerance,
+  };
+}
+
+async function readChecks({ client, signal }: Source): Promise<Facts["checks"]> {
+  const { value, isFiltered = false } = await failingChecks(client, { signal, stale: true });
+  const critical = value.filter(({ Status }) => Status === "critical").length;
+  return { critical, warning: value.length - critical, isFiltered };
+}
+
+async function readLastBackup({ client, signal }: Source): Promise<Facts["backup"]> {
+  const { VerifiedAt, MaxAge } = (await readBackup(client, { signal })).value;
+  if (VerifiedAt === undefined) return undefined;
+  return { atMs: VerifiedAt, maxAgeMs: tryParseGoDurationMs(MaxAge) ?? Infinity };
+}
+
+const toGauges = pickOf(wireResponses.AgentMetrics, { Gauges: true });
+/** Bounds a gauge to the range of `Date`. */
+const secondsMax = 1e12;
+
+async function readNextExpiry({ client, signal, atMs }: Source): Promise<Facts["certificate"]> {
+  const { Gauges } = await call(client, "GET /v1/agent/metrics", { signal, to: toGauges });
+  const all = Gauges.filter(({ Value }) => Math.abs(Value) < secondsMax);
+  return certificatesOf({ atMs, all }, await readRootExpiry(client, signal))[0];
+}
+
+/** Returns `undefined` if the service mesh is off. */
+async function readRootExpiry(client: HttpClient, signal: AbortSignal): Promise<number | undefined> {
+  try {
+    const { Roots } = (await readMeshRoots(client, { signal })).value;
+    return Roots.find(({ Active }) => Active)?.NotAfter;
+  } catch (error) {
+    if (problemOf(error)?.kind === "absent") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,153 @@
+/** The state of one stand-in site, and its replies. */
+import type { JsonRecord } from "../../json/shape.ts";
+
+export interface StandInReply {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
+export interface StandIn {
+  wave: number;
+  labels: Readonly<Record<string, string>>;
+  /** A frozen site accepts requests and never answers. */
+  fault: "none" | "frozen" | "refused";
+  /** Consul lacks the extensions, and the `file-system-certificate` kind. */
+  product: "proconsul" | "consul";
+  /** Node name of the leader. With "", reads that are not stale hang. */
+  leader: string;
+  /** Health by node name. */
+  servers: Readonly<Record<string, boolean>>;
+  criticalChecks: number;
+  warningChecks: number;
+  /** Time left of the agent's certificate; `undefined` for none. */
+  certificateSeconds: number | undefined;
+  /** Wall time of the last backup, which is overdue after two hours. */
+  backupAtMs: number | undefined;
+  /** The status of each instance, by service name. */
+  services: Readonly<Record<string, readonly string[]>>;
+  keys: Readonly<Record<string, string>>;
+  entries: readonly JsonRecord[];
+  /** Rules by policy name; `undefined` if ACLs are off. */
+  policies: Readonly<Record<string, string>> | undefined;
+  /** Paths that get status 403. */
+  denied: RegExp | undefined;
+  /** Paths whose replies say that ACLs removed items. */
+  filtered: RegExp | undefined;
+  /** Replaces the reply to a target, unless it returns `undefined`. */
+  intercept: ((target: string) => StandInReply | "hang" | undefined) | undefined;
+  /** Targets of all requests, without the site's prefix. */
+  readonly requests: string[];
+}
+
+export function newStandIn(name: string): StandIn {
+  return {
+    wave: 1,
+    labels: {},
+    fault: "none",
+    product: "proconsul",
+    leader: `${name}-1`,
+    servers: { [`${name}-1`]: true, [`${name}-2`]: true, [`${name}-3`]: true },
+    criticalChecks: 0,
+    warningChecks: 0,
+    certificateSeconds: 200 * 86_400,
+    backupAtMs: undefined,
+    services: {},
+    keys: {},
+    entries: [],
+    policies: {},
+    denied: undefined,
+    filtered: undefined,
+    intercept: undefined,
+    requests: [],
+  };
+}
+
+const plain = (status: number, body: string): StandInReply => ({ status, headers: {}, body });
+const unknownPath = plain(404, "Invalid URL path: not a recognized HTTP API endpoint\n");
+
+function json(value: unknown, status = 200): StandInReply {
+  const headers = { "content-type": "application/json", "x-consul-index": "7" };
+  return { status, headers, body: JSON.stringify(value) };
+}
+
+export function replyOf(site: StandIn, target: string): StandInReply | "hang" {
+  const [escaped = "", search = ""] = target.split("?");
+  const path = decodeURIComponent(escaped);
+  if (site.denied?.test(path) === true) return plain(403, "Permission denied");
+  const isLocal = /^\/v1\/(?:status|agent)\//u.test(path) || new URLSearchParams(search).has("stale");
+  if (site.leader === "" && !isLocal) return "hang";
+  const reply = statusReply(site, path) ?? contentReply(site, path);
+  if (site.filtered?.test(path) !== true) return reply;
+  return { ...reply, headers: { ...reply.headers, "x-consul-results-filtered-by-acls": "true" } };
+}
+
+function statusReply(site: StandIn, path: string): StandInReply | undefined {
+  const isConsul = site.product === "consul";
+  switch (path) {
+    case "/v1/status/leader":
+      return json(site.leader && "10.0.0.1:8300");
+    case "/v1/agent/version": {
+      const reply = json({ HumanVersion: "1.16.4" });
+      return isConsul ? reply : { ...reply, headers: { ...reply.headers, "x-proconsul-version": "0.3.0" } };
+    }
+    case "/v1/operator/autopilot/health": {
+      const Servers = Object.entries(site.servers).map(([Name, Healthy]) => ({
+        Name,
+        Healthy,
+        Leader: Name === site.leader,
+      }));
+      const healthy = Servers.filter(({ Healthy }) => Healthy).length;
+      const FailureTolerance = Math.max(0, healthy - Math.floor(Servers.length / 2) - 1);
+      return json({ FailureTolerance, Servers }, healthy === Servers.length ? 200 : 429);
+    }
+    case "/v1/health/state/any": {
+      const checks = (length: number, Status: string): object[] => Array.from({ length }, () => ({ Status }));
+      return json([...checks(site.criticalChecks, "critical"), ...checks(site.warningChecks, "warning")]);
+    }
+    case "/v1/agent/metrics": {
+      const Value = site.certificateSeconds;
+      return json({ Gauges: Value === undefined ? [] : [{ Name: "consul.agent.tls.cert.expiry", Value }] });
+    }
+    case "/v1/connect/ca/roots":
+      return plain(500, "Connect must be enabled in order to use this endpoint");
+    case "/v1/operator/backup":
+      if (isConsul) return unknownPath;
+      if (site.backupAtMs === undefined) return json({});
+      return json({ VerifiedAt: new Date(site.backupAtMs).toISOString(), MaxAge: "2h0m0s" });
+    default:
+      return undefined;
+  }
+}
+
+function contentReply(site: StandIn, path: string): StandInReply {
+  const [, route, name = ""] =
+    /^\/v1\/(kv|config|health\/service|acl\/policies|acl\/policy)\/?(.*)$/su.exec(path) ?? [];
+  // Indexes and IDs differ between sites.
+  const ModifyIndex = site.requests.length;
+  const idOf = (policy: string): string => `${policy}@${Object.keys(site.servers)[0]}`;
+  if (route === "kv") {
+    const rows = Object.entries(site.keys)
+      .filter(([key]) => key.startsWith(name))
+      .map(([Key, value]) => ({
+        Key,
+        Value: Buffer.from(value).toString("base64") || null,
+        Flags: 0,
+        ModifyIndex,
+      }));
+    return rows.length === 0 ? { ...json([], 404), body: "" } : json(rows);
+  }
+  if (route === "config") {
+    if (site.product === "consul" && name === "file-system-certificate")
+      return plain(500, `invalid config entry kind: ${name}`);
+    return json(site.entries.filter(({ Kind }) => Kind === name).map((entry) => ({ ...entry, ModifyIndex })));
+  }
+  if (route === "health/service")
+    return json(
+      (site.services[name] ?? []).map((Status) => ({ Node: {}, Service: {}, Checks: [{ Status }] })),
+    );
+  if (route === undefined) return unknownPath;
+  if (site.policies === undefined) return plain(401, "ACL support disabled");
+  const policies = Object.entries(site.policies).map(([Name, Rules]) => ({ ID: idOf(Name), Name, Rules }));
+  return route === "acl/policies" ? json(policies) : json(policies.find(({ ID }) => ID === name));
+}
