@@ -11,15 +11,13 @@
  * This file holds the role transitions (Ongaro 2014, §3.3–3.4). The logic of each role is in `votes`, `follower`,
  * `election` and `leader`. The invariants are R1… in docs/internals/raft.md.
  */
-import * as codes from "../../domain/errors/codes.ts";
-import { hasCode } from "../../domain/errors/match.ts";
 import { assert, must, unreachable } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { compactLog, nextSnapshotMetadata, takeSnapshot } from "./compaction.ts";
 import { acceptEntries, acceptSnapshot, appendResponse, isStaleSnapshot } from "./follower.ts";
 import type { Effects, Input, Leadership, LogWrite, Role } from "./effects.ts";
-import { requestVotes, Election, type ElectionKind } from "./election.ts";
+import { lacksPreVote, requestVotes, Election, type ElectionKind } from "./election.ts";
 import type { ServerId, SnapshotMetadata } from "./entry.ts";
 import { LeaderState } from "./leader.ts";
 import { responseProblem, receivedSnapshotProblem, requestProblem, termMax } from "./message-problem.ts";
@@ -368,8 +366,7 @@ export class RaftCore {
   #failed(requestId: number, remoteError: string | undefined): void {
     const voter = this.#voteRequests.get(requestId);
     if (voter === undefined) return this.#leading?.fail(requestId);
-    if (this.#election?.kind === "preVote" && hasCode(remoteError, codes.unexpectedCommand))
-      this.#recordVote(voter, false);
+    if (this.#election?.kind === "preVote" && lacksPreVote(remoteError)) this.#recordVote(voter, false);
   }
 
   #recordVote(voter: ServerId, provisional: boolean): void {

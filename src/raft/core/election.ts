@@ -7,6 +7,8 @@
  * In a real vote the candidate counts its own vote only once it is durable. Otherwise it could crash, vote again in the
  * same term and help to elect a second leader (R2, R3). Source: Ongaro 2014, §3.4 and §9.6.
  */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { term } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import type { RequestPreVoteRequest, RequestVoteRequest } from "./messages.ts";
@@ -14,6 +16,11 @@ import { rpcTimeoutMs } from "./options.ts";
 import type { RaftState } from "./state.ts";
 
 export type ElectionKind = "preVote" | "vote";
+
+/** Matches the error of a peer that does not know pre-votes. */
+export function lacksPreVote(remoteError: string | undefined): boolean {
+  return hasCode(remoteError, codes.unexpectedCommand);
+}
 
 /** Vote tally of one candidate in one round. A set of voters, so duplicate responses count once. */
 export class Election {
