@@ -15,6 +15,7 @@ export type {
   SemaphoreSlot,
 } from "./held.ts";
 export type { Kv } from "./kv.ts";
+export type { Mirrors, MirrorSettings } from "./mirrors.ts";
 export type * from "./coordination-types.ts";
 export type * from "./kv-types.ts";
 export type * from "./service-types.ts";

@@ -11,6 +11,7 @@ import { instancesCall, toInstances } from "./instances.ts";
 import { jsonCodec, textCodec } from "./kv-codecs.ts";
 import { Kv } from "./kv.ts";
 import { acquireLock, acquireSlot, lead, passBarrier, runLocked } from "./locks/locks.ts";
+import { openMirrors, type Mirrors } from "./mirrors.ts";
 import type {
   CallOptions,
   ConnectionEvents,
@@ -111,6 +112,9 @@ export class Consul {
   readonly post: Call<"POST", CallOptions> = this.#call("POST");
   /** Sends a DELETE request: `consul.delete("/v1/kv/{key}", { key: "color" })`. */
   readonly delete: Call<"DELETE", CallOptions> = this.#call("DELETE");
+
+  /** Mirrors, which copy a KV prefix from another cluster. Needs Proconsul. */
+  readonly mirrors: Mirrors = openMirrors(this);
 
   /**
    * Watches a GET route with blocking queries. Yields the current response, then each changed one, until the loop exits

@@ -294,3 +294,32 @@ describe("errors", () => {
     expect(await consul.get("/v1/session/list")).toEqual([]);
   });
 });
+
+test("a mirror is created, changed, paused, confirmed and deleted", async () => {
+  const { mirrors, kv } = consul;
+  const reaches = (state: string) =>
+    until(state, async () => (await mirrors.read("copy")).Status.State === state);
+  await kv.put("origin/a", "1");
+  const settings = { From: [agent.address], Prefix: "origin/", TargetPrefix: "copy/", Token: "secret" };
+  await mirrors.create("copy", { ...settings, Exclude: ["origin/own/"] });
+  expect(await rejection(mirrors.create("copy", settings))).toThrow("Conflicting mirror");
+  await reaches("following");
+  expect(await kv.get("copy/a")).toBe("1");
+  expect(await mirrors.update("copy", { MaxDeletePercent: 20, Exclude: undefined })).toMatchObject({
+    MaxDeletePercent: 20,
+    Exclude: ["origin/own/"],
+    HasToken: true,
+  });
+
+  await mirrors.pause("copy");
+  await kv.put("copy/a", "local");
+  await kv.delete("origin/a");
+  await mirrors.resume("copy");
+  await reaches("stopped");
+  await mirrors.resume("copy", { confirm: (await mirrors.read("copy")).Status.Deletion?.ID ?? "" });
+  await until("the deletion", async () => (await kv.get("copy/a")) === undefined);
+
+  await mirrors.delete("copy");
+  expect(await mirrors.list()).toEqual([]);
+  expect(await rejection(mirrors.update("copy", {}))).toThrow(withCode("NOT_FOUND"));
+});
