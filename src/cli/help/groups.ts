@@ -71,6 +71,13 @@ healthy share of a service.
     $ {program} kv get -detailed redis/config/connections
     $ {program} kv delete redis/config/connections`,
   },
+  mirror: {
+    tail: withArgs,
+    about: `Manages mirrors. A mirror copies a KV prefix from another cluster, and keeps serving it while that one is down.
+
+    $ {program} mirror create -name=config -from=http://hub.example.com:8500 -prefix=app/
+    $ {program} mirror list`,
+  },
   namespace: {
     tail: withArgs,
     about: "Namespaces give teams their own keys, services and administrators, with optional quotas.",
