@@ -19,6 +19,7 @@ import { text } from "./text.ts";
 
 const Leaderless = lazy(async () => (await import("./leaderless.tsx")).Leaderless);
 const BackupCard = lazy(async () => (await import("./backup.tsx")).BackupCard);
+const Mirrors = lazy(async () => (await import("./mirrors.tsx")).Mirrors);
 const Security = lazy(async () => (await import("./safeguards.tsx")).Security);
 const Certificates = lazy(async () => (await import("./safeguards.tsx")).Certificates);
 
@@ -65,6 +66,7 @@ export function Page(): JSX.Element {
           />
         </section>
       )}
+      <Mirrors />
       {isLocal ? (
         <div class="cluster-rest">
           <Security />

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { kvPurge, type KvChange } from "../../../../client/kv/history.ts";
+import { mirrorOfAccessor } from "../../../../domain/mirrors.ts";
 import { Age } from "../../../parts/age.tsx";
 import { ConfirmDialog } from "../../../parts/confirm.tsx";
 import { Icon } from "../../../parts/icon.tsx";
@@ -51,6 +52,8 @@ export function WhenAndWho({ change }: { readonly change: KvChange }): JSX.Eleme
       <td>
         {AccessorID === "" ? (
           Time !== undefined && nobody
+        ) : mirrorOfAccessor(AccessorID) !== undefined ? (
+          authorOf(change)
         ) : (
           <a href={router.href({ page: "accessItem", tab: "tokens", id: AccessorID })} title={AccessorID}>
             {authorOf(change)}
