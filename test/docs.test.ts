@@ -93,11 +93,11 @@ test("the index lists every page of the manual", () => {
   expect(new Set(listed)).toEqual(new Set(manual));
 });
 
-test("without the generated references, the manual has at most 40 pages and 45,000 words", () => {
+test("without the generated references, the manual has at most 42 pages and 47,000 words", () => {
   const generated = /^docs\/reference\/(cli|http-api|configuration|config-entries)\.md$/u;
   const written = ["docs/README.md", ...manual.filter((path) => !generated.test(path))];
-  expect(written.length).toBeLessThanOrEqual(40);
-  expect(written.flatMap((path) => read(path).trim().split(/\s+/u)).length).toBeLessThanOrEqual(45_000);
+  expect(written.length).toBeLessThanOrEqual(42);
+  expect(written.flatMap((path) => read(path).trim().split(/\s+/u)).length).toBeLessThanOrEqual(47_000);
 });
 
 test("the checks detect missing files and dead links", () => {

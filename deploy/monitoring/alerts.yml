@@ -163,6 +163,27 @@ groups:
         annotations:
           summary: "replication in {{ $labels.datacenter }} waits for a confirmation before it deletes objects"
 
+      - alert: ProconsulMirrorLag
+        # Only the leader runs mirrors. The lag also grows during a pause, so a forgotten one fires too.
+        expr: |
+          max by (datacenter, namespace, mirror) (
+            consul_mirror_lag unless on (datacenter, instance) consul_server_isLeader == 0
+          ) > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the mirror {{ $labels.mirror }} in {{ $labels.datacenter }} is behind its source"
+
+      - alert: ProconsulMirrorStopped
+        expr: |
+          max by (datacenter, namespace, mirror) (
+            consul_mirror_state{state="stopped"} unless on (datacenter, instance) consul_server_isLeader == 0
+          ) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the mirror {{ $labels.mirror }} in {{ $labels.datacenter }} waits for a confirmation before it deletes keys"
+
       - alert: ProconsulPeeringUnhealthy
         # Only the leader reports this gauge; a former leader may keep exporting it for a while.
         expr: max by (datacenter, peer_name) (consul_peering_healthy{peer_name!=""}) == 0

@@ -152,6 +152,33 @@ tests:
               { summary: "replication in dc2 waits for a confirmation before it deletes objects" }
       - { eval_time: 15m, alertname: ProconsulReplicationPaused }
 
+  - name: a mirror that lags, one that has stopped, and one that only a former leader reports
+    interval: 1m
+    input_series:
+      - { series: 'consul_server_isLeader{datacenter="ams", instance="a"}', values: "1x20" }
+      - { series: 'consul_server_isLeader{datacenter="ams", instance="b"}', values: "0x20" }
+      - { series: 'consul_mirror_lag{datacenter="ams", instance="a", mirror="slow"}', values: "0+60x20" }
+      - { series: 'consul_mirror_lag{datacenter="ams", instance="a", mirror="good"}', values: "0x20" }
+      - { series: 'consul_mirror_lag{datacenter="ams", instance="b", mirror="good"}', values: "900x20" }
+      - series: 'consul_mirror_state{datacenter="ams", instance="a", mirror="held", state="stopped"}'
+        values: "1x10 0x10"
+      - series: 'consul_mirror_state{datacenter="ams", instance="b", mirror="good", state="stopped"}'
+        values: "1x20"
+    alert_rule_test:
+      - { eval_time: 8m, alertname: ProconsulMirrorLag }
+      - eval_time: 12m
+        alertname: ProconsulMirrorLag
+        exp_alerts:
+          - exp_labels: { severity: warning, datacenter: ams, mirror: slow }
+            exp_annotations: { summary: "the mirror slow in ams is behind its source" }
+      - eval_time: 3m
+        alertname: ProconsulMirrorStopped
+        exp_alerts:
+          - exp_labels: { severity: critical, datacenter: ams, mirror: held }
+            exp_annotations:
+              { summary: "the mirror held in ams waits for a confirmation before it deletes keys" }
+      - { eval_time: 15m, alertname: ProconsulMirrorStopped }
+
   - name: one unhealthy peering, and one that only a former leader reports as unhealthy
     interval: 1m
     input_series:

@@ -45,7 +45,7 @@ const clientCommand = /^node |\b(curl|dig|proconsul (?!agent|tls|validate|keygen
 const followingPattern = /^(proconsul (watch|monitor)|curl -N)\b/u;
 /** Commands that are safe to retry until their output matches the page. */
 const repeatable =
-  /^(cat|dig|curl (?!.*(-X|-d|-T))|(bin\/)?proconsul (members|catalog|kv get|kv put(?!.* -(cas|acquire|release))|operator|info|peering list|lock -try))/u;
+  /^(cat|dig|curl (?!.*(-X|-d|-T))|(bin\/)?proconsul (members|catalog|kv get|kv put(?!.* -(cas|acquire|release))|operator|info|peering list|sites (status|find|diff)|lock -try))/u;
 
 export class Reader implements AsyncDisposable {
   readonly #root = mkdtempSync(join(tmpdir(), "reader of the manual "));
