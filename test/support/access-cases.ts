@@ -312,7 +312,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/usage": {},
   "GET /v1/operator/rollback": {},
   "GET /v1/mirrors": {},
-  "GET /v1/mirrors/feeds": { query: "prefix=m/" },
+  "GET /v1/mirrors/feeds": { query: "folder=m/" },
   "GET /v1/mirror/{name}": { names: mirror },
   "PUT /v1/mirror/{name}": { ...names("m"), body: () => mirrorBody },
   "DELETE /v1/mirror/{name}": { names: mirror },

@@ -24,6 +24,6 @@ async function parseWrite(received: RoutedRequest): Promise<Addressed<Partial<Mi
 }
 
 export const mirrorRoutes: readonly Route[] = routesOf(mirrorApi, {
-  "/v1/mirrors/feeds": { GET: { parse: ({ query }) => ({ Prefix: utf8ByteString(query.get("prefix")) }) } },
+  "/v1/mirrors/feeds": { GET: { parse: ({ query }) => ({ Prefix: utf8ByteString(query.get("folder")) }) } },
   "/v1/mirror/{name}": { PUT: { parse: parseWrite } },
 });

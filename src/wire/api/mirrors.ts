@@ -38,7 +38,7 @@ export const mirrorApi = area(
     "/v1/mirrors/feeds": {
       GET: parsedRpc(mirrorFeeds, {
         summary: "Lists the clusters whose keys appear below a prefix. Mirrors read it to refuse loops.",
-        query: { ...reads, prefix: text("The prefix. Default: all keys.") },
+        query: { ...reads, folder: text("The prefix. Default: all keys.") },
         response: list(MirrorFeed),
         reply: "Feeds",
       }),
