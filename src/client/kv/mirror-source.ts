@@ -5,13 +5,14 @@ import { blockingQueries } from "../../lib/async/blocking-queries.ts";
 import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type {
-  MirrorSource,
-  OpenMirrorSource,
-  SourceEntry,
-  SourceEvent,
-  SourceFeed,
-  SourceSettings,
+import {
+  sourceHeartbeatMsMax,
+  type MirrorSource,
+  type OpenMirrorSource,
+  type SourceEntry,
+  type SourceEvent,
+  type SourceFeed,
+  type SourceSettings,
 } from "../../ports/mirror-source.ts";
 import { parseAddress } from "../http/address.ts";
 import { ClientUseError, StatusError, TransportError } from "../http/errors.ts";
@@ -111,10 +112,21 @@ class HttpSource implements MirrorSource {
       retry: { succeeded: () => undefined, recordFailure: rethrow },
       signal,
     };
+    let heardMs: number | undefined;
+    const read = (event: ServerEvent): Iterable<SourceEvent> => {
+      heardMs = this.#clock.monotonicMs();
+      return assembler.add(event);
+    };
     try {
-      for await (const event of streamWithResume(this.#client, options, (one) => assembler.add(one)))
+      for await (const event of streamWithResume(this.#client, options, read))
         if (event.kind !== "failure") yield event;
     } catch (error) {
+      // The error of a response body, such as "EOF", names neither the address nor a timeout.
+      if (error instanceof TransportError && heardMs !== undefined) {
+        const isSilent = this.#clock.monotonicMs() - heardMs > sourceHeartbeatMsMax;
+        const reason = isSilent ? "its heartbeats stopped" : error.message;
+        throw new TransportError(`lost the connection to ${this.#address}: ${reason}`, { cause: error });
+      }
       if (!lacksRoute(error)) throw error;
       yield* this.#poll(signal);
     }
@@ -122,11 +134,19 @@ class HttpSource implements MirrorSource {
 
   /** Blocks on the names of one folder, which have the index of the whole tree, so an idle source sends no values. */
   async *#poll(signal: AbortSignal): AsyncGenerator<SourceEvent> {
+    let wasEmpty = false;
     const query = async (last: SourceEvent | undefined): Promise<SourceEvent> => {
       if (last === undefined) return this.#list(signal);
+      if (last.kind === "state") wasEmpty = last.entries.size === 0;
       const blocking = { index: String(Math.max(1, last.index)), waitMs, signal };
-      const { index } = await this.#readHeaders(this.#prefix, { keys: "", separator: "/" }, blocking);
-      return index === last.index ? { ...last, kind: "commit", entries: new Map() } : this.#list(signal);
+      const { index, isEmpty } = await this.#readHeaders(
+        this.#prefix,
+        { keys: "", separator: "/" },
+        blocking,
+      );
+      // In Consul, the recursive deletion of a shorter prefix may leave the index as it is. Measured with 1.16.4.
+      const isSame = index === last.index && (wasEmpty || !isEmpty);
+      return isSame ? { ...last, kind: "commit", entries: new Map() } : this.#list(signal);
     };
     const loop = { clock: this.#clock, signal, query, failed: rethrow, restMs: () => restMs };
     for await (const outcome of blockingQueries(loop)) if (outcome.kind === "result") yield outcome.result;
@@ -147,7 +167,7 @@ class HttpSource implements MirrorSource {
     if (!this.#hasFeeds) return [];
     try {
       const json = await this.#bounded({ signal }, async (options) => {
-        const query = { prefix: this.#prefix, ...readQuery(options) };
+        const query = { folder: this.#prefix, ...readQuery(options) };
         const request = { ...apiRoute("GET /v1/mirrors/feeds"), query, ...readRequest(options) };
         return readJson((await this.#client.request(request)).body);
       });
@@ -182,11 +202,15 @@ class HttpSource implements MirrorSource {
     key: string,
     query: Readonly<Record<string, string>>,
     given: ReadOptions & { readonly signal: AbortSignal },
-  ): Promise<{ readonly index: number; readonly isFiltered: boolean }> {
+  ): Promise<{ readonly index: number; readonly isEmpty: boolean; readonly isFiltered: boolean }> {
     return this.#bounded(given, async (options) => {
       const reply = await requestKey(this.#client, key, { ...options, query });
       for await (const chunk of reply.body) void chunk;
-      return { index: reply.index ?? 0, isFiltered: mayBeFiltered(this.#client, reply) };
+      return {
+        index: reply.index ?? 0,
+        isEmpty: reply.status === 404,
+        isFiltered: mayBeFiltered(this.#client, reply),
+      };
     });
   }
 
