@@ -7,6 +7,7 @@ import { rollbackObstacles } from "../../src/server/rollback/obstacles.ts";
 import { featureLevels } from "../../src/wire/gossip/agent-tags.ts";
 import { renderRecord } from "../../src/wire/snapshot/record-json.ts";
 import { numbered, Sites, type Site } from "./sites.ts";
+import { once } from "../../src/lib/once.ts";
 
 const fromHub = { From: ["http://hub"], Prefix: "app/" };
 
@@ -313,6 +314,9 @@ test("it copies between namespaces, and waits whole for room in the quota", asyn
   expect(await site.status("m?ns=blue")).toMatchObject({ State: "following" });
 });
 
+/** A refused write changes nothing, so these tests share their sites. */
+const sharedSites = once(() => mirrored({ keys: { "app/a": "" } }));
+
 test.each([
   ["M", {}, "400 Invalid mirror: a name has"],
   ["n", { Name: "other" }, "400 Invalid mirror: the names"],
@@ -333,7 +337,7 @@ test.each([
   ["n?cas=1", {}, "404 Mirror not found"],
   ["m", { From: ["elsewhere"] }, "400 Invalid mirror: a new address needs the token again"],
 ])("refuses %s with %j", async (name, fields, expected) => {
-  const { site } = await mirrored({ keys: { "app/a": "" } });
+  const { site } = await sharedSites();
   const outcome = await site.outcome(`PUT mirror/${name}`, { ...fromHub, ...fields });
   expect(outcome).toStartWith(expected);
   expect(outcome).not.toContain("s3cr3t");

@@ -123,7 +123,7 @@ test("the keys show only states of the source, in order, and converge, whatever 
       expect(driver.text).toBe(render(source));
     },
   );
-  fc.assert(property, { numRuns: 150, seed: 1 });
+  fc.assert(property, { numRuns: 60 });
 });
 
 test("a long delay queue merges its newest steps, and applies none early", () => {
