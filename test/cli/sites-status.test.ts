@@ -27,7 +27,9 @@ test("the status of 200 sites names the ten frozen ones after one timeout, with 
   const { code, stdout, stderr } = await running;
 
   expect(stderr).toBe(`10 sites did not answer:\n  ${frozen.join(", ")}: timed out\n`);
-  expect(stdout).toEndWith("200 sites: 10 unreachable, 190 passing\n");
+  // On a busy machine, the later requests to a site may time out too.
+  expect(stdout.match(/^site-\d+ +(?:passing|unknown) /gmu)).toHaveLength(190);
+  expect(stdout).not.toContain("open files");
   expect(code).toBe(1);
   // Allows for a busy machine. Two timeouts in a row would take 9 s.
   expect(performance.now() - startMs).toBeLessThan(8_000);

@@ -20,6 +20,13 @@ export async function forEachArrayItem(
   if (!splitter.isComplete) throw malformed("the list is incomplete");
 }
 
+/** Returns the offset of the next quote or backslash, or of the last byte. Values are most of a reply. */
+function skipPlainText(chunk: Uint8Array, from: number): number {
+  let at = from;
+  while (at < chunk.length - 1 && chunk[at] !== quote && chunk[at] !== backslash) at += 1;
+  return at;
+}
+
 function malformed(problem: string): DecodeError {
   return new DecodeError(`failed to decode the agent's reply: ${problem}`);
 }
@@ -45,6 +52,7 @@ class ArraySplitter {
   push(chunk: Uint8Array): void {
     let start = 0;
     for (let at = 0; at < chunk.length; at += 1) {
+      if (this.#isInString && !this.#isEscaped) at = skipPlainText(chunk, at);
       const byte = chunk[at] ?? 0;
       if (this.#depth === 0) {
         this.#scanBetweenItems(byte);

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { StatusError } from "../http/errors.ts";
-import { askAll } from "./ask-all.ts";
+import { askAll, type SiteWork } from "./ask-all.ts";
 import type { Site } from "./site.ts";
 import { StandInSites } from "./testing/stand-in-sites.ts";
 
@@ -53,6 +53,24 @@ test("progress restarts the timeout", async () => {
     { clock, timeoutMs: 1_000 },
   );
   await clock.pass(2_000);
+  expect(await asking).toMatchObject([{ value: "done" }]);
+});
+
+test("the time in which this process is busy does not count as a site's silence", async () => {
+  const clock = new ManualClock();
+  let stallMs = 60_000;
+  const busy = {
+    monotonicMs: () => clock.monotonicMs(),
+    wallMs: () => clock.wallMs(),
+    after: (delayMs: number, fn: () => void) => clock.after(Math.max(delayMs, stallMs), fn),
+  };
+  const work: SiteWork<string> = (_, { renew }) => {
+    renew();
+    stallMs = 0;
+    return new Promise((resolve) => void clock.after(60_500, () => resolve("done")));
+  };
+  const asking = askAll(sitesOf("a"), work, { clock: busy, timeoutMs: 1_000 });
+  await clock.pass(61_000);
   expect(await asking).toMatchObject([{ value: "done" }]);
 });
 

@@ -4,7 +4,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
 import { StatusError, TransportError } from "../http/errors.ts";
-import { RequestTimeout } from "../http/request-timeout.ts";
+import { SiteTimeout } from "./site-timeout.ts";
 import type { Site } from "./site.ts";
 
 export interface SiteAnswer<Value> {
@@ -28,10 +28,12 @@ export type SiteOutcome<Value> = SiteAnswer<Value> | SiteFailure;
 export interface SiteCall<Value> {
   /** Aborts when the site's outcome is decided. Pass it to every request. */
   readonly signal: AbortSignal;
-  /** Restarts the timeout, for long transfers that make progress. */
+  /** Restarts the timeout, for long transfers that make progress. It then allows for a busy process. */
   readonly renew: () => void;
   /** Sets the value with which a timeout counts as an answer. */
   readonly setPartial: (value: Value) => void;
+  /** Sets the reason with which a timeout fails. */
+  readonly setTimeoutReason: (reason: string) => void;
 }
 
 export type SiteWork<Value> = (site: Site, call: SiteCall<Value>) => Promise<Value>;
@@ -61,14 +63,14 @@ export async function askAll<Value>(
   // One listener serves all sites: Node warns about more than ten on a signal.
   const calls = sites.map((site) => ({
     site,
-    timeout: new RequestTimeout(clock, new AbortController().signal, timeoutMs),
+    timeout: new SiteTimeout(clock, timeoutMs),
   }));
   const endAll = (): void => calls.forEach(({ timeout }) => timeout.end());
   signal?.addEventListener("abort", endAll);
   try {
     return await Promise.all(
       calls.map(async ({ site, timeout }) => {
-        const outcome = await outcomeOf(site, work, { timeout, timeoutMs });
+        const outcome = await outcomeOf(site, work, timeout);
         timeout.end();
         signal?.throwIfAborted();
         onOutcome?.(outcome);
@@ -84,7 +86,7 @@ export async function askAll<Value>(
 function outcomeOf<Value>(
   site: Site,
   work: SiteWork<Value>,
-  { timeout, timeoutMs }: { readonly timeout: RequestTimeout; readonly timeoutMs: number },
+  timeout: SiteTimeout,
 ): Promise<SiteOutcome<Value>> {
   const { signal } = timeout;
   return new Promise((resolve, reject) => {
@@ -92,11 +94,12 @@ function outcomeOf<Value>(
     signal.addEventListener("abort", () => resolve(atTimeout));
     const call: SiteCall<Value> = {
       signal,
-      renew: () => {
-        if (!signal.aborted) timeout.renew(timeoutMs);
-      },
+      renew: () => timeout.renew(),
       setPartial: (value) => {
         atTimeout = { kind: "answered", site, value };
+      },
+      setTimeoutReason: (reason) => {
+        atTimeout = { kind: "failed", site, reason, error: undefined };
       },
     };
     work(site, call).then(

@@ -107,7 +107,8 @@ async function scan(
   { selection, call }: { readonly selection: ContentSelection; readonly call: SiteCall<Scan> },
   collector?: Collector,
 ): Promise<Scan> {
-  const reads = await readOptionsOf(site, call.signal);
+  call.renew();
+  const reads = await readOptionsOf(site, call);
   call.renew();
   // A sum of hashes does not depend on the order of the items.
   const sum = new Uint32Array(8);

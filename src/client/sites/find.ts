@@ -22,8 +22,8 @@ export function findService(
 ): Promise<readonly SiteOutcome<ServicePresence>[]> {
   return askAll<ServicePresence>(
     sites,
-    async (site, { signal }) => {
-      const reads = await readOptionsOf(site, signal);
+    async (site, call) => {
+      const reads = await readOptionsOf(site, call);
       const { value, isFiltered = false } = await serviceInstances(site.client, service, reads);
       const counts = { passing: 0, warning: 0, critical: 0 };
       for (const instance of value) counts[statusOf(instance)] += 1;

@@ -1,4 +1,5 @@
 import { statusLeader } from "../operator/status.ts";
+import type { SiteCall } from "./ask-all.ts";
 import type { Site } from "./site.ts";
 
 /**
@@ -7,7 +8,10 @@ import type { Site } from "./site.ts";
  */
 export async function readOptionsOf(
   { client }: Site,
-  signal: AbortSignal,
+  { signal, setTimeoutReason }: Pick<SiteCall<unknown>, "signal" | "setTimeoutReason">,
 ): Promise<{ readonly signal: AbortSignal; readonly stale: boolean }> {
-  return { signal, stale: (await statusLeader(client, { signal })) === "" };
+  const stale = (await statusLeader(client, { signal })) === "";
+  // A server that has had no leader since its start holds stale reads too.
+  if (stale) setTimeoutReason("no leader, and a stale read timed out");
+  return { signal, stale };
 }

@@ -35,6 +35,12 @@ test("counts the instances at each site, and names what it could not see", async
   expect(exit).toBe(1);
 });
 
+test("a site that has never had a leader is named with that cause", async () => {
+  const world = new StandInSites();
+  world.add("new", { leader: "", intercept: (target) => (target.includes("health") ? "hang" : undefined) });
+  expect((await runSites(world, "find web")).stderr).toContain("new: no leader, and a stale read timed out");
+});
+
 test("JSON also lists the sites without the service", async () => {
   const { exit, stdout } = await runSites(mixedSites(), "find -format=json -site=ams,ber web");
   expect(JSON.parse(stdout)).toMatchObject({
