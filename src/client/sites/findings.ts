@@ -1,6 +1,6 @@
 /** Judges a site's status: its problems, and how bad the worst one is. */
 import type { SiteOutcome } from "./ask-all.ts";
-import { factNames, noLeader, type Fact, type SiteStatus } from "./status.ts";
+import { factNames, noLeader, type Fact, type MirrorSummary, type SiteStatus } from "./status.ts";
 
 /** Worst first. A site is "unknown" if nothing is wrong with the parts that could be read, but some could not. */
 export const severities = ["unreachable", "leaderless", "critical", "warning", "unknown", "passing"] as const;
@@ -53,6 +53,7 @@ function* problemsOf(status: SiteStatus): Generator<Finding> {
     const count = valueOf(status.checks)?.[severity] ?? 0;
     if (count > 0) yield { severity, text: `${count} ${severity} ${count === 1 ? "check" : "checks"}` };
   }
+  for (const mirror of valueOf(status.mirrors) ?? []) yield* problemsOfMirror(mirror);
   const certificate = valueOf(status.certificate);
   if (certificate !== undefined && certificate.health !== "passing") {
     const name = certificateNames[certificate.kind];
@@ -63,6 +64,17 @@ function* problemsOf(status: SiteStatus): Generator<Finding> {
   const backup = valueOf(status.backup);
   if (backup !== undefined && atMs - backup.atMs > backup.maxAgeMs)
     yield { severity: "warning", text: "the backup is overdue" };
+}
+
+/** Spares a mirror that only reconnects. */
+const lagMsMax = 60_000;
+
+function* problemsOfMirror({ name, state, lagMs, error }: MirrorSummary): Generator<Finding> {
+  const subject = `the mirror ${name}`;
+  if (state === "stopped") yield { severity: "critical", text: `${subject} has stopped before a deletion` };
+  else if (state === "paused") yield { severity: "warning", text: `${subject} is paused` };
+  else if (state === "failing") yield { severity: "warning", text: `${subject} is failing: ${error}` };
+  else if (lagMs > lagMsMax) yield { severity: "warning", text: `${subject} lags behind its source` };
 }
 
 /** Names the parts that could not be read, those with the same reason together. */

@@ -1,6 +1,8 @@
 /** The state of each site. Its parts are read separately, so that a denied or absent one does not hide the others. */
 import * as wireOperatorState from "../../wire/structs/operator-state.ts";
 import * as wireResponses from "../../wire/api/responses.ts";
+import type { MirrorState } from "../../domain/mirrors.ts";
+import { anyNamespace } from "../../domain/namespaces.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
@@ -14,6 +16,7 @@ import { problemOf } from "../http/problem.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
 import { parseExactJson } from "../json/exact-json.ts";
+import { lagMsOf, listMirrors } from "../kv/mirrors.ts";
 import { readBackup, readMeshRoots } from "../operator/safeguards.ts";
 import { statusLeader } from "../operator/status.ts";
 import { askAll, reasonOf, timedOut, type AskOptions, type SiteCall, type SiteOutcome } from "./ask-all.ts";
@@ -24,6 +27,15 @@ export type Fact<Value> =
   /** The site lacks the feature: it runs Consul or an earlier release. */
   | { readonly kind: "unsupported" }
   | { readonly kind: "unknown"; readonly reason: string };
+
+export interface MirrorSummary {
+  /** `NAMESPACE/NAME` outside the default namespace. */
+  readonly name: string;
+  readonly state: MirrorState;
+  readonly lagMs: number;
+  /** "" while it is healthy. */
+  readonly error: string;
+}
 
 interface Facts {
   readonly servers: {
@@ -37,6 +49,8 @@ interface Facts {
   readonly version: string;
   /** Counts of failing checks. With `isFiltered`, ACLs may have hidden more. */
   readonly checks: { readonly critical: number; readonly warning: number; readonly isFiltered: boolean };
+  /** Those of the site's namespace if the file sets one, and otherwise of all. */
+  readonly mirrors: readonly MirrorSummary[];
   /** The next to expire, of the mesh's CA and the agent's own; `undefined` if there is none. */
   readonly certificate: Certificate | undefined;
   /** The last verified backup; `undefined` if none was reported. */
@@ -62,6 +76,7 @@ interface Source {
 const readers: { readonly [Name in FactName]: (source: Source) => Promise<Facts[Name]> } = {
   servers: readServers,
   checks: readChecks,
+  mirrors: readMirrors,
   version: ({ client, signal }) => agentVersion(client, { signal }),
   backup: readLastBackup,
   certificate: readNextExpiry,
@@ -87,11 +102,13 @@ async function readStatus(
 ): Promise<SiteStatus> {
   const leader = await statusLeader(client, { signal });
   const pending = { kind: "unknown", reason: timedOut } as const;
+  // Without a leader, a request for these would wait for an election.
+  const fromLeader = leader === "" ? ({ kind: "unknown", reason: noLeader } as const) : pending;
   let status: SiteStatus = {
     atMs,
     leader,
-    // Only a leader knows the servers' health. Without one, the request would wait for an election.
-    servers: leader === "" ? { kind: "unknown", reason: noLeader } : pending,
+    servers: fromLeader,
+    mirrors: fromLeader,
     version: pending,
     checks: pending,
     certificate: pending,
@@ -143,6 +160,16 @@ async function readChecks({ client, signal }: Source): Promise<Facts["checks"]> 
   const { value, isFiltered = false } = await failingChecks(client, { signal, stale: true });
   const critical = value.filter(({ Status }) => Status === "critical").length;
   return { critical, warning: value.length - critical, isFiltered };
+}
+
+async function readMirrors({ client, signal }: Source): Promise<Facts["mirrors"]> {
+  const mirrors = await listMirrors(client, { signal, namespace: client.namespace ?? anyNamespace });
+  return mirrors.map((mirror) => ({
+    name: mirror.Namespace === "" ? mirror.Name : `${mirror.Namespace}/${mirror.Name}`,
+    state: mirror.Status.State,
+    lagMs: lagMsOf(mirror),
+    error: mirror.Status.LastError,
+  }));
 }
 
 async function readLastBackup({ client, signal }: Source): Promise<Facts["backup"]> {

@@ -24,16 +24,16 @@ function mixedSites(): StandInSites {
 test("shows what is known of each site, worst first", async () => {
   const { exit, stdout, stderr } = await runSites(mixedSites(), "status");
   expect(stdout).toMatchInlineSnapshot(`
-    "Site  Status       Leader         Tolerance  Version          Failing  Certificate  Backup
+    "Site  Status       Leader         Tolerance  Version          Failing  Lag  Certificate  Backup
     fra   unreachable
     ist   unreachable
-    dub   leaderless   none           ?          Proconsul 0.3.0  0        200d         5h ago
-    gva   critical     gva-1          1          Proconsul 0.3.0  3        expired      never
-    hel   warning      hel-1          0          Proconsul 0.3.0  0        10d          never
-    cph   unknown      10.0.0.1:8300  ?          Proconsul 0.3.0  0+?      ?            ?
-    jnb   unknown      jnb-1          1          Proconsul 0.3.0  0        ?            never
-    ams   passing      ams-1          1          Proconsul 0.3.0  0        200d         60m ago
-    ber   passing      ber-1          1          1.16.4           0        -            -
+    dub   leaderless   none           ?          Proconsul 0.3.0  0        ?    200d         5h ago
+    gva   critical     gva-1          1          Proconsul 0.3.0  3        -    expired      never
+    hel   warning      hel-1          0          Proconsul 0.3.0  0        -    10d          never
+    cph   unknown      10.0.0.1:8300  ?          Proconsul 0.3.0  0+?      -    ?            ?
+    jnb   unknown      jnb-1          1          Proconsul 0.3.0  0        -    ?            never
+    ams   passing      ams-1          1          Proconsul 0.3.0  0        -    200d         60m ago
+    ber   passing      ber-1          1          1.16.4           0        -    -            -
 
     dub: no leader
     dub: the backup is overdue
@@ -76,6 +76,20 @@ test("JSON has each part, or the reason why it is unknown", async () => {
     ],
     Failed: [{ Site: "fra", Address: "http://sites.test/fra", Error: "timed out" }],
   });
+});
+
+test.each([
+  [{ State: "following", Lag: "1.5s" }, "passing", "1s", ""],
+  [{ State: "connecting", Lag: "5m0s" }, "warning", "5m", "a: the mirror app lags behind its source"],
+  [{ State: "failing", Lag: "9s", LastError: "EOF" }, "warning", "9s", "a: the mirror app is failing: EOF"],
+  [{ State: "paused", Lag: "3h0m0s" }, "warning", "3h", "a: the mirror app is paused"],
+  [{ State: "stopped", Lag: "0s" }, "critical", "0s", "a: the mirror app has stopped before a deletion"],
+])("a site with the mirror %j is %s", async (app, ...[severity, lag, finding]) => {
+  const world = new StandInSites();
+  world.add("a", { mirrors: { other: { State: "following", Lag: "0s" }, app } });
+  const { stdout } = await runSites(world, "status");
+  expect(stdout).toMatch(new RegExp(`^a +${severity} .* ${lag} +200d`, "mu"));
+  expect(stdout).toContain(finding);
 });
 
 test("an unhealthy site has answered", async () => {

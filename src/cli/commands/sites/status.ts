@@ -18,8 +18,9 @@ export const sitesStatusCommand = defineCommand({
     $ {program} sites status -sites=sites.hcl
     $ {program} sites status -label=region=eu -format=json
 
-Tolerance is the number of servers that may still fail. Certificate is the time until the next one expires, of the mesh's
-CA and the agent's own. "?" marks what could not be read, and "-" what a site does not have.
+Tolerance is the number of servers that may still fail. Failing counts checks, and Lag is that of the slowest mirror.
+Certificate is the time until the next one expires, of the mesh's CA and the agent's own.
+"?" marks what could not be read, and "-" what a site does not have.
 
 The token needs operator:read, agent:read, and read on all nodes and services. The command ends within -timeout.`,
   exitCodes: { 0: "all sites answered, healthy or not", 1: "a site did not answer, or an error" },
@@ -40,7 +41,17 @@ The token needs operator:read, agent:read, and read on all nodes and services. T
   },
 });
 
-const header = ["Site", "Status", "Leader", "Tolerance", "Version", "Failing", "Certificate", "Backup"];
+const header = [
+  "Site",
+  "Status",
+  "Leader",
+  "Tolerance",
+  "Version",
+  "Failing",
+  "Lag",
+  "Certificate",
+  "Backup",
+];
 
 function renderStatus(outcomes: readonly Outcome[]): string {
   const rows = outcomes.map((outcome) => [
@@ -70,6 +81,7 @@ function cellsOf({
   servers,
   version,
   checks,
+  mirrors,
   certificate,
   backup,
 }: SiteStatus): readonly string[] {
@@ -78,6 +90,7 @@ function cellsOf({
     cellOf(servers, ({ failureTolerance }) => String(failureTolerance)),
     cellOf(version, (text) => text),
     cellOf(checks, ({ critical, warning, isFiltered }) => `${critical + warning}${isFiltered ? "+?" : ""}`),
+    cellOf(mirrors, (all) => all[0] && renderSpan(all.reduce((most, { lagMs }) => Math.max(most, lagMs), 0))),
     cellOf(certificate, (one) => one && (one.endMs <= atMs ? "expired" : renderSpan(one.endMs - atMs))),
     cellOf(backup, (one) => (one === undefined ? "never" : `${renderSpan(atMs - one.atMs)} ago`)),
   ];
@@ -134,6 +147,14 @@ function factsJson(status: SiteStatus): object {
       Warning: warning,
       Filtered: isFiltered,
     })),
+    Mirrors: render(status.mirrors, (all) =>
+      all.map(({ name, state, lagMs, error }) => ({
+        Name: name,
+        State: state,
+        LagSeconds: lagMs / 1_000,
+        LastError: error,
+      })),
+    ),
     Certificate: render(status.certificate, ({ kind, endMs }) => ({
       Kind: kind,
       ExpiresAt: jsonTime(endMs),

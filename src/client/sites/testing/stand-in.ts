@@ -24,6 +24,10 @@ export interface StandIn {
   certificateSeconds: number | undefined;
   /** Wall time of the last backup, which is overdue after two hours. */
   backupAtMs: number | undefined;
+  /** `Lag` is a Go duration. */
+  mirrors: Readonly<
+    Record<string, { readonly State: string; readonly Lag: string; readonly LastError?: string }>
+  >;
   /** The status of each instance, by service name. */
   services: Readonly<Record<string, readonly string[]>>;
   keys: Readonly<Record<string, string>>;
@@ -52,6 +56,7 @@ export function newStandIn(name: string): StandIn {
     warningChecks: 0,
     certificateSeconds: 200 * 86_400,
     backupAtMs: undefined,
+    mirrors: {},
     services: {},
     keys: {},
     entries: [],
@@ -111,6 +116,10 @@ function statusReply(site: StandIn, path: string): StandInReply | undefined {
     }
     case "/v1/connect/ca/roots":
       return plain(500, "Connect must be enabled in order to use this endpoint");
+    case "/v1/mirrors":
+      return isConsul
+        ? unknownPath
+        : json(Object.entries(site.mirrors).map(([Name, Status]) => ({ Name, Status })));
     case "/v1/operator/backup":
       if (isConsul) return unknownPath;
       if (site.backupAtMs === undefined) return json({});
