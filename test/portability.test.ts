@@ -20,6 +20,7 @@ import { sendHttp2 } from "../src/runtime/http/testing/http2.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { builtApp, builtFiles } from "./support/builds.ts";
 import { httpsCertificates } from "./support/http2-proxy.ts";
+import { startSitesUi } from "./support/sites-ui.ts";
 
 const root = join(import.meta.dirname, "..");
 const slowMs = 600_000;
@@ -101,6 +102,21 @@ describe.each(ways)("$way", ({ command }) => {
       expect(run.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
       expect(run.headers.get("content-encoding")).toMatch(/^(br|gzip)$/u);
       expect((await run.text()).length).toBeGreaterThan(0);
+    },
+    slowMs,
+  );
+
+  test(
+    "serves the page for all sites",
+    async () => {
+      await using ui = await startSitesUi(`site "a" { address = "${agent.httpUrl}" }`, {
+        command: command(),
+      });
+      const read = async (name: string): Promise<string> => (await fetch(ui.url + name)).text();
+      expect(await read("")).toContain('src="./main.js"');
+      expect(await read("main.js")).toContain("Clear filters");
+      expect(JSON.parse(await read("overview"))).toMatchObject({ sites: [{ name: "a" }] });
+      expect(await ui.stop()).toBe(0);
     },
     slowMs,
   );

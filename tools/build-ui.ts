@@ -82,6 +82,25 @@ export async function buildUi(folder: string): Promise<UiScripts> {
   return scripts;
 }
 
+/**
+ * Writes the page of `sites ui` into `folder`. It is served on loopback only, so one script holds both languages.
+ * Throws `AggregateError` with the bundler's errors.
+ */
+export async function buildSitesPage(folder: string): Promise<void> {
+  const source = join(uiFolder, "sites");
+  await Bun.build({
+    entrypoints: [join(source, "main.tsx")],
+    outdir: folder,
+    target: "browser",
+    minify: true,
+    banner: disposal,
+    plugins: [await stylePlugin()],
+    define: { "process.env.NODE_ENV": '"production"' },
+  });
+  const page = readFileSync(join(source, "index.html"), "utf8");
+  writeFileSync(join(folder, "index.html"), page.replace("./icon.svg", iconDataUrl()));
+}
+
 /** Returns a plugin that minifies the stylesheets that pages import as text. */
 async function stylePlugin(): Promise<BunPlugin> {
   const entrypoints = [...new Bun.Glob("**/*.css").scanSync({ cwd: uiFolder, absolute: true })];

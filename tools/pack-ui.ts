@@ -2,23 +2,24 @@
  * Builds the web UI and packs its compressed files into the value that the program embeds.
  *
  *     bun tools/pack-ui.ts [--quick]      prints it as JSON; --quick compresses less, in a tenth of the time
+ *     bun tools/pack-ui.ts --sites        prints the page of `sites ui` instead
  */
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
-import type { PackedFile, UiPack } from "../src/runtime/ui/pack.ts";
-import { buildUi } from "./build-ui.ts";
+import type { PackedFile, UiApp, UiPack } from "../src/runtime/ui/pack.ts";
+import { buildSitesPage, buildUi } from "./build-ui.ts";
 
 /** The UI's packages are dev dependencies. Their absence must not fail the whole build. */
 const missingPackage = /(?:Could not resolve: "|Cannot find package ')((?:@[^"'/]+\/)?[^"'./][^"'/]*)/u;
 
 /** Throws `AggregateError` with the bundler's errors. Missing packages give an `absent` result instead. */
-export async function packUi({ quick = false } = {}): Promise<UiPack> {
+export async function packUi(app: UiApp, { quick = false } = {}): Promise<UiPack> {
   const folder = mkdtempSync(join(tmpdir(), "proconsul-ui-"));
   try {
-    await buildUi(folder);
+    await (app === "sites" ? buildSitesPage(folder) : buildUi(folder));
     const files = readdirSync(folder).map((name): [string, PackedFile] => [
       name,
       packFile(name, readFileSync(join(folder, name)), quick ? quickly : thoroughly),
@@ -27,7 +28,7 @@ export async function packUi({ quick = false } = {}): Promise<UiPack> {
   } catch (error) {
     const missing = missingIn(error);
     if (missing.length === 0) throw error;
-    return { kind: "absent", reason: missingText(missing) };
+    return { kind: "absent", reason: missingText(app, missing) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -69,8 +70,12 @@ function missingIn(error: unknown): readonly string[] {
   return [...new Set(names)].filter((name) => name !== "").sort();
 }
 
-function missingText(names: readonly string[]): string {
-  return `This agent has no web UI: packages to build it from were missing (${names.join(", ")}). Run "npm ci --include=dev" in the folder of its sources, then start the agent again.`;
+function missingText(app: UiApp, names: readonly string[]): string {
+  const subject = app === "sites" ? "program" : "agent";
+  return `This ${subject} has no web UI: packages to build it from were missing (${names.join(", ")}). Run "npm ci --include=dev" in the folder of its sources, then start the ${subject} again.`;
 }
 
-if (import.meta.main) console.log(JSON.stringify(await packUi({ quick: process.argv.includes("--quick") })));
+if (import.meta.main) {
+  const app = process.argv.includes("--sites") ? "sites" : "agent";
+  console.log(JSON.stringify(await packUi(app, { quick: process.argv.includes("--quick") })));
+}

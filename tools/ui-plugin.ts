@@ -2,23 +2,24 @@ import type { BunPlugin } from "bun";
 import { packUi } from "./pack-ui.ts";
 
 /**
- * Builds the web UI and returns a plugin that embeds it in place of the module that builds it from source. Throws if
- * its packages are missing, unless `mayLackUi`: then the program explains that to visitors of the UI. `quick` is passed
- * to `packUi`.
+ * Builds the web UI and the page of `sites ui`, and returns a plugin that embeds them in place of the module that
+ * builds them from source. Throws if their packages are missing, unless `mayLackUi`: then the program explains that
+ * to visitors of the UI. `quick` is passed to `packUi`.
  */
 export async function uiPlugin({ mayLackUi = false, quick = false } = {}): Promise<BunPlugin> {
   // Built up front, since the bundler cannot run inside a plugin.
-  const made = await packUi({ quick });
-  if (made.kind === "absent") {
-    if (!mayLackUi) throw new Error(made.reason);
-    console.warn(made.reason);
+  const packs = { agent: await packUi("agent", { quick }), sites: await packUi("sites", { quick }) };
+  const absent = Object.values(packs).find((pack) => pack.kind === "absent");
+  if (absent !== undefined) {
+    if (!mayLackUi) throw new Error(absent.reason);
+    console.warn(absent.reason);
   }
-  const pack = JSON.stringify(made);
+  const embedded = JSON.stringify(packs);
   return {
     name: "web-ui",
     setup(build) {
       build.onLoad({ filter: /[\\/]src[\\/]runtime[\\/]ui[\\/]pack\.ts$/ }, () => ({
-        contents: `const pack = ${pack};\nexport const readPack = () => Promise.resolve(pack);`,
+        contents: `const packs = ${embedded};\nexport const readPack = (app) => Promise.resolve(packs[app]);`,
         loader: "js",
       }));
     },

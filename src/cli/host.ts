@@ -166,10 +166,20 @@ export interface CertificateTools {
   createCertificate(request: CertificateRequest): Promise<CertificatePair>;
 }
 
-/** A page for a browser. */
+/** A browser's request. Its body is never read. */
+export interface PageRequest {
+  readonly method: string;
+  /** Path and query, as sent. */
+  readonly target: string;
+  /** By lower-case name. The values of a repeated header are joined with commas. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+}
+
+/** A response to a browser. It is never cached, and is HTML unless `headers` has a `Content-Type`. */
 export interface Page {
   readonly status: number;
-  readonly html: string;
+  readonly body: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 /** Local HTTP server. Disposal waits for pending responses. */
@@ -275,8 +285,10 @@ export interface CliHost {
   readonly mesh: MeshNet;
   /** Reports whether a TCP connection succeeds within the timeout. */
   canConnect(to: NetAddress, timeoutMs: number): Promise<boolean>;
-  /** Serves HTML pages; `target` is path and query. Rejects with `NetworkError` if the address cannot be bound. */
-  servePages(at: NetAddress, respond: (target: string) => Promise<Page>): Promise<PageServer>;
+  /** Serves pages to a browser. Rejects with `NetworkError` if the address cannot be bound. */
+  servePages(at: NetAddress, respond: (request: PageRequest) => Promise<Page>): Promise<PageServer>;
+  /** Returns the files of the page of `sites ui` by name. Rejects with a `ProconsulError` if the build lacks them. */
+  loadSitesPage(): Promise<ReadonlyMap<string, string>>;
   /** Locks and inspects a data directory. Rejects with a `ProconsulError`, also if its server is running. */
   openStoppedServer(dataDir: string): Promise<StoppedServer>;
   /** Locks a stopped server's damaged data directory, and finds its intact part. Rejects with a `ProconsulError`. */

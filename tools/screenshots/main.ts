@@ -8,9 +8,12 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions } from "playwright-core";
 import { startTarget } from "../../bench/target.ts";
+import { listenStandIns } from "../../src/client/sites/testing/stand-in-server.ts";
+import { startSitesUi } from "../../test/support/sites-ui.ts";
 import { openChromium } from "../chromium.ts";
 import { linkPartner } from "./partner.ts";
 import { fillShop } from "./shop.ts";
+import { sampleSites } from "./sites.ts";
 import { startIncident } from "./incident.ts";
 
 const folder = join(import.meta.dirname, "../../docs/images");
@@ -42,6 +45,9 @@ const peering: Picture = { name: "peering", path: "peers/haulier", sign: "tracki
 
 /** Screenshot that needs an agent with a past. */
 const activity: Picture = { name: "activity", path: "activity", button: "Difference", sign: "retries" };
+
+/** Screenshot of `sites ui`. */
+const sites: Picture = { name: "sites", path: "", sign: "timed out", late: ".site .drift" };
 
 /** Selects the screenshots named on the command line, or all. */
 const isWanted = ({ name }: Picture): boolean => process.argv.length < 3 || process.argv.includes(name);
@@ -93,6 +99,15 @@ try {
       await takeBoth(activity, desk, incident);
     } finally {
       await incident.stop();
+    }
+  }
+  if (isWanted(sites)) {
+    const world = sampleSites();
+    await using server = await listenStandIns(world);
+    await using ui = await startSitesUi(world.file(server.origin), { flags: ["-drift=config/"] });
+    for (const colorScheme of ["light", "dark"] as const) {
+      const options = { viewport: { width: 1280, height: 640 }, colorScheme };
+      await take(browser, ui.url, { ...sites, name: `sites-${colorScheme}`, options });
     }
   }
   if (isWanted(peering)) {

@@ -250,8 +250,9 @@ const noMesh: MeshNet = {
 function fakeMachine(
   world: FakeWorld,
   became: (readonly string[])[],
-): Pick<CliHost, "makeFifo" | "outputOf" | "become" | "resolve" | "network" | "mesh"> {
+): Pick<CliHost, "makeFifo" | "outputOf" | "become" | "resolve" | "network" | "mesh" | "loadSitesPage"> {
   return {
+    loadSitesPage: async () => new Map(),
     makeFifo: () => Promise.resolve(),
     outputOf: async (argv) => {
       const text = world.outputs?.[argv.join(" ")];
@@ -332,7 +333,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     ...fakeMachine(world, became),
     canConnect: async ({ port }) => world.openPorts?.includes(port) === true,
     servePages: async (at, response) => {
-      world.browser?.(at, response);
+      world.browser?.(at, (target) => response({ method: "GET", target, headers: { host: at.host } }));
       return { port: at.port, [Symbol.asyncDispose]: async () => undefined };
     },
     planSalvage: () => Promise.reject(new FileError("no such directory")),

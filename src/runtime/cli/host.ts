@@ -276,6 +276,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     mesh: lazyMesh(),
     canConnect,
     servePages: async (at, respond) => (await import("./page-server.ts")).servePages(at, respond),
+    loadSitesPage: async () => (await import("../ui/built-in.ts")).sitesPageFiles(),
     agent: deps.agent,
     config: deps.config,
     planSalvage: deps.planSalvage,

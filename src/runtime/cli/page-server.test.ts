@@ -6,9 +6,9 @@ const here = { host: "127.0.0.1", port: 0 };
 
 test("delivers a requested page even if the command exits immediately", async () => {
   const request = Promise.withResolvers<string>();
-  const server = await servePages(here, async (target) => {
+  const server = await servePages(here, async ({ target }) => {
     request.resolve(target);
-    return { status: 200, html: "<p>done" };
+    return { status: 200, body: "<p>done" };
   });
   const reply = fetch(`http://127.0.0.1:${server.port}/oidc/callback?code=a%20b`);
   expect(await request.promise).toBe("/oidc/callback?code=a%20b");
@@ -24,9 +24,9 @@ test("delivers a requested page even if the command exits immediately", async ()
 });
 
 test("reports an address in use with Go's message", async () => {
-  await using first = await servePages(here, async () => ({ status: 200, html: "" }));
+  await using first = await servePages(here, async () => ({ status: 200, body: "" }));
   const at = { ...here, port: first.port };
-  const failure = await servePages(at, async () => ({ status: 200, html: "" })).catch(
+  const failure = await servePages(at, async () => ({ status: 200, body: "" })).catch(
     (error: unknown) => error,
   );
   expect(failure).toBeInstanceOf(NetworkError);

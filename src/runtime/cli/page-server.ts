@@ -1,32 +1,46 @@
-/** Local HTTP server for a command that waits for a browser callback. */
+/** Local HTTP server for commands that talk to a browser. */
 import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
-import type { Page, PageServer } from "../../cli/host.ts";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { Page, PageRequest, PageServer } from "../../cli/host.ts";
 import { bindErrorMessage } from "../../lib/text/bind-text.ts";
 import { renderHostPort } from "../../lib/ip.ts";
 import type { NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
+function toPageRequest({ method = "GET", url = "/", rawHeaders }: IncomingMessage): PageRequest {
+  // `headers` would drop a second Host.
+  const headers = new Map<string, string>();
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const [name = "", value = ""] = rawHeaders.slice(at, at + 2);
+    const before = headers.get(name.toLowerCase());
+    headers.set(name.toLowerCase(), before === undefined ? value : `${before}, ${value}`);
+  }
+  return { method, target: url, headers: Object.fromEntries(headers) };
+}
+
 /** Resolves when the page is sent or the browser disconnects. */
-async function send(response: ServerResponse, page: Page): Promise<void> {
+async function send(response: ServerResponse, pending: Promise<Page>): Promise<void> {
+  // The browser may disconnect before the page is ready.
   const closed = once(response, "close");
+  const page = await pending;
   const headers = {
     "Content-Type": "text/html; charset=utf-8",
     "Cache-Control": "no-store",
     Connection: "close",
+    ...page.headers,
   };
-  response.writeHead(page.status, headers).end(page.html);
+  response.writeHead(page.status, headers).end(page.body);
   await closed;
 }
 
 /** Rejects with `NetworkError` if the address cannot be listened on. */
 export async function servePages(
   at: NetAddress,
-  respond: (target: string) => Promise<Page>,
+  respond: (request: PageRequest) => Promise<Page>,
 ): Promise<PageServer> {
   const sent = new Set<Promise<void>>();
   const server = createServer((request, response) => {
-    const work = respond(request.url ?? "/").then((page) => send(response, page));
+    const work = send(response, respond(toPageRequest(request)));
     sent.add(work);
     void work.finally(() => sent.delete(work));
   });

@@ -3,7 +3,7 @@ import { gunzipSync } from "node:zlib";
 import type { ContentEncoding, UiContent, UiFile, UiFiles } from "../../http/ui/files.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import type { PackedFile, UiPack } from "./pack.ts";
+import type { PackedFile, UiApp, UiPack } from "./pack.ts";
 
 /** The UI is neither embedded nor buildable. The message says what to do. */
 export class NoUiError extends ProconsulError {
@@ -25,8 +25,17 @@ export function builtInFiles(readPack: () => Promise<UiPack> = ownPack): UiFiles
   };
 }
 
-async function ownPack(): Promise<UiPack> {
-  return (await import("./pack.ts")).readPack();
+/** Returns the text files of the page of `sites ui` by name. Rejects with `NoUiError`. */
+export async function sitesPageFiles(): Promise<ReadonlyMap<string, string>> {
+  const pack = await ownPack("sites");
+  if (pack.kind === "absent") throw new NoUiError(pack.reason);
+  const files = new Map<string, string>();
+  for (const [name, file] of Object.entries(pack.files)) files.set(name, await new BuiltInFile(file).text());
+  return files;
+}
+
+async function ownPack(app: UiApp = "agent"): Promise<UiPack> {
+  return (await import("./pack.ts")).readPack(app);
 }
 
 class BuiltInFile implements UiFile {

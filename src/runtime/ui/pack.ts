@@ -16,6 +16,9 @@ export interface PackedFile {
   readonly br?: string;
 }
 
+/** The agent's web UI, or the page of `sites ui`. Each has its own files. */
+export type UiApp = "agent" | "sites";
+
 export type UiPack =
   | { readonly kind: "files"; readonly files: Readonly<Record<string, PackedFile>> }
   /** `reason` is shown to the user who opens the UI. */
@@ -31,23 +34,24 @@ interface Built {
   readonly pack: Promise<UiPack>;
 }
 
-let built: Built | undefined;
+const builds = new Map<UiApp, Built>();
 
 /** Returns the UI's files, rebuilding them if the sources changed. */
-export async function readPack(): Promise<UiPack> {
+export async function readPack(app: UiApp): Promise<UiPack> {
   const newestMs = await newestChange();
-  if (built === undefined || built.newestMs < newestMs) built = { newestMs, pack: build() };
-  const { pack } = built;
-  const made = await pack;
+  let built = builds.get(app);
+  if (built === undefined || built.newestMs < newestMs) built = { newestMs, pack: build(app) };
+  builds.set(app, built);
+  const made = await built.pack;
   // A failed build is not cached.
-  if (made.kind === "absent" && built?.pack === pack) built = undefined;
+  if (made.kind === "absent" && builds.get(app) === built) builds.delete(app);
   return made;
 }
 
 /** Runs the bundler in a child process, so that it neither blocks the agent nor grows its heap. */
-async function build(): Promise<UiPack> {
+async function build(app: UiApp): Promise<UiPack> {
   const tool = join(root, "tools/pack-ui.ts");
-  const argv = ["--no-install", "--no-env-file", tool, "--quick"];
+  const argv = ["--no-install", "--no-env-file", tool, "--quick", ...(app === "sites" ? ["--sites"] : [])];
   try {
     const { stdout } = await promisify(execFile)(process.execPath, argv, { maxBuffer: packBytesMax });
     return JSON.parse(stdout) as UiPack;

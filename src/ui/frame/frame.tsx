@@ -26,7 +26,7 @@ const ClusterBanner = lazy(async () => (await import("./cluster-banner.tsx")).Cl
 /** Root component. */
 export function Frame(): JSX.Element {
   usePageStyle(style);
-  const { router, config, live, access, isLoginShown } = useUi();
+  const { router, config, live, access, isLoginShown, language } = useUi();
   const words = useText(text);
   const { route } = router.address.value;
   const isLoginPage = config.aclsEnabled && isLoginShown.value && access.token.value === "";
@@ -47,7 +47,7 @@ export function Frame(): JSX.Element {
         <Overlays />
         <ConnectionState />
         {config.aclsEnabled ? <AccessMenu /> : null}
-        <SettingsMenu />
+        <SettingsMenu language={language.value} />
       </header>
       <Navigation route={route} />
       <main id="page" class={live.connection.value.isStale ? "is-leaderless" : undefined}>

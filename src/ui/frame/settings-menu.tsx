@@ -1,17 +1,15 @@
 /** Menu for the theme and the language. */
 import type { JSX } from "preact";
 import { Icon } from "../parts/icon.tsx";
-import { languages } from "../text/language.ts";
-import { useText, useUi } from "../parts/ui.ts";
+import { languages, type Language } from "../text/language.ts";
 import { changeLanguage, changeTheme, savedTheme } from "./preferences.ts";
 import { text } from "./text.ts";
 
 /** Available themes. */
 const colours = ["automatic", "light", "dark"] as const;
 
-export function SettingsMenu(): JSX.Element {
-  const { language } = useUi();
-  const words = useText(text);
+export function SettingsMenu({ language }: { readonly language: Language }): JSX.Element {
+  const words = text[language];
   return (
     <details class="menu">
       <summary class="icon-button" title={words.settings}>
@@ -31,7 +29,7 @@ export function SettingsMenu(): JSX.Element {
         </label>
         <label>
           {words.language}
-          <select value={language.value} onChange={(event) => changeLanguage(event.currentTarget.value)}>
+          <select value={language} onChange={(event) => changeLanguage(event.currentTarget.value)}>
             {Object.entries(languages).map(([name, own]) => (
               <option key={name} value={name}>
                 {own}

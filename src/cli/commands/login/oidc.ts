@@ -19,9 +19,9 @@ const loginTimeoutMs = 10 * 60_000;
 const nonceBytes = 16;
 
 const pages = {
-  done: { status: 200, html: page("You are logged in.") },
-  failed: { status: 403, html: page("The login failed. See your terminal for details.") },
-  unknown: { status: 404, html: page("Not found.") },
+  done: { status: 200, body: page("You are logged in.") },
+  failed: { status: 403, body: page("The login failed. See your terminal for details.") },
+  unknown: { status: 404, body: page("Not found.") },
 } as const;
 
 function page(sentence: string): string {
@@ -62,7 +62,7 @@ export async function browserLogin(
     endBrowserLogin(client, { ...login, State, Code: code }),
   );
   await using server = await orFail(
-    host.servePages(at, (target) => visits.handle(target)),
+    host.servePages(at, ({ target }) => visits.handle(target)),
     (reason) => `Error waiting for the browser: ${reason}`,
   );
   const url = await orFail(

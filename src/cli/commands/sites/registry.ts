@@ -17,4 +17,9 @@ export const sitesCommands: readonly RegistryEntry[] = [
     synopsis: "Shows the health of all sites",
     load: async () => (await import("./status.ts")).sitesStatusCommand,
   },
+  {
+    name: "sites ui",
+    synopsis: "Serves one live page for all sites",
+    load: async () => (await import("./ui.ts")).sitesUiCommand,
+  },
 ];

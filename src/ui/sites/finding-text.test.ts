@@ -1,0 +1,30 @@
+import { expect, test } from "bun:test";
+import { findingsOf } from "../../client/sites/findings.ts";
+import { siteStatuses } from "../../client/sites/status.ts";
+import { StandInSites } from "../../client/sites/testing/stand-in-sites.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { findingText } from "./finding-text.ts";
+
+test("translates each kind of finding, and keeps the text from a site", async () => {
+  const world = new StandInSites();
+  world.add("a", { fault: "frozen" });
+  world.add("b", { leader: "" });
+  world.add("c", { criticalChecks: 2, warningChecks: 1, servers: { "c-1": true, "c-2": false } });
+  world.add("d", { certificateSeconds: -1, backupAtMs: 1_000 });
+  world.add("e", { certificateSeconds: 60, filtered: /health\/state/u, denied: /operator/u });
+  const clock = new ManualClock();
+  const outcomes = siteStatuses(world.sites(), { clock, timeoutMs: 1_000 });
+  await clock.pass(1_000);
+  expect((await outcomes).flatMap(findingsOf).map(({ text }) => findingText(text, "zh"))).toEqual([
+    "请求超时",
+    "无 Leader",
+    "2 项检查异常",
+    "不健康的服务器：c-2",
+    "1 项检查警告",
+    "Agent 证书已过期",
+    "备份已逾期",
+    "Agent 证书即将过期",
+    "ACL 可能对此令牌隐藏了部分检查",
+    "服务器、备份未知：status 403: Permission denied",
+  ]);
+});

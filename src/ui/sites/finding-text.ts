@@ -1,0 +1,51 @@
+/** Translates the findings of `sites status`. Text from a site or from the network stays as it is. */
+import type { Language } from "../text/language.ts";
+
+const certificates: Readonly<Record<string, string>> = {
+  "the mesh's root certificate": "网格根证书",
+  "the mesh's signing certificate": "网格签名证书",
+  "the agent's certificate": "Agent 证书",
+  "a leaf certificate": "叶证书",
+};
+
+const facts: Readonly<Record<string, string>> = {
+  servers: "服务器",
+  checks: "检查",
+  version: "版本",
+  backup: "备份",
+  certificate: "证书",
+  mirrors: "镜像",
+};
+
+const chinese: readonly (readonly [RegExp, (first: string, second: string) => string])[] = [
+  [/^timed out$/u, () => "请求超时"],
+  [/^no leader$/u, () => "无 Leader"],
+  [/^unhealthy servers: (.*)$/su, (names) => `不健康的服务器：${names}`],
+  [/^(\d+) critical checks?$/u, (count) => `${count} 项检查异常`],
+  [/^(\d+) warning checks?$/u, (count) => `${count} 项检查警告`],
+  [/^([\w' ]+ certificate) has expired$/u, (name) => `${certificates[name] ?? name}已过期`],
+  [/^([\w' ]+ certificate) expires soon$/u, (name) => `${certificates[name] ?? name}即将过期`],
+  [/^the mirror (\S+) has stopped before a deletion$/u, (name) => `镜像 ${name} 已在删除前停止`],
+  [/^the mirror (\S+) is paused$/u, (name) => `镜像 ${name} 已暂停`],
+  [/^the mirror (\S+) is failing: (.*)$/su, (name, error) => `镜像 ${name} 出错：${error}`],
+  [/^the mirror (\S+) lags behind its source$/u, (name) => `镜像 ${name} 落后于源集群`],
+  [/^the backup is overdue$/u, () => "备份已逾期"],
+  [/^ACLs may hide checks from the token$/u, () => "ACL 可能对此令牌隐藏了部分检查"],
+  [
+    /^([a-z]+(?:, [a-z]+)*) unknown: (.*)$/su,
+    (names, reason) =>
+      `${names
+        .split(", ")
+        .map((name) => facts[name] ?? name)
+        .join("、")}未知：${findingText(reason, "zh")}`,
+  ],
+];
+
+export function findingText(text: string, language: Language): string {
+  if (language === "en") return text;
+  for (const [pattern, translate] of chinese) {
+    const match = pattern.exec(text);
+    if (match !== null) return translate(match[1] ?? "", match[2] ?? "");
+  }
+  return text;
+}
