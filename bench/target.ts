@@ -16,6 +16,7 @@ export interface Target {
   readonly dnsPort: number;
   readonly grpcPort: number;
   readonly rpcPort: number;
+  readonly wanPort: number;
   /** From exec to the first acknowledged write, in milliseconds. */
   readonly firstWriteMs: number;
   readonly pid: number;
@@ -87,6 +88,7 @@ export async function startTarget(
     dnsPort: Number(values["dns"]),
     grpcPort: Number(values["grpc"]),
     rpcPort: Number(values["server"]),
+    wanPort: Number(values["wan"]),
     firstWriteMs: performance.now() - startedMs,
     pid: child.pid ?? 0,
     dataDir: dir,
