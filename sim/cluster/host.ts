@@ -1,5 +1,7 @@
 /** One host of a simulated cluster: its disk, its clock and its successive agent processes. */
 import type { StateMachine } from "../../src/ports/consensus.ts";
+import type { Clock } from "../../src/lib/clock.ts";
+import type { OpenMirrorSource } from "../../src/ports/mirror-source.ts";
 import type { Log, LogFields, LogLevel } from "../../src/lib/log.ts";
 import type { MemberPool } from "../../src/ports/members.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
@@ -37,6 +39,7 @@ export interface HostWorld {
   pool(host: SimHost, pool: MemberPool): MemberPool;
   leadership(host: SimHost, leading: boolean, term: number): void;
   failed(host: SimHost, error: unknown): void;
+  mirrorSources?(host: SimHost, clock: Clock): OpenMirrorSource;
 }
 
 /** One process lifetime. */
@@ -139,7 +142,7 @@ export class SimHost {
       if (!process.isOver) this.#world.failed(this, error);
     };
     const starting = this.isServer
-      ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids")) })
+      ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids"), clock) })
       : startClientCore(deps, (run) => scheduler.after(0, process, run));
     starting.then(
       (core) => {
@@ -201,8 +204,13 @@ export class SimHost {
     });
   }
 
-  #serverHost(process: Process, ids: Rng): NonNullable<Parameters<typeof startServerCore>[0]["host"]> {
+  #serverHost(
+    process: Process,
+    ids: Rng,
+    clock: Clock,
+  ): NonNullable<Parameters<typeof startServerCore>[0]["host"]> {
     const { scheduler, raftRules } = this.#world;
+    const mirrorSources = this.#world.mirrorSources?.(this, clock);
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
     return {
       stores: this.disk.storesOf(process),
@@ -216,6 +224,7 @@ export class SimHost {
       },
       pool: (pool) => this.#world.pool(this, pool),
       ...(raftRules === undefined ? {} : { raftRules }),
+      ...(mirrorSources === undefined ? {} : { mirrorSources }),
     };
   }
 

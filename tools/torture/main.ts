@@ -15,6 +15,7 @@
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
  * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
+ * `--mirrors on` instead checks a mirror between two clusters, under their faults and restores of the source.
  * `--rounds N` ends the run early, after N faults.
  *
  * Exits 0 if the history is valid, 1 if it is not or a server crashed or did not recover, and 2 on a usage error. The
@@ -23,6 +24,7 @@
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { tortureMirrors } from "./mirrors.ts";
 import { tortureAvailability } from "./availability.ts";
 import { etcdFaultNames } from "./etcd-faults.ts";
 import { defaultFaultNames, faultNames, slowFaultNames, type FaultName } from "./faults.ts";
@@ -43,6 +45,7 @@ interface Options {
   readonly hasCoordination: boolean;
   readonly hasClientAgent: boolean;
   readonly hasFederation: boolean;
+  readonly hasMirrors: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
@@ -64,6 +67,7 @@ const flags = [
   "coordination",
   "agent",
   "federation",
+  "mirrors",
   "consensus",
   "backups",
   "storage",
@@ -72,7 +76,9 @@ const flags = [
   "folder",
   "judge",
 ];
-const federationFlags = new Set(["federation", "minutes", "seconds", "rounds", "seed", "program", "folder"]);
+/** These runs have clusters of their own, and take only `runFlags`. */
+const separateRuns = ["federation", "mirrors"];
+const runFlags = new Set(["minutes", "seconds", "rounds", "seed", "program", "folder"]);
 const shownMax = 20;
 
 /** Throws on a usage error. */
@@ -95,9 +101,11 @@ function parseOptions(argv: readonly string[]): Options {
     if (value !== "on" && value !== "off") throw new Error(`--${flag} is on or off`);
     return value === "on";
   };
-  const other = [...given.keys()].find((flag) => !federationFlags.has(flag));
-  if (isOn("federation") && other !== undefined) throw new Error(`--${other} does not apply to --federation`);
-  const servers = number("servers", isOn("zones") || isOn("federation") ? 6 : 3);
+  const separate = separateRuns.find(isOn);
+  const other = [...given.keys()].find((flag) => flag !== separate && !runFlags.has(flag));
+  if (separate !== undefined && other !== undefined)
+    throw new Error(`--${other} does not apply to --${separate}`);
+  const servers = number("servers", isOn("zones") || separate !== undefined ? 6 : 3);
   if (isOn("zones") && servers < 4) throw new Error("--zones needs at least 4 servers");
   const consensus = given.get("consensus") ?? "raft";
   if (consensus !== "raft" && consensus !== "etcd") throw new Error("--consensus is raft or etcd");
@@ -122,6 +130,7 @@ function parseOptions(argv: readonly string[]): Options {
     hasCoordination: isOn("coordination"),
     hasClientAgent: isOn("agent"),
     hasFederation: isOn("federation"),
+    hasMirrors: isOn("mirrors"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
     faults,
@@ -165,6 +174,7 @@ async function main(options: Options): Promise<boolean> {
       ending.abort();
     });
   }
+  if (options.hasMirrors) return tortureMirrors({ ...options, folder, say, signal: ending.signal });
   if (options.hasFederation) return tortureAvailability({ ...options, folder, say, signal: ending.signal });
   const {
     history,
