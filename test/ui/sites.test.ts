@@ -26,6 +26,7 @@ describeInBrowser("the page for all sites", () => {
       world.get("syd4").fault = "refused";
       Object.assign(world.get("lon2"), {
         servers: { "lon2-1": true, [hostile]: false },
+        mirrors: { config: { State: "following", Lag: "2s" } },
         labels: { region: hostile, constructor: "x" },
         keys: { [`config/${hostile}`]: "hunter2" },
       });
@@ -67,6 +68,7 @@ describeInBrowser("the page for all sites", () => {
         await page.keyboard.press(key);
       const dialog = page.getByRole("dialog", { name: "lon2" });
       await dialog.getByText(`config/${hostile}`).waitFor();
+      await dialog.getByText("config: following, lag 2 s").waitFor();
       await dialog.getByText(`unhealthy servers: ${hostile}`).waitFor();
       expect(await accessibilityViolations(page)).toEqual([]);
       expect(await scrollsSideways(page)).toBe(false);

@@ -25,7 +25,7 @@ export function sampleSites(): StandInSites {
   world.get("nyc3").criticalChecks = 1;
   world.get("bom2").certificateSeconds = -60;
   world.get("lon2").servers = { "lon2-1": true, "lon2-2": true, "lon2-3": false };
-  world.get("sea5").warningChecks = 2;
+  world.get("sea5").mirrors = { config: { State: "following", Lag: "4m" } };
   world.get("tyo1").certificateSeconds = 3 * 86_400;
   world.get("waw6").backupAtMs = Date.now() - 86_400_000;
   world.get("chi9").denied = /autopilot/u;

@@ -1,8 +1,8 @@
 /** Dialog with all that is known of one site. It stays live. */
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Fact } from "../../client/sites/status.ts";
-import { renderAgo } from "../text/age.ts";
+import type { Fact, MirrorSummary } from "../../client/sites/status.ts";
+import { renderAgo, renderSpan } from "../text/age.ts";
 import { languageTags } from "../text/language.ts";
 import { SiteDrift } from "./drift.tsx";
 import { findingText } from "./finding-text.ts";
@@ -75,7 +75,7 @@ function factsOf(row: SiteRow, nowMs: number): readonly (readonly [term: string,
     [words.labels, labelsOf(row).join(", ") || words.none],
   ] as const;
   if (row.status === undefined) return fromFile;
-  const { leader, servers, version, checks, certificate, backup } = row.status;
+  const { leader, servers, version, checks, mirrors, certificate, backup } = row.status;
   const leaderName = servers.kind === "known" ? servers.value.leaderName : "";
   return [
     [words.leader, leaderName || leader || words.none],
@@ -84,6 +84,7 @@ function factsOf(row: SiteRow, nowMs: number): readonly (readonly [term: string,
       factText(servers, ({ count, failureTolerance }) => words.serversOf(count, failureTolerance)),
     ],
     [words.checks, factText(checks, ({ critical, warning }) => words.checksOf(critical, warning))],
+    [words.mirrors, factText(mirrors, (all) => all.map(mirrorText).join("\n") || words.none)],
     [words.version, factText(version, (text) => text)],
     [words.certificate, factText(certificate, ({ endMs }) => dateText(endMs))],
     [words.backup, factText(backup, ({ atMs }) => renderAgo(nowMs - atMs, language))],
@@ -95,6 +96,10 @@ function factText<Value>(fact: Fact<Value | undefined>, render: (value: Value) =
   if (fact.kind === "unsupported") return words.unsupported;
   if (fact.kind === "unknown") return words.unknownBecause(findingText(fact.reason, language));
   return fact.value === undefined ? words.none : render(fact.value);
+}
+
+function mirrorText({ name, state, lagMs }: MirrorSummary): string {
+  return words.mirrorOf(name, state, renderSpan(lagMs, language));
 }
 
 function dateText(atMs: number): string {

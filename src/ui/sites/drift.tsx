@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { Overview, PrefixDrift } from "../../client/sites/overview.ts";
 import { shellWord } from "../model/commands.ts";
 import { renderAgo } from "../text/age.ts";
+import { findingText } from "./finding-text.ts";
 import type { SiteRow } from "./rows.ts";
 import { language, words } from "./text.ts";
 
@@ -70,7 +71,7 @@ export function SiteDrift({ row }: { readonly row: SiteRow }): JSX.Element {
       ))}
       {row.uncompared.map(({ prefix, reason }) => (
         <p key={prefix} class="quiet">
-          {words.uncompared(prefixName(prefix), reason)}
+          {words.uncompared(prefixName(prefix), findingText(reason, language))}
         </p>
       ))}
     </>

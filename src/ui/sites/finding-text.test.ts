@@ -12,6 +12,13 @@ test("translates each kind of finding, and keeps the text from a site", async ()
   world.add("c", { criticalChecks: 2, warningChecks: 1, servers: { "c-1": true, "c-2": false } });
   world.add("d", { certificateSeconds: -1, backupAtMs: 1_000 });
   world.add("e", { certificateSeconds: 60, filtered: /health\/state/u, denied: /operator/u });
+  const mirrors = {
+    m: { State: "stopped", Lag: "0s" },
+    n: { State: "paused", Lag: "0s" },
+    o: { State: "failing", Lag: "1s", LastError: "EOF" },
+    p: { State: "following", Lag: "1h" },
+  };
+  world.add("f", { mirrors });
   const clock = new ManualClock();
   const outcomes = siteStatuses(world.sites(), { clock, timeoutMs: 1_000 });
   await clock.pass(1_000);
@@ -26,5 +33,9 @@ test("translates each kind of finding, and keeps the text from a site", async ()
     "Agent 证书即将过期",
     "ACL 可能对此令牌隐藏了部分检查",
     "服务器、备份未知：status 403: Permission denied",
+    "镜像 m 已在删除前停止",
+    "镜像 n 已暂停",
+    "镜像 o 异常：EOF",
+    "镜像 p 落后于源集群",
   ]);
 });

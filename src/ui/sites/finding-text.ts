@@ -20,6 +20,7 @@ const facts: Readonly<Record<string, string>> = {
 const chinese: readonly (readonly [RegExp, (first: string, second: string) => string])[] = [
   [/^timed out$/u, () => "请求超时"],
   [/^no leader$/u, () => "无 Leader"],
+  [/^no leader, and a stale read timed out$/u, () => "无 Leader，且 stale 读取超时"],
   [/^unhealthy servers: (.*)$/su, (names) => `不健康的服务器：${names}`],
   [/^(\d+) critical checks?$/u, (count) => `${count} 项检查异常`],
   [/^(\d+) warning checks?$/u, (count) => `${count} 项检查警告`],
@@ -27,7 +28,7 @@ const chinese: readonly (readonly [RegExp, (first: string, second: string) => st
   [/^([\w' ]+ certificate) expires soon$/u, (name) => `${certificates[name] ?? name}即将过期`],
   [/^the mirror (\S+) has stopped before a deletion$/u, (name) => `镜像 ${name} 已在删除前停止`],
   [/^the mirror (\S+) is paused$/u, (name) => `镜像 ${name} 已暂停`],
-  [/^the mirror (\S+) is failing: (.*)$/su, (name, error) => `镜像 ${name} 出错：${error}`],
+  [/^the mirror (\S+) is failing: (.*)$/su, (name, error) => `镜像 ${name} 异常：${error}`],
   [/^the mirror (\S+) lags behind its source$/u, (name) => `镜像 ${name} 落后于源集群`],
   [/^the backup is overdue$/u, () => "备份已逾期"],
   [/^ACLs may hide checks from the token$/u, () => "ACL 可能对此令牌隐藏了部分检查"],

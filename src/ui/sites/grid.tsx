@@ -23,7 +23,11 @@ export function SiteGrid({
   const [, setSortCount] = useState(0);
   // Tiles keep their places while the user is scrolled down or on a tile. Their content stays live.
   const order = useRef<readonly string[]>([]);
-  const isFree = scrollY < topPx && document.querySelector(".sites :focus-visible, dialog[open]") === null;
+  const isAtRest = scrollY < topPx && document.querySelector(".sites :focus-visible, dialog[open]") === null;
+  // An order from before the first answers is not worth keeping, as after a reload further down.
+  const wasPending = useRef(true);
+  const isFree = isAtRest || wasPending.current;
+  wasPending.current = rows.some(({ state }) => state === "pending");
   const wanted = rows.map(({ name }) => name);
   order.current = stableRows(order.current, wanted, isFree).shown;
   const places = new Map(order.current.map((name, at) => [name, at]));

@@ -1,7 +1,16 @@
+import type { MirrorState } from "../../domain/mirrors.ts";
 import { chosenLanguage } from "../frame/preferences.ts";
 import { messages, plural } from "../text/language.ts";
 
 const sites = (count: number): string => plural(count, "site", "sites");
+
+const chineseStates: Readonly<Record<MirrorState, string>> = {
+  connecting: "连接中",
+  following: "同步中",
+  failing: "异常",
+  paused: "已暂停",
+  stopped: "已停止",
+};
 
 const text = messages({
   en: {
@@ -45,6 +54,8 @@ const text = messages({
     labels: "Labels",
     leader: "Leader",
     servers: "Servers",
+    mirrors: "Mirrors",
+    mirrorOf: (name: string, state: MirrorState, lag: string) => `${name}: ${state}, lag ${lag}`,
     version: "Version",
     checks: "Failing checks",
     checksOf: (critical: number, warning: number) => `${critical} critical, ${warning} warning`,
@@ -107,6 +118,9 @@ const text = messages({
     labels: "标签",
     leader: "Leader",
     servers: "服务器",
+    mirrors: "镜像",
+    mirrorOf: (name: string, state: MirrorState, lag: string) =>
+      `${name}：${chineseStates[state]}，落后 ${lag}`,
     version: "版本",
     checks: "未通过的检查",
     checksOf: (critical: number, warning: number) => `${critical} 项异常，${warning} 项警告`,
