@@ -79,7 +79,7 @@ interface Encoded<Body> {
 }
 
 function encodeChecked<Body>(command: Encodable<Body>, body: Body, origin: CommandOrigin): Encoded<Body> {
-  const writer = new MsgpackWriter();
+  const writer = new MsgpackWriter(command.capacityOf?.(body));
   writer.isSparse = command.isSparse === true;
   writer.byte(command.isOptional === true ? command.type | ignoreUnknownTypeFlag : command.type);
   command.codec.encode(writer, body);

@@ -14,6 +14,9 @@ import type { LogCommit, LogStore } from "./log-store.ts";
 /** Maximum entries compacted per commit, so that compaction never delays a write for long. */
 const compactEntriesMax = 2_048;
 
+/** A longer append is committed in parts, since the store copies a commit several times without a break. */
+const appendBytesMax = 4 * 1024 * 1024;
+
 const diskFullRetryMs = 500;
 
 /** A write that takes this long counts as stalled. */
@@ -122,12 +125,11 @@ export class CommitQueue {
 
   async #run(): Promise<void> {
     while (!this.#isStopped && this.#hasWork()) {
-      const writes = this.#waiting;
-      this.#waiting = [];
-      const newest = writes.at(-1)?.token;
+      const writes = this.#takeWrites();
+      const newest = writes.at(-1)?.token ?? 0;
       const commit: LogCommit = {
         changes: writes,
-        compactThrough: this.#nextCompaction(),
+        compactThrough: this.#waiting.length === 0 ? this.#nextCompaction() : undefined,
         mayBlock: this.#mayHoldUp(),
       };
       try {
@@ -135,13 +137,29 @@ export class CommitQueue {
       } catch (error) {
         if (!(await this.#retryWhileFull(commit, error))) return;
       }
-      if (newest === undefined) continue;
+      if (newest <= this.#durable) continue;
       this.#durable = newest;
       this.#release();
       this.#events.written(newest);
     }
     // Clear the flag synchronously. A write pushed before the promise settles would otherwise never start.
     this.#isRunning = false;
+  }
+
+  /** Takes the waiting writes through the first part of a long append. That part completes only the write before it. */
+  #takeWrites(): readonly LogWrite[] {
+    const writes = this.#waiting;
+    this.#waiting = [];
+    for (const [at, write] of writes.entries()) {
+      const count = firstPartLength(write);
+      if (count === write.entries.length) continue;
+      this.#waiting = [{ ...write, entries: write.entries.slice(count) }, ...writes.slice(at + 1)];
+      return [
+        ...writes.slice(0, at),
+        { ...write, token: write.token - 1, entries: write.entries.slice(0, count) },
+      ];
+    }
+    return writes;
   }
 
   async #commitWatched(commit: LogCommit): Promise<void> {
@@ -218,6 +236,16 @@ export class CommitQueue {
     while (count < this.#held.length && (this.#held[count]?.token ?? 0) <= this.#durable) count += 1;
     for (const held of this.#held.splice(0, count)) held.run();
   }
+}
+
+/** Only a plain append is divided: each prefix of it is a valid log, whereas other changes must be atomic. */
+function firstPartLength({ hardState, restartAfter, truncateFrom, entries }: LogWrite): number {
+  if (hardState !== undefined || restartAfter !== undefined || truncateFrom !== undefined)
+    return entries.length;
+  let count = 0;
+  for (let bytes = 0; count < entries.length && bytes < appendBytesMax; count += 1)
+    bytes += entries[count]?.data.length ?? 0;
+  return count;
 }
 
 function isFullDisk(error: unknown): error is StorageError {
