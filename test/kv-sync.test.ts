@@ -111,16 +111,16 @@ test.each([
   180_000,
 );
 
-test("names the limit that a change exceeds, and allows a small change of a large folder", async () => {
-  const files = (from: number): Record<string, string> =>
-    Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`k${from + at}`, "v"]));
-  const dir = folder("large", { ...files(0), ...files(100) });
-  expect((await sync(dir, "large")).text).toContain("limits.txn_max_ops");
-  const big = folder("big", { a: "x".repeat(300_000), b: "x".repeat(300_000) });
-  expect((await sync(big, "large")).text).toContain("limits.txn_max_req_len");
-  expect(await agent.consul.kv.keys("large/")).toEqual([]);
-  await sync(folder("half", files(0)), "large");
-  expect((await sync(dir, "large")).code).toBe(0);
+test("writes a folder beyond the limits of a transaction at one index, and names a value that is too large", async () => {
+  const files = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`k${at}`, "v".repeat(3_000)]));
+  expect((await sync(folder("large", files), "large")).code).toBe(0);
+  const entries = (await (await fetch(`${agent.address}/v1/kv/large/?recurse`)).json()) as {
+    ModifyIndex: number;
+  }[];
+  expect([entries.length, new Set(entries.map(({ ModifyIndex }) => ModifyIndex)).size]).toEqual([300, 1]);
+  const { text } = await sync(folder("large", { a: "new", huge: "x".repeat(600_000) }), "large");
+  expect(text).toContain("limits.kv_max_value_size");
+  expect(await agent.consul.kv.get("large/a")).toBeUndefined();
 }, 180_000);
 
 test.each([

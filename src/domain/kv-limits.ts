@@ -1,9 +1,41 @@
-/** Bounds of transactions, range reads and lock queues. */
+/** Bounds of transactions, batches, range reads and lock queues. */
+import * as codes from "./errors/codes.ts";
 
 /** Operations per transaction in Consul, and the default of `limits.txn_max_ops`. */
 export const defaultTxnOpsMax = 128;
 /** Highest value of `limits.txn_max_ops`. A transaction is applied without a break. */
 export const txnOpsCeiling = 4096;
+/** Size of a transaction's body in Consul, and the default of `limits.txn_max_req_len`. */
+export const defaultTxnBytesMax = 512 * 1024;
+
+/** Enough to rename 10,000 keys. A batch is applied without a break. */
+export const batchOpsMax = 25_000;
+/** Keys and values of a batch. With the other fields, they must fit an RPC request of 64 MiB. */
+export const batchBytesMax = 56 * 1024 * 1024;
+/** Fits the largest batch in base64 and JSON. */
+export const batchBodyBytesMax = 80 * 1024 * 1024;
+/** Batches that one agent, or the leader, holds in memory. */
+export const batchesAtOnceMax = 2;
+/** Errors in the response to a batch. */
+export const batchErrorsMax = 100;
+export const batchVerbs: readonly string[] = [
+  "set",
+  "cas",
+  "delete",
+  "delete-cas",
+  "check-index",
+  "check-not-exists",
+];
+
+export function batchSizeProblem({
+  count,
+  bytes,
+}: Readonly<Record<"count" | "bytes", number>>): string | undefined {
+  if (count > batchOpsMax) return `${codes.batchTooLarge.text} ${batchOpsMax} operations`;
+  if (bytes > batchBytesMax)
+    return `${codes.batchTooLarge.text} ${batchBytesMax / 2 ** 20} MiB of keys and values`;
+  return undefined;
+}
 
 /** Rows in one page of a range, and the default of its `limit`. */
 export const rangeRowsMax = 10_000;

@@ -17,6 +17,7 @@ import { federationStateRoutes } from "./mesh/federation-state-routes.ts";
 import { createEventRoutes } from "./agent/event-routes.ts";
 import { createExplainRoutes } from "./catalog/explain-routes.ts";
 import { createIntentionRoutes } from "./mesh/intention-routes.ts";
+import { createKvBatchRoutes } from "./kv/kv-batch-routes.ts";
 import { peeringRoutes } from "./mesh/peering-routes.ts";
 import { serverRoutes } from "./server-routes.ts";
 import { snapshotRoutes } from "./operator/snapshot-routes.ts";
@@ -29,6 +30,7 @@ export function allRoutes(agent: Agent): readonly Route[] {
   return withTenantSizeLimits(agent, [
     ...serverRoutes,
     ...snapshotRoutes,
+    ...createKvBatchRoutes(),
     ...createAgentRoutes(agent, { filter: agentFilterCompiler(agent.clock) }),
     ...createEventRoutes(agent),
     ...createStreamRoutes(agent),

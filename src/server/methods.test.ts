@@ -45,6 +45,7 @@ const unreadFields = new Set(["AllowNotModifiedResponse", "Upstreams", "Upstream
 /** Proconsul extensions. */
 const ownMethods = new Set([
   ...["Write", "Delete", "List", "Services", "Admit"].map((name) => `Namespace.${name}`),
+  "KVS.ApplyBatch",
   "KVS.Find",
   "KVS.Range",
   "Txn.ApplyAcrossNamespaces",

@@ -15,6 +15,7 @@ import { gatewayEndpoints } from "./endpoints/mesh/gateways.ts";
 import { healthEndpoints } from "./endpoints/health.ts";
 import { intendedUpstreamsEndpoints } from "./endpoints/mesh/intended-upstreams.ts";
 import { intentionEndpoints } from "./endpoints/mesh/intention.ts";
+import { kvBatchEndpoints } from "./endpoints/kv/kv-batch.ts";
 import { kvFindEndpoints } from "./endpoints/kv/kv-find.ts";
 import { kvHistoryEndpoints } from "./endpoints/kv/kv-history.ts";
 import { kvRangeEndpoints } from "./endpoints/kv/kv-range.ts";
@@ -58,6 +59,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...healthEndpoints,
     ...intendedUpstreamsEndpoints,
     ...intentionEndpoints,
+    ...kvBatchEndpoints(),
     ...kvFindEndpoints(),
     ...kvHistoryEndpoints,
     ...kvEndpoints,

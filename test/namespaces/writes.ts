@@ -28,6 +28,7 @@ export function dataWrites({ session }: Ids): readonly Write[] {
   return [
     ["PUT kv/k/a", "1"],
     ["PUT txn", [{ KV: { Verb: "set", Key: "k/a", Value: "Mg==" } }, { KV: { Verb: "set", Key: "k/b" } }]],
+    ["PUT kv-batch", { Verb: "set", Key: "k/b", Value: "Mw==" }],
     ["PUT kv-history/revert?key=k/a&version={version}"],
     [`PUT kv/k/a?acquire=${session}&queue=0s`, "3"],
     ["PUT mirror/a", { From: ["127.0.0.1:0"], Prefix: "copy/" }],

@@ -208,6 +208,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
     body: () => [{ KV: { Verb: "set", Key: "m/txn", Value: "eA==" } }],
     shows: "CreateIndex",
   },
+  "PUT /v1/kv-batch": { body: () => ({ Verb: "set", Key: "m/batch", Value: "eA==" }) },
   "PUT /v1/session/create": { body: () => ({ Node: node, NodeChecks: [] }) },
   "PUT /v1/session/destroy/{id}": { names: session },
   "PUT /v1/session/renew/{id}": { names: session },

@@ -1,10 +1,24 @@
-/** Makes the keys under a prefix equal to a set of files, in one transaction. */
-import { toBase64 } from "../../lib/bytes/base64.ts";
+/** Makes the keys under a prefix equal to a set of files, at one index. */
+import { encodeCounter, parseCounter } from "../../domain/counter-value.ts";
+import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
-import { StatusError } from "../http/errors.ts";
-import type { HttpClient } from "../http/http-client.ts";
-import type { KvPair } from "./kv.ts";
-import { sendTxn } from "./txn.ts";
+import { escapeInline } from "../../lib/text/characters.ts";
+import { ClientUseError, StatusError } from "../http/errors.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
+import { semaphoreFlags } from "../locks/semaphore.ts";
+import {
+  commitKv,
+  fitsBatch,
+  fitsTxn,
+  TooLargeError,
+  type CommitOptions,
+  type KvOperation,
+} from "./batch.ts";
+import { kvReadTree, type KvPair } from "./kv.ts";
+
+/** Kinds of keys that belong to running programs. Pruning leaves them unless it names them. */
+export const liveKinds = ["locks", "queue-items", "counters", "expiring"] as const;
+export type LiveKind = (typeof liveKinds)[number];
 
 export interface SyncStep {
   readonly key: string;
@@ -20,12 +34,39 @@ export interface SyncOptions {
   /** Ends with a slash, or is empty. */
   readonly prefix: string;
   readonly prune: boolean;
+  readonly pruneAlso: readonly LiveKind[];
   /** Reports whether a file of this relative path would have been skipped. Its key is not pruned. */
   isExcluded(path: string): boolean;
 }
 
+/** A directory, and how to sync it. */
+export interface SyncSource extends SyncOptions {
+  /** Contents by relative path. */
+  readonly files: ReadonlyMap<string, Uint8Array>;
+}
+
+/** Plans against the leader's keys. Rejects with `ClientUseError` if ACLs hide some, or like `HttpClient.request`. */
+export async function readPlan(
+  client: HttpClient,
+  source: SyncSource,
+  options: Pick<ReadOptions, "signal" | "onBytes">,
+): Promise<readonly SyncStep[]> {
+  return planSync(source.files, await readWholeTree(client, source.prefix, options), source);
+}
+
+/** Rejects like `readPlan`. */
+export async function readWholeTree(
+  client: HttpClient,
+  prefix: string,
+  options: Pick<ReadOptions, "signal" | "onBytes">,
+): Promise<readonly KvPair[]> {
+  const { found, isFiltered } = await kvReadTree(client, prefix, { ...options, consistent: true });
+  if (isFiltered) throw new ClientUseError(`the token may not read all keys under ${escapeInline(prefix)}`);
+  return found;
+}
+
 /** Compares files, by relative path, with the keys under the prefix. Returns the steps in key order. */
-export function planSync(
+function planSync(
   files: ReadonlyMap<string, Uint8Array>,
   pairs: readonly KvPair[],
   options: SyncOptions,
@@ -58,20 +99,26 @@ export function isChange({ action }: SyncStep): boolean {
 }
 
 /**
- * Applies the changes, unless a key that has a file or is to be deleted was written since the plan. Returns the reasons
- * for a rollback; empty on success. Rejects with status 413, having written nothing, if the changes exceed the limits.
+ * Applies the changes, unless a key that has a file or is to be deleted was written since the plan. `extra` operations
+ * commit with them. Resolves and rejects like `commitKv`.
  */
-export async function applySync(client: HttpClient, steps: readonly SyncStep[]): Promise<readonly string[]> {
-  const changes = steps.filter(isChange);
-  const guards = steps.filter(({ action }) => action === "same");
-  const commit = async (all: readonly SyncStep[]): Promise<readonly string[]> =>
-    (await sendTxn(client, all.map(operationOf))).errors.map(({ What }) => What);
+export async function applySync(
+  client: HttpClient,
+  steps: readonly SyncStep[],
+  { extra = [], ...options }: CommitOptions & { readonly extra?: readonly KvOperation[] } = {},
+): Promise<readonly string[]> {
+  const changes = [...steps.filter(isChange).map(operationOf), ...extra];
+  const guarded = [...changes, ...steps.filter(({ action }) => action === "same").map(operationOf)];
+  // A large folder must not prevent a small change, nor make it need a batch.
+  const fits = fitsTxn(changes) ? fitsTxn : fitsBatch;
+  if (guarded.length === changes.length || !fits(guarded)) return commitKv(client, changes, options);
   try {
-    return await commit([...changes, ...guards]);
+    return await commitKv(client, guarded, options);
   } catch (error) {
-    // A large folder must not prevent a small change.
-    if (guards.length === 0 || !(error instanceof StatusError) || error.status !== 413) throw error;
-    return commit(changes);
+    // The agent's limits may differ from the defaults.
+    if (!(error instanceof TooLargeError || (error instanceof StatusError && error.status === 413)))
+      throw error;
+    return commitKv(client, changes, options);
   }
 }
 
@@ -85,24 +132,40 @@ function planFile(value: Uint8Array, current: KvPair | undefined): Decision {
   return { action: "update", note: hasTtl ? "removes its TTL" : "" };
 }
 
-/** Locks and keys with a TTL belong to running programs, not to the folder. */
-function planExtra({ Key, Session, ExpiresAt }: KvPair, options: SyncOptions): Decision {
-  if (Session !== "") return { action: "keep", note: `session ${Session} holds it` };
-  if (ExpiresAt !== undefined) return { action: "keep", note: "it has a TTL" };
+function planExtra(pair: KvPair, options: SyncOptions): Decision {
+  const { Key } = pair;
+  const live = liveUseOf(pair);
+  if (live !== undefined && !options.pruneAlso.includes(live.kind))
+    return { action: "keep", note: live.note };
   if (options.isExcluded(Key.slice(options.prefix.length)))
     return { action: "keep", note: "files of this name are skipped" };
   // The API replaces the invalid bytes, so the name is not that of the stored key.
   if (Key.includes("\ufffd")) return { action: "keep", note: "its name is not UTF-8" };
-  return options.prune ? { action: "delete", note: "" } : { action: "keep", note: "it has no file" };
+  return options.prune
+    ? { action: "delete", note: live?.note ?? "" }
+    : { action: "keep", note: "it has no file" };
+}
+
+/** Queue items and counters are ordinary keys, which only their names and values reveal. */
+function liveUseOf(pair: KvPair): { readonly kind: LiveKind; readonly note: string } | undefined {
+  const { Key, Value, Flags, Session, ExpiresAt } = pair;
+  if (parentOfSequenceKey(Key) !== undefined) return { kind: "queue-items", note: "it is a queue item" };
+  if (Session !== "") return { kind: "locks", note: `session ${Session} holds it` };
+  if (Flags === semaphoreFlags) return { kind: "locks", note: "it belongs to a semaphore" };
+  if (ExpiresAt !== undefined) return { kind: "expiring", note: "it has a TTL" };
+  // An addition writes no line feed, sign or leading zero.
+  const count = parseCounter(Value);
+  const isCounter = count !== undefined && sameBytes(encodeCounter(count), Value);
+  return isCounter ? { kind: "counters", note: "it may be a counter" } : undefined;
 }
 
 function foldersOf(key: string): readonly string[] {
   return [...key.matchAll(/\//gu)].map(({ index }) => key.slice(0, index + 1));
 }
 
-function operationOf({ key, action, current, value }: SyncStep): object {
-  const guard = { Key: key, Index: current?.ModifyIndex ?? 0 };
-  if (value === undefined) return { KV: { Verb: "delete-cas", ...guard } };
-  if (action === "same") return { KV: { Verb: "check-index", ...guard } };
-  return { KV: { Verb: "cas", ...guard, Value: toBase64(value), Flags: current?.Flags ?? 0n } };
+export function operationOf({ key, action, current, value }: SyncStep): KvOperation {
+  const guard = { key, index: current?.ModifyIndex ?? 0 };
+  if (value === undefined) return { verb: "delete-cas", ...guard };
+  if (action === "same") return { verb: "check-index", ...guard };
+  return { verb: "cas", ...guard, value, flags: current?.Flags ?? 0n };
 }

@@ -1,7 +1,7 @@
 /** Sends transactions, and decodes their results and rollbacks. */
 import * as wireTxn from "../../wire/structs/txn.ts";
 import { StatusError } from "../http/errors.ts";
-import { readText, type HttpClient } from "../http/http-client.ts";
+import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { listOf } from "../json/reader.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
@@ -19,8 +19,17 @@ export interface TxnReply {
 const toErrors = listOf(readerOf(wireTxn.TxnError));
 
 /** Rejects like `HttpClient.request`, except for a rollback. */
-export async function sendTxn(client: HttpClient, json: unknown): Promise<TxnReply> {
-  const reply = await client.request({ ...apiRoute("PUT /v1/txn"), json, accept: [200, 409] });
+export async function sendTxn(
+  client: HttpClient,
+  json: unknown,
+  options: Pick<ReadOptions, "signal"> = {},
+): Promise<TxnReply> {
+  const reply = await client.request({
+    ...apiRoute("PUT /v1/txn"),
+    json,
+    accept: [200, 409],
+    ...readRequest(options),
+  });
   const content = await readText(reply.body);
   if (reply.status === 409 && !content.startsWith("{")) throw new StatusError(409, content.trim());
   const body = toRecord(parseExactJson(content));

@@ -43,6 +43,8 @@ export const tooManyOperations: StatusCode = {
   text: "Transaction contains too many operations",
   status: 413,
 };
+export const batchTooLarge: StatusCode = { text: "A batch may have at most", status: 413 };
+export const tooManyBatches: StatusCode = { text: "Too many batches are in progress", status: 429 };
 export const valueTooLarge: StatusCode = { text: "Value for key", status: 413 };
 /** The leader refused to write a value that a server could not read back, or that is over a limit. */
 export const unstorable: StatusCode = { text: "Request cannot be stored", status: 400 };

@@ -123,13 +123,8 @@ function kvOp(
   { Verb, Key, Value, Flags, Index, Session, TTL, Delta, Compare }: Infer<typeof KVTxnOp>,
   settings: TxnSettings,
 ): NonNullable<TxnOp["KV"]> {
-  const { kvValueBytesMax } = settings;
-  if (kvStoringVerbs.has(Verb)) checkKeyName(Key, settings);
+  checkKvOp({ Verb, Key, Value }, settings);
   const size = Value?.length ?? 0;
-  if (size > kvValueBytesMax) {
-    const text = `${codes.valueTooLarge.text} ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;
-    throw new HttpError(413, text);
-  }
   if (Verb === "add" ? !Number.isSafeInteger(Delta) || size > 0 : Delta !== null)
     throw new DecodeError(
       'only the verb "add" takes a Delta: an integer of at most 53 bits, in place of a Value',
@@ -145,6 +140,20 @@ function kvOp(
     ExpiresAt: 0,
   };
   return { Verb, DirEnt, TTL, Compare, IndexOffset: 0 };
+}
+
+/** Throws `HttpError` for a name or a size that the agent refuses. */
+export function checkKvOp(
+  { Verb, Key, Value }: Pick<Infer<typeof KVTxnOp>, "Verb" | "Key" | "Value">,
+  settings: TxnSettings,
+): void {
+  const { kvValueBytesMax } = settings;
+  if (kvStoringVerbs.has(Verb)) checkKeyName(Key, settings);
+  const size = Value?.length ?? 0;
+  if (size > kvValueBytesMax) {
+    const text = `${codes.valueTooLarge.text} ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;
+    throw new HttpError(413, text);
+  }
 }
 
 function nodeOp({ Verb, Node: node }: Op<"Node">, { datacenter }: TxnSettings): Op<"Node"> {

@@ -21,7 +21,7 @@ const urlLengthMax = 64 * 1024;
 const valuesMax = 4096;
 /** Fits the most operations that `limits.txn_max_ops` can allow. */
 const txnValuesMax = 8 * valuesMax;
-const rawBodyPatterns: readonly string[] = ["/v1/kv/", "/v1/event/fire/", "/v1/snapshot"];
+const rawBodyPatterns: readonly string[] = ["/v1/kv/", "/v1/kv-batch", "/v1/event/fire/", "/v1/snapshot"];
 
 export function withTenantSizeLimits(agent: Agent, routes: readonly Route[]): readonly Route[] {
   if (agent.access === undefined) return routes;

@@ -7,6 +7,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import type { Server } from "../../server/server.ts";
 import { createApp } from "../app.ts";
 import { serverRoutes } from "../server-routes.ts";
+import { createKvBatchRoutes } from "../kv/kv-batch-routes.ts";
 import { configEntryRoutes } from "../mesh/config-entry-routes.ts";
 
 /** Token secrets are policy rules. The empty token is unlimited. */
@@ -29,7 +30,7 @@ export type Send = (line: string, body?: unknown, token?: string) => Promise<Ans
 export function clientOf(rpc: Server, signal?: AbortSignal): Send {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const app = createApp({
-    routes: [...serverRoutes, ...configEntryRoutes],
+    routes: [...serverRoutes, ...createKvBatchRoutes(), ...configEntryRoutes],
     context: {
       rpc,
       clock: rpc.context.clock,

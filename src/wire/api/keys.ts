@@ -1,5 +1,6 @@
 /** KV, transaction and session endpoints. */
 import * as codes from "../../domain/errors/codes.ts";
+import { kvsApplyBatch } from "../rpc/coordination-methods.ts";
 import { kvsHistoryLimits, kvsPurge, kvsRevert, kvsSetHistoryLimits } from "../rpc/history-methods.ts";
 import {
   sessionApply,
@@ -17,9 +18,9 @@ import { CreatedId } from "../structs/common.ts";
 import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../structs/kv-history.ts";
 import { DirEntry, KeyState } from "../structs/kv.ts";
 import { Session } from "../structs/session.ts";
-import { ApiTxnOp, ConditionalTxn } from "../structs/txn.ts";
+import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../structs/txn.ts";
 import { TxnHttpResponse } from "./responses.ts";
-import { keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
+import { batchDetails, keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
 import { area, bytesOf, duration, flag, plain, text, integerParameter, required } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
@@ -214,6 +215,25 @@ export const txnApi = area(
         response: TxnHttpResponse,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,
+      },
+    },
+  },
+);
+
+export const kvBatchApi = area(
+  "Batches",
+  "A batch applies up to 25,000 KV operations with 56 MiB of keys and values atomically. A Proconsul extension.",
+  {
+    "/v1/kv-batch": {
+      PUT: {
+        ...servedBy(kvsApplyBatch),
+        summary: "Writes and deletes many keys at one index. Status 409 means that nothing was written.",
+        details: batchDetails,
+        query: datacenter,
+        body: bytesOf("One KV operation per line, in JSON."),
+        response: KVBatchResponse,
+        example: `printf '%s\\n' '{"Verb": "set", "Key": "a", "Value": "MQ=="}' '{"Verb": "delete", "Key": "b"}' |
+  curl -X PUT --data-binary @- 'http://127.0.0.1:8500/v1/kv-batch'`,
       },
     },
   },

@@ -23,7 +23,7 @@ import { externalCheckApi, leaseApi } from "./external.ts";
 import { federationStatesApi } from "./federation-states.ts";
 import { healthHistoryApi } from "./health-history.ts";
 import { intentionApi } from "./intentions.ts";
-import { kvApi, kvHistoryApi, sessionApi, txnApi } from "./keys.ts";
+import { kvApi, kvBatchApi, kvHistoryApi, sessionApi, txnApi } from "./keys.ts";
 import { namespaceApi } from "./namespaces.ts";
 import { area, json, type Area, type Method, type Operation } from "./operation.ts";
 import { peeringApi } from "./peerings.ts";
@@ -53,6 +53,7 @@ const table = [
   kvHistoryApi,
   mirrorApi,
   txnApi,
+  kvBatchApi,
   sessionApi,
   coordinationApi,
   agentServiceApi,

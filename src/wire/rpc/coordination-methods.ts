@@ -1,4 +1,4 @@
-/** RPCs of locks, queues, barriers and extended transactions. An older server lacks their names, and refuses them. */
+/** RPCs of locks, queues, barriers, extended transactions and batches. An older server refuses their names. */
 import * as codes from "../../domain/errors/codes.ts";
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
@@ -10,9 +10,16 @@ import {
   ProgressReply,
   ProgressRequest,
 } from "../structs/coordination.ts";
-import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../structs/txn.ts";
+import {
+  KVBatchRequest,
+  KVBatchResponse,
+  TxnReadRequest,
+  TxnReadResponse,
+  TxnRequest,
+  TxnResponse,
+} from "../structs/txn.ts";
 import { read, write } from "./method.ts";
-import { keyRead, sessionRead, txnAccess } from "../acl/row-checks.ts";
+import { keyRead, keyWrite, sessionRead, txnAccess } from "../acl/row-checks.ts";
 import type { Checks } from "../acl/access.ts";
 
 /** A claim can take any item below its key. */
@@ -74,4 +81,20 @@ export const coordinationRefusals = {
     codes.coordinationUnsupported,
   ],
   unsupported: `${codes.coordinationUnsupported.text} ${codes.olderServer.text}: one does not`,
+} as const;
+
+/**
+ * Ends in log command 8, so followers need not know it. Without operations, it only checks `requires`: an agent does
+ * that before it reads a body.
+ */
+export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  request: KVBatchRequest,
+  reply: KVBatchResponse,
+  access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },
+  tenancy: "namespace",
+});
+
+export const batchRefusals = {
+  errors: [codes.invalidRequest, codes.batchTooLarge, codes.tooManyBatches],
+  unsupported: `A batch ${codes.olderServer.text}: one does not`,
 } as const;

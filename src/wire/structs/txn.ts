@@ -154,6 +154,21 @@ export const TxnReadResponse = struct("TxnReadResponse", {
 });
 export type TxnReadResponse = Infer<typeof TxnReadResponse>;
 
+export const KVBatchOp = struct("KVBatchOp", {
+  Verb: str,
+  Key: byteStr,
+  Value: bytes,
+  Flags: u64,
+  Index: uint,
+});
+export type KVBatchOp = Infer<typeof KVBatchOp>;
+
+export const KVBatchRequest = struct("KVBatchRequest", { Datacenter: str, Ops: list(KVBatchOp), Token: str });
+export type KVBatchRequest = Infer<typeof KVBatchRequest>;
+
+export const KVBatchResponse = struct("KVBatchResponse", { Index: uint, Errors: list(TxnError) });
+export type KVBatchResponse = Infer<typeof KVBatchResponse>;
+
 /** A committed write with an idempotency key. `Response` is `null` if its results were not stored. */
 export const Receipt = struct("Receipt", { ...receiptHead, Index: uint, Response: ptr(TxnResponse) });
 export type Receipt = Infer<typeof Receipt>;

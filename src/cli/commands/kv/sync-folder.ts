@@ -21,7 +21,7 @@ export function isExcluded(path: string, includesHidden: boolean): boolean {
 export async function readFolder(
   files: CliFiles,
   folder: string,
-  includesHidden: boolean,
+  { includesHidden, onFile }: { readonly includesHidden: boolean; readonly onFile: () => void },
 ): Promise<ReadonlyMap<string, Uint8Array>> {
   const root = await files.resolve(folder);
   if (root.kind !== "directory") throw new FileError(`${escapeInline(folder)} is not a directory`);
@@ -48,6 +48,7 @@ export async function readFolder(
       if (totalBytes > totalBytesMax)
         throw refusal(`takes the directory over ${totalBytesMax / 2 ** 20} MiB`);
       found.set(path, await files.read(target.path));
+      onFile();
     }
   };
   await walk("", [root.path]);

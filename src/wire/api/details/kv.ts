@@ -61,3 +61,11 @@ export const keyHistoryLimitsDetails = `| Field | Default | Meaning |
 
 A change counts as its key, the value that it replaced and 320 bytes. Versions beyond \`MaxVersions\` or \`MaxBytes\` are
 not listed, but remain in memory and snapshots until the next compaction. They count towards \`MaxTotalBytes\`.`;
+
+export const batchDetails = `A line has \`Verb\`, \`Key\`, \`Value\`, \`Flags\` and \`Index\`, as in a transaction. The verbs
+are \`set\`, \`cas\`, \`delete\`, \`delete-cas\`, \`check-index\` and \`check-not-exists\`. A key may occur once, and
+one operation must write. Each needs its permission, as in a transaction. The response has at most 100 errors.
+
+The agent reads the body only if the token may write some key. An empty body checks just that, and that the servers
+support batches: otherwise the status is 501. Status 429 means that other batches are in progress. To turn batches off,
+list the path in \`http_config.block_endpoints\`.`;

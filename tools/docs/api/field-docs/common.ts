@@ -115,6 +115,10 @@ Results: Results of the operations, if the transaction was applied.
 Errors: Reasons why the transaction was rolled back.
 Succeeded: True if all conditions held; only for a transaction with branches.
 
+[KVBatchResponse]
+Index: Log index of the change; 0 if nothing was written.
+Errors: Reasons why nothing was written.
+
 [LockState LockParty]
 Key: The lock's key.
 Holders: The sessions that hold the lock.

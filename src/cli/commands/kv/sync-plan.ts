@@ -1,0 +1,116 @@
+/** The flags, arguments and plan output that `kv sync` and `sites rollout` share. */
+import {
+  isChange,
+  liveKinds,
+  type LiveKind,
+  type SyncSource,
+  type SyncStep,
+} from "../../../client/kv/sync.ts";
+import { looksSecret } from "../../../domain/secret-names.ts";
+import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
+import { markedEncoding } from "../../../lib/text/text-file.ts";
+import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
+import { withProgress } from "../../output/progress.ts";
+import { diffValues } from "./diff.ts";
+import { isExcluded, readFolder } from "./sync-folder.ts";
+
+export const syncFlags = {
+  prune: boolFlag(
+    "Delete keys that have no file. Held locks, queue items, counters and keys with a TTL stay.",
+  ),
+  "prune-also": listFlag(
+    `With -prune, also delete these kinds of keys: ${liveKinds.join(", ")}. Takes a list with commas.`,
+  ),
+  "allow-empty": boolFlag("Allow -prune with a directory that has no files."),
+  "dry-run": boolFlag("Print the plan, and write nothing."),
+  diff: boolFlag("Show the changed lines, except of values that look secret."),
+  hidden: boolFlag("Include files and directories whose names begin with a dot, except .git."),
+};
+
+/** Parses the arguments DIR and PREFIX, and reads the directory. */
+export async function loadSource({
+  args,
+  flags,
+  host,
+}: CommandContext<typeof syncFlags>): Promise<SyncSource> {
+  const { prune, hidden: includesHidden, "allow-empty": allowsEmpty } = flags;
+  const [folder = "", given = ""] = args;
+  if (args.length > 2) throw new CommandFailure(`Error! Too many arguments (expected 2, got ${args.length})`);
+  if (folder === "" || given === "") throw new CommandFailure("Error! Missing DIR or PREFIX argument");
+  const prefix = parsePrefix(given);
+  if (prune && prefix === "")
+    throw new CommandFailure("Error! -prune needs a PREFIX other than the whole store");
+  const pruneAlso = parseKinds(flags["prune-also"]);
+  if (pruneAlso.length > 0 && !prune) throw new CommandFailure("Error! -prune-also needs -prune");
+  const files = await orFail(
+    withProgress(host, "Reading files", (progress) => {
+      progress.begin("Reading files", "items");
+      return readFolder(host.files, folder, { includesHidden, onFile: () => progress.add(1) });
+    }),
+    (reason) => `Error! ${reason}`,
+  );
+  if (prune && files.size === 0 && !allowsEmpty)
+    throw new CommandFailure(
+      `Error! ${escapeInline(folder)} has no files, so -prune would delete every key. Add -allow-empty to do that`,
+    );
+  return { files, prefix, prune, pruneAlso, isExcluded: (path) => isExcluded(path, includesHidden) };
+}
+
+/** Adds the final slash, without which "shop" would also prune "shopping/". */
+export function parsePrefix(given: string): string {
+  const prefix = `${given}/`.replace(/\/+$/u, "/").replace(/^\/+/u, "");
+  if (/\/\/|(?:^|\/)\.\.?\//u.test(prefix))
+    throw new CommandFailure('Error! PREFIX must not contain "//" or a segment "." or ".."');
+  return prefix;
+}
+
+function parseKinds(given: readonly string[]): readonly LiveKind[] {
+  const names = given.flatMap((text) => text.split(",")).map((name) => name.trim());
+  const unknown = names.find((name) => !liveKinds.some((kind) => kind === name));
+  if (unknown !== undefined)
+    throw new CommandFailure(
+      `Error! Invalid -prune-also ${JSON.stringify(unknown)}: use ${liveKinds.join(", ")}`,
+    );
+  return liveKinds.filter((kind) => names.includes(kind));
+}
+
+/** Returns the escaped lines of a step. */
+export function renderStep(step: SyncStep, { diff }: { readonly diff: boolean }): readonly string[] {
+  const { action, key, note } = step;
+  if (action === "same") return [];
+  const changed = diff && action !== "keep" ? diffOf(step) : [];
+  return [
+    `${action.padEnd(6)}  ${key}${note === "" ? "" : ` (${note})`}`,
+    ...changed.map((line) => `        ${line}`),
+  ].map((line) => escapeInline(line));
+}
+
+export function renderCounts(steps: readonly SyncStep[]): string {
+  const count = (wanted: SyncStep["action"]): number =>
+    steps.filter(({ action }) => action === wanted).length;
+  return `${count("create")} to create, ${count("update")} to update, ${count("delete")} to delete, ${count("same")} unchanged`;
+}
+
+/** Editors on Windows add these marks, which many readers of a key cannot parse. */
+export function encodingWarnings(steps: readonly SyncStep[]): readonly string[] {
+  return steps.filter(isChange).flatMap(({ key, value }) => {
+    const encoding = value && markedEncoding(value);
+    return encoding === undefined
+      ? []
+      : `Warning: ${escapeInline(key)} is ${encoding} with a byte-order mark, and is not converted`;
+  });
+}
+
+function diffOf({ key, current, value = new Uint8Array() }: SyncStep): readonly string[] {
+  const before = current?.Value ?? new Uint8Array();
+  const isSecret = looksSecret(key) || hasSecret(before) || hasSecret(value);
+  return isSecret ? ["The value is not shown, because it looks secret"] : diffValues(before, value);
+}
+
+/** Recognizes private keys, URLs with passwords, and fields with names such as `password`. */
+function hasSecret(value: Uint8Array): boolean {
+  const text = new TextDecoder().decode(value);
+  if (/PRIVATE KEY|:\/\/[^\s/:]{0,256}:[^\s/]{1,256}@|\bBearer \S/u.test(text)) return true;
+  return text.split(/[^\w.-]+/u).some(looksSecret);
+}

@@ -1,0 +1,122 @@
+/** `/v1/kv-batch`. The body has one JSON object per line, so that it can be parsed in time slices. */
+import * as codes from "../../domain/errors/codes.ts";
+import { batchBodyBytesMax, batchesAtOnceMax, batchSizeProblem } from "../../domain/kv-limits.ts";
+import { Semaphore } from "../../lib/async/semaphore.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { kvBatchApi } from "../../wire/api/keys.ts";
+import { batchRefusals, kvsApplyBatch } from "../../wire/rpc/coordination-methods.ts";
+import { parseJsonText } from "../../wire/schema/parse-json.ts";
+import { KVBatchOp, KVBatchResponse } from "../../wire/structs/txn.ts";
+import { indexHeader } from "../coordination/requests.ts";
+import { httpErrorOf } from "../errors/status.ts";
+import { assertKnownFields } from "../known-fields.ts";
+import { datacenterOf, tokenOf } from "../read-params.ts";
+import { jsonResponse } from "../respond.ts";
+import { routesOf } from "../table-routes.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { refuseTtl } from "./kv-params.ts";
+import { checkKvOp } from "./txn-ops.ts";
+
+const slotWaitMsMax = 30_000;
+/** Keeps a slow sender from holding a slot. */
+const uploadMsMax = 300_000;
+/** Room in a line for the key and the other fields. */
+const lineSlackBytes = 64 * 1024;
+/** Take about a millisecond to parse. */
+const step = { bytes: 256 * 1024, lines: 256 } as const;
+const ascii = { lineFeed: 0x0a, space: 0x20 } as const;
+
+export function createKvBatchRoutes(): readonly Route[] {
+  const slots = new Semaphore(batchesAtOnceMax);
+  return routesOf(kvBatchApi, { "/v1/kv-batch": { PUT: (request) => handle(slots, request) } });
+}
+
+async function handle(slots: Semaphore, request: RoutedRequest): Promise<HttpResponse> {
+  refuseTtl(request);
+  const { context } = request;
+  const { clock } = context;
+  if (clock === undefined) throw new HttpError(501, "This agent cannot write batches");
+  const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
+  const send = (Ops: readonly KVBatchOp[]): Promise<KVBatchResponse> =>
+    context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
+      throw httpErrorOf(batchRefusals, error);
+    });
+  // Authorizes the token before the body is read.
+  let reply = await send([]);
+  if (request.header("content-length") !== "0")
+    reply = await slots.run(
+      async () => send(await parseBatch(await readBody(request, clock), { context, clock })),
+      {
+        clock,
+        waitMsMax: slotWaitMsMax,
+        error: () => new HttpError(codes.tooManyBatches.status, `${codes.tooManyBatches.text} at this agent`),
+      },
+    );
+  const response = jsonResponse(request, KVBatchResponse.json(reply), indexHeader(reply.Index));
+  return reply.Errors === null ? response : { ...response, status: 409 };
+}
+
+async function readBody(request: RoutedRequest, clock: Clock): Promise<Uint8Array> {
+  let timer: Disposable | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = clock.after(uploadMsMax, () =>
+      reject(new HttpError(408, `A batch must arrive within ${uploadMsMax / 1000} seconds`)),
+    );
+  });
+  try {
+    return await Promise.race([request.body(batchBodyBytesMax), late]);
+  } finally {
+    timer?.[Symbol.dispose]();
+  }
+}
+
+async function parseBatch(
+  body: Uint8Array,
+  { context, clock }: { readonly context: HttpContext; readonly clock: Clock },
+): Promise<readonly KVBatchOp[]> {
+  const slicer = slicerOf(clock);
+  const ops: KVBatchOp[] = [];
+  let bytes = 0;
+  let stepStart = 0;
+  for (let start = 0, number = 1; start < body.length; number += 1) {
+    if (start - stepStart >= step.bytes || number % step.lines === 0) {
+      await slicer.next("computations");
+      stepStart = start;
+    }
+    const found = body.indexOf(ascii.lineFeed, start);
+    const line = body.subarray(start, found < 0 ? body.length : found);
+    start += line.length + 1;
+    const op = parseLine(line, number, context);
+    if (op !== undefined) ops.push(op);
+    bytes += (op?.Key.length ?? 0) + (op?.Value?.length ?? 0);
+    // Blank lines count too, or a body could have millions.
+    const problem = batchSizeProblem({ count: number, bytes });
+    if (problem !== undefined) throw new HttpError(codes.batchTooLarge.status, problem);
+  }
+  return ops;
+}
+
+/** Returns `undefined` for a blank line. */
+function parseLine(line: Uint8Array, number: number, context: HttpContext): KVBatchOp | undefined {
+  const { kvValueBytesMax } = context;
+  if (line.length > Math.ceil((4 * kvValueBytesMax) / 3) + lineSlackBytes)
+    throw new HttpError(
+      codes.valueTooLarge.status,
+      `${codes.valueTooLarge.text} in line ${number} is too large (over ${kvValueBytesMax} bytes)`,
+    );
+  if (line.every((byte) => byte <= ascii.space)) return undefined;
+  try {
+    // `parseJson` would ignore a second operation in the line.
+    const json = parseJsonText(decodeTextFile(line));
+    assertKnownFields(json, { names: KVBatchOp.fieldNames });
+    const op = KVBatchOp.fromJson(json, "", "input");
+    checkKvOp(op, context);
+    return op;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new HttpError(400, `Failed to parse line ${number}: ${error.message}`);
+  }
+}
