@@ -31,7 +31,7 @@ const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT
 
 /** Writes whose response is more than a boolean, but holds only what the caller sent or created. */
 const echoingWrites = words(`
-  PUT /v1/namespace, PUT /v1/namespace/{name},
+  PUT /v1/namespace, PUT /v1/namespace/{name}, PUT /v1/kv-batch,
   PUT /v1/mirror/{name}, PUT /v1/mirror/{name}/pause, PUT /v1/mirror/{name}/resume,
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
   PUT /v1/event/fire/{name}, POST /v1/operator/raft/transfer-leader, PUT /v1/operator/feature/{name},
@@ -252,7 +252,7 @@ export const otherCommands = words(`
   connect envoy pipe-bootstrap, connect expose, connect proxy, connect redirect-traffic, debug, event,
   exec, force-leave, intention create, intention delete, join, keygen, keyring, kv delete, kv import,
   barrier, queue push, queue run, kv add, kv renew,
-  kv purge, kv put, kv revert, kv sync, leave, lock, login, logout, monitor,
+  kv purge, kv put, kv revert, kv sync, sites rollout, leave, lock, login, logout, monitor,
   namespace create, namespace delete, namespace update, namespace write, operator autopilot get-config,
   operator autopilot set-config, operator autopilot state, operator diagnose, operator feature get,
   operator feature list, operator feature set, operator may-stop, operator raft list-peers,

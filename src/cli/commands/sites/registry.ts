@@ -13,6 +13,11 @@ export const sitesCommands: readonly RegistryEntry[] = [
     load: async () => (await import("./find.ts")).sitesFindCommand,
   },
   {
+    name: "sites rollout",
+    synopsis: "Syncs a directory to all sites, wave by wave",
+    load: async () => (await import("./rollout.ts")).sitesRolloutCommand,
+  },
+  {
     name: "sites status",
     synopsis: "Shows the health of all sites",
     load: async () => (await import("./status.ts")).sitesStatusCommand,

@@ -1,0 +1,125 @@
+/** Reads what a roll-out would do at each site, and how far an earlier run has come. Writes nothing. */
+import { isChange, type SyncSource, type SyncStep } from "../kv/sync.ts";
+import {
+  answersOf,
+  askAll,
+  failuresOf,
+  type AskOptions,
+  type SiteFailure,
+  type SiteOutcome,
+} from "./ask-all.ts";
+import { readGates, type ServiceHealth } from "./rollout-gates.ts";
+import { digestOf, readRecord, RolloutError, type RolloutRecord, type SiteTarget } from "./rollout-record.ts";
+import { checkCapacity, fingerprintOf, planSite, refuseOverlap } from "./rollout-steps.ts";
+import type { Site } from "./site.ts";
+
+/** Bounds the bytes of files that are planned or written at once, over all sites. Memory is several times this. */
+const bytesAtOnceMax = 64 * 1024 * 1024;
+/** A site gets this rate, beyond its timeout, to read and to commit. */
+const bytesPerMsMin = 1024;
+
+export interface RolloutScope extends AskOptions {
+  readonly prefix: string;
+  /** Size of the values that one step handles. */
+  readonly bytes: number;
+}
+
+/** Like `askAll`, but only for as many sites at once as fit in memory, and with time for large values. */
+export async function atSites<Value>(
+  sites: readonly Site[],
+  step: (target: SiteTarget, site: Site) => Promise<Value>,
+  { prefix, bytes, ...options }: RolloutScope,
+): Promise<readonly SiteOutcome<Value>[]> {
+  const atOnce = Math.max(1, Math.floor(bytesAtOnceMax / Math.max(1, bytes)));
+  const timeoutMs = options.timeoutMs + Math.floor(bytes / bytesPerMsMin);
+  const outcomes: SiteOutcome<Value>[] = [];
+  for (let at = 0; at < sites.length; at += atOnce)
+    outcomes.push(
+      ...(await askAll<Value>(
+        sites.slice(at, at + atOnce),
+        (site, { signal, renew }) => step({ client: site.client, prefix, signal, renew }, site),
+        { ...options, timeoutMs },
+      )),
+    );
+  return outcomes;
+}
+
+export function sizeOfSource({ files }: SyncSource): number {
+  return [...files].reduce((sum, [path, value]) => sum + path.length + value.length, 0);
+}
+
+export function rolloutId({ prefix, prune, pruneAlso, files }: SyncSource): string {
+  const sorted = [...files].sort(([a], [b]) => (a < b ? -1 : 1));
+  return digestOf([prefix, String(prune), pruneAlso.join(), ...sorted.flat()]);
+}
+
+export interface SiteRecords {
+  /** The sites that answered. */
+  readonly records: ReadonlyMap<Site, RolloutRecord | undefined>;
+  readonly failures: readonly SiteFailure[];
+}
+
+export async function readRecords(sites: readonly Site[], scope: RolloutScope): Promise<SiteRecords> {
+  const outcomes = await atSites(sites, readRecord, { ...scope, bytes: 0 });
+  const records = new Map(answersOf(outcomes).map(({ site, value }) => [site, value?.record]));
+  return { records, failures: failuresOf(outcomes) };
+}
+
+export interface SitePlan<Summary = unknown> {
+  readonly site: Site;
+  /** `undefined` until a run has claimed the site. */
+  readonly record: RolloutRecord | undefined;
+  /** `undefined` if an earlier run has applied the change. */
+  readonly summary: Summary | undefined;
+  readonly changeCount: number;
+  readonly fingerprint: string;
+  readonly health: readonly ServiceHealth[];
+}
+
+export interface PlanRequest<Summary> {
+  readonly source: SyncSource;
+  /** The record with which sites are claimed. */
+  readonly claim: RolloutRecord;
+  /** Reduces a site's steps to what the operator sees. The steps themselves hold all values, and are dropped. */
+  readonly summarize: (steps: readonly SyncStep[]) => Summary;
+}
+
+/** Plans the sites of `records`. One that has another roll-out's record fails. */
+export function planSites<Summary>(
+  records: SiteRecords["records"],
+  { source, claim, summarize }: PlanRequest<Summary>,
+  scope: RolloutScope,
+): Promise<readonly SiteOutcome<SitePlan<Summary>>[]> {
+  const plan = async (target: SiteTarget, site: Site): Promise<SitePlan<Summary>> => {
+    const record = records.get(site);
+    if (record !== undefined && record.ID !== claim.ID)
+      throw new RolloutError(
+        `another roll-out to ${source.prefix} is unfinished since ${record.StartedAt}: run it again, or end it with -revert or -abandon`,
+      );
+    const health = await readGates(target, claim.Gates);
+    if (record !== undefined && record.Stage !== "claimed")
+      return { site, record, health, summary: undefined, changeCount: 0, fingerprint: "" };
+    await refuseOverlap(target);
+    target.renew();
+    const steps = await planSite(target, source);
+    await checkCapacity(target, steps, claim);
+    const changeCount = steps.filter(isChange).length;
+    return {
+      site,
+      record,
+      health,
+      summary: summarize(steps),
+      changeCount,
+      fingerprint: fingerprintOf(steps),
+    };
+  };
+  return atSites([...records.keys()], plan, scope);
+}
+
+/** Groups by wave, lowest first. */
+export function byWave<Item extends { readonly site: Site }>(
+  items: readonly Item[],
+): readonly { readonly wave: number; readonly items: readonly Item[] }[] {
+  const waves = [...new Set(items.map(({ site }) => site.wave))].sort((a, b) => a - b);
+  return waves.map((wave) => ({ wave, items: items.filter(({ site }) => site.wave === wave) }));
+}

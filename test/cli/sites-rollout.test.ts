@@ -1,0 +1,289 @@
+/** Runs `sites rollout` against in-process servers whose service `web` fails while `shop/mode` is "bad". */
+import { describe, expect, test } from "bun:test";
+import type { FakeOutcome } from "../../src/cli/testing/fake-host.ts";
+import { ManualClock } from "../../src/lib/testing/manual-clock.ts";
+import { KeyWorld, runAgainst, type Interceptor } from "../support/cli-sites.ts";
+
+const before = { "shop/mode": "old", "shop/gone": "x" };
+const after = { "shop/mode": "good", "shop/added": "y" };
+const waves = { ams: 1, lon: 2, nyc: 2 } as const;
+type Name = keyof typeof waves;
+const names = Object.keys(waves) as Name[];
+
+interface Run {
+  readonly intercept?: Interceptor;
+  readonly files?: Readonly<Record<string, string>>;
+  readonly stdin?: string;
+  readonly clock?: ManualClock;
+}
+
+class Fleet {
+  readonly sites = { ams: new KeyWorld(), lon: new KeyWorld(), nyc: new KeyWorld() };
+  /** Sites at which the bad value does harm. */
+  sensitive: readonly string[] = names;
+  readonly sawBad = new Set<string>();
+
+  static async start(): Promise<Fleet> {
+    const fleet = new Fleet();
+    fleet.sites.lon.isConsul = true;
+    for (const name of names) await fleet.sites[name].put(before);
+    return fleet;
+  }
+
+  run(mode: string, words: string, { intercept, files, ...world }: Run = {}): Promise<FakeOutcome> {
+    const file = names.map(
+      (name) => `site "${name}" { address = "http://${name}:8500"\n wave = ${waves[name]} }\n`,
+    );
+    return runAgainst(this.sites, ["sites", "rollout", "-sites=sites.hcl", ...words.split(" ")], {
+      files: { "sites.hcl": file.join(""), "dir/mode": mode, "dir/added": "y", ...files },
+      ...world,
+      intercept: (name, request, forward) => {
+        const react = async (): ReturnType<typeof forward> => {
+          if (request.target.startsWith("/v1/health/")) await this.#updateHealth(name as Name);
+          return forward();
+        };
+        return intercept?.(name, request, react) ?? react();
+      },
+    });
+  }
+
+  rollOut(mode: string, run?: Run, flags = "-yes"): Promise<FakeOutcome> {
+    return this.run(mode, `-prune -gate=web -soak=1s ${flags} dir shop`, run);
+  }
+
+  values(): Promise<Record<string, string>[]> {
+    return Promise.all(names.map((name) => this.sites[name].values()));
+  }
+
+  async modes(): Promise<string> {
+    return (await this.values()).map((values) => values["shop/mode"]).join(" ");
+  }
+
+  async #updateHealth(name: Name): Promise<void> {
+    const isBad = (await this.sites[name].send("GET kv/shop/mode?raw")).text === "bad";
+    if (isBad) this.sawBad.add(name);
+    const Status = isBad && this.sensitive.includes(name) ? "critical" : "passing";
+    await this.sites[name].send("PUT catalog/register", {
+      Node: "n",
+      Address: "127.0.0.1",
+      Service: { Service: "web" },
+      Check: { CheckID: "c", ServiceID: "web", Status },
+    });
+  }
+}
+
+const never = (): Promise<never> => new Promise(() => undefined);
+
+/** Freezes a site when its change arrives. */
+function freezing(frozen: Name): Interceptor {
+  let isFrozen = false;
+  return (name, { method, body }, forward) => {
+    isFrozen ||= name === frozen && method === "PUT" && body.includes('"shop/mode"');
+    return isFrozen && name === frozen ? never() : forward();
+  };
+}
+
+test("shows the plan, asks, changes wave by wave, and leaves nothing behind", async () => {
+  const fleet = await Fleet.start();
+  expect((await fleet.rollOut("good", { stdin: "no\n" }, "-diff")).stdout).toContain("+good");
+  expect((await fleet.rollOut("good", {}, "-dry-run")).exit).toBe(0);
+  expect(await fleet.values()).toEqual([before, before, before]);
+  expect(await fleet.rollOut("good", { stdin: "yes\n" }, "-yes=false")).toMatchObject({
+    exit: 0,
+    stderr: "",
+    stdout: `At ams, lon, nyc:
+  create  shop/added
+  delete  shop/gone
+  update  shop/mode
+  1 to create, 1 to update, 1 to delete, 0 unchanged
+Wave 1: ams
+Wave 2: lon, nyc
+Gates: web, for 1s after each wave
+Type "yes" to continue: Wave 1: changed ams
+Wave 1: passed
+Wave 2: changed lon, nyc
+Wave 2: passed
+Success! The roll-out has passed all waves
+`,
+  });
+  expect(await fleet.values()).toEqual([after, after, after]);
+  expect((await fleet.sites.ams.send("GET kv/_rollouts/shop/.rollout-?deleted")).text).not.toContain(
+    "_rollouts",
+  );
+  expect((await fleet.rollOut("good")).stdout).toEndWith("Every site already has these files\n");
+});
+
+test("a bad value stops in the first wave, and every site ends with the old one", async () => {
+  const fleet = await Fleet.start();
+  await fleet.sites.ams.send("PUT kv/shop/gone?flags=18446744073709551615", "x");
+  const { exit, stdout } = await fleet.rollOut("bad", {}, "-yes -format=json");
+  expect([exit, [...fleet.sawBad]]).toEqual([2, ["ams"]]);
+  expect(JSON.parse(stdout)).toMatchObject({
+    Outcome: "reverted",
+    Reason: "ams: passing instances of web fell from 1 to 0",
+    Sites: [{ Site: "ams", State: "reverted" }, { State: "unchanged" }, { State: "unchanged" }],
+  });
+  expect(await fleet.values()).toEqual([before, before, before]);
+  expect((await fleet.sites.ams.send("GET kv/shop/gone")).text).toContain("18446744073709551615");
+});
+
+describe.each([
+  { mode: "good", expected: after, exit: 0 },
+  { mode: "bad", expected: before, exit: 2 },
+])("a run with the $mode value that is cut off", ({ mode, expected, exit }) => {
+  test("after any write ends as an uninterrupted one", async () => {
+    for (let allowed = 0, isCut = true; isCut; allowed += 1) {
+      const fleet = await Fleet.start();
+      fleet.sensitive = ["nyc"];
+      let writes = 0;
+      // The last allowed write is applied, but its response is lost.
+      const intercept: Interceptor = async (_, { method }, forward) => {
+        if (writes > allowed) return never();
+        if (method !== "GET") writes += 1;
+        const isLast = writes > allowed;
+        const reply = await forward();
+        return isLast ? never() : reply;
+      };
+      const first = await fleet.rollOut(mode, { intercept });
+      isCut = writes > allowed;
+      const last = isCut ? await fleet.rollOut(mode) : first;
+      expect({ allowed, exits: [first.exit, last.exit], values: await fleet.values() }).toEqual({
+        allowed,
+        exits: [isCut ? 1 : exit, exit],
+        values: [expected, expected, expected],
+      });
+    }
+  }, 60_000);
+});
+
+test("a site that does not answer stops the waves, and the next run keeps the gates", async () => {
+  const fleet = await Fleet.start();
+  fleet.sensitive = ["lon"];
+  const stopped = await fleet.rollOut("bad", { intercept: freezing("ams") });
+  expect([stopped.exit, await fleet.modes()]).toEqual([1, "old old old"]);
+  expect(stopped.stderr).toStartWith("1 site failed:\n  ams: timed out\nError! The roll-out has stopped.");
+  expect((await fleet.run("bad", "-prune -yes dir shop")).exit).toBe(2);
+  expect(await fleet.values()).toEqual([before, before, before]);
+});
+
+test("a site that falls silent during the soak keeps the next wave from starting", async () => {
+  const fleet = await Fleet.start();
+  const intercept: Interceptor = async (name, _, forward) =>
+    name === "ams" && (await fleet.modes()).startsWith("good") ? never() : forward();
+  const { exit, stdout } = await fleet.rollOut("good", { intercept });
+  expect([exit, await fleet.modes()]).toEqual([1, "good old old"]);
+  expect(stdout).toEndWith("Changed: ams\n");
+});
+
+test("a site that is down at the start is named, and can be skipped", async () => {
+  const fleet = await Fleet.start();
+  const intercept: Interceptor = (name, _, forward) => (name === "nyc" ? never() : forward());
+  expect((await fleet.rollOut("good", { intercept })).stderr).toStartWith(
+    "1 site failed:\n  nyc: timed out\nError! Nothing was changed",
+  );
+  expect((await fleet.rollOut("good", { intercept }, "-yes -skip=nyx")).stderr).toContain(
+    "not among the sites",
+  );
+  expect((await fleet.rollOut("good", { intercept }, "-yes -skip=nyc")).exit).toBe(0);
+  expect(await fleet.values()).toEqual([after, after, before]);
+});
+
+test("-revert needs no files, and keeps the keys that somebody has written since", async () => {
+  const fleet = await Fleet.start();
+  await fleet.rollOut("good", { intercept: freezing("nyc") });
+  expect(await fleet.modes()).toBe("good good old");
+  await fleet.sites.ams.put({ "shop/mode": "hotfix", "shop/gone": "back" });
+  expect((await fleet.run("", "-revert -yes -site=ams shop")).stderr).toContain("also covers lon, nyc");
+  const { exit, stdout } = await fleet.run("", "-revert -yes shop");
+  expect([exit, await fleet.values()]).toEqual([
+    0,
+    [{ "shop/mode": "hotfix", "shop/gone": "back" }, before, before],
+  ]);
+  expect(stdout).toContain("ams: kept shop/mode, which someone has written since");
+});
+
+test("an unfinished roll-out keeps others from its prefix, until it is abandoned", async () => {
+  const fleet = await Fleet.start();
+  await fleet.rollOut("good", { intercept: freezing("nyc") });
+  expect((await fleet.rollOut("other")).stderr).toContain(
+    "ams, lon, nyc: another roll-out to shop/ is unfinished",
+  );
+  expect((await fleet.run("other", "-yes dir shop/db")).stderr).toContain(
+    "a roll-out to shop/ is unfinished",
+  );
+  expect((await fleet.run("", "-abandon -yes shop")).exit).toBe(0);
+  expect(await fleet.values()).toEqual([after, after, before]);
+});
+
+test.each(["shop", "shop/db"])("a roll-out that races with one to %s does not interleave", async (prefix) => {
+  const fleet = await Fleet.start();
+  const runs = await Promise.all([
+    fleet.run("good", "-yes dir shop"),
+    fleet.run("other", `-yes dir ${prefix}`),
+  ]);
+  const refused = runs.filter(({ stderr }) => stderr.includes("Nothing was changed"));
+  const keys = (await fleet.values()).flatMap((values) => Object.keys(values));
+  expect([refused.length > 0, keys.filter((key) => key.startsWith("_"))]).toEqual([true, []]);
+  expect(new Set((await fleet.values()).map((values) => JSON.stringify(values))).size).toBe(1);
+});
+
+test("keys that change between the plan and their wave stop the roll-out", async () => {
+  const fleet = await Fleet.start();
+  const intercept: Interceptor = async (_, { method }, forward) => {
+    if (method === "PUT") await fleet.sites.nyc.put({ "shop/theirs": "z" });
+    return forward();
+  };
+  expect((await fleet.rollOut("good", { intercept })).stderr).toContain(
+    "nyc: nothing was written: its keys have changed",
+  );
+  expect(await fleet.modes()).toBe("good good old");
+});
+
+test("a large change is reverted in a batch, and refused for Consul before any site changes", async () => {
+  const fleet = await Fleet.start();
+  const many = (value: string): Record<string, string> =>
+    Object.fromEntries(Array.from({ length: 150 }, (_, at) => [`dir/k${at}`, value.repeat(2_000)]));
+  expect((await fleet.rollOut("good", { files: many("a") })).stderr).toContain(
+    "lon: The change needs 154 operations",
+  );
+  expect((await fleet.rollOut("good", { files: many("a") }, "-yes -site=ams")).exit).toBe(0);
+  const first = await fleet.values();
+  expect((await fleet.rollOut("bad", { files: many("b") }, "-yes -site=ams")).exit).toBe(2);
+  expect(await fleet.values()).toEqual(first);
+});
+
+test("a change whose revert would not fit Consul is refused", async () => {
+  const fleet = await Fleet.start();
+  await fleet.sites.lon.put({ "shop/gone": "x".repeat(400_000) });
+  expect((await fleet.rollOut("good")).stderr).toContain("lon: a revert would not fit");
+});
+
+test("-grace lets a service restart", async () => {
+  const outcomes = [];
+  for (const grace of ["0s", "1s"]) {
+    const fleet = await Fleet.start();
+    const timeline = { isRestarting: false };
+    const intercept: Interceptor = (name, { target, body }, forward) => {
+      if (name === "ams" && body.includes('"shop/mode"')) timeline.isRestarting = true;
+      return timeline.isRestarting && target.startsWith("/v1/health/")
+        ? Promise.resolve({ body: "[]" })
+        : forward();
+    };
+    const clock = new ManualClock();
+    clock.after(500, () => (timeline.isRestarting = false));
+    outcomes.push((await fleet.rollOut("good", { intercept, clock }, `-yes -grace=${grace}`)).exit);
+  }
+  expect(outcomes).toEqual([2, 0]);
+});
+
+test.each([
+  ["-gate=wbe -yes dir shop", "No site has a healthy instance of wbe"],
+  ["-yes dir /", "must not be the whole store"],
+  ["-yes dir _rollouts/shop", "or lie under _rollouts/"],
+  ["-format=json dir shop", "needs -yes or -dry-run"],
+  ["-revert shop", "No roll-out to shop/ is unfinished"],
+  ["-soak=1s -grace=2s dir shop", "at least as long as -grace"],
+])("refuses %s", async (words, message) => {
+  const { exit, stderr } = await (await Fleet.start()).run("good", words);
+  expect([exit, stderr]).toEqual([1, expect.stringContaining(message)]);
+});
