@@ -24,6 +24,7 @@ import { FederationState } from "../../src/wire/structs/federation-state.ts";
 import { Intention } from "../../src/wire/structs/intention.ts";
 import { PreparedQuery } from "../../src/wire/structs/prepared-query.ts";
 import { DirEntry } from "../../src/wire/structs/kv.ts";
+import { KVBatchOp } from "../../src/wire/structs/txn.ts";
 import { Session } from "../../src/wire/structs/session.ts";
 import { World } from "../wake-ups/world.ts";
 import { mirrorCommand } from "../../src/fsm/mirrors/command.ts";
@@ -167,6 +168,14 @@ const requests: Readonly<Record<string, readonly object[]>> = {
   "Internal.IntentionUpstreamsDestination": [{ ServiceName: "db" }],
   "Internal.ServiceGateways": [{ ServiceKind: "terminating-gateway" }],
   "KVS.Apply": ["set", "delete-tree"].map((Op) => ({ Op, DirEnt: { ...DirEntry.zero, Key: "b" } })),
+  "KVS.ApplyBatch": [
+    {
+      Ops: [
+        ["set", "b"],
+        ["check-index", "a/held"],
+      ].map(([Verb, Key]) => ({ ...KVBatchOp.zero, Verb, Key })),
+    },
+  ],
   "KVS.Purge": [{}, { IsPrefix: true }],
   "Mirror.Write": [{ Mirror }],
   "Peering.Establish": [{ PeerName: "west", PeeringToken }],
@@ -193,7 +202,8 @@ async function outcomeOf(called: AnyEndpoint, more: object, withheld?: Check<nev
   const authorizer = {
     ...mayOnly(decide(false)),
     mayAll: decide(true),
-    maySome: (permission: string) => permission.endsWith(":read"),
+    maySome: (permission: string) =>
+      permission.endsWith(":read") || (permission === "key:write" && (requiredCount -= 1) >= 0),
   };
   const store = StateStore.copyOf(world.context.store);
   const consensus = new InstantConsensus(stateMachine(store));

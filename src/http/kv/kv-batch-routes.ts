@@ -37,9 +37,9 @@ export function createKvBatchRoutes(): readonly Route[] {
 async function handle(slots: Semaphore, request: RoutedRequest): Promise<HttpResponse> {
   refuseTtl(request);
   const { context } = request;
+  const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
   const { clock } = context;
   if (clock === undefined) throw new HttpError(501, "This agent cannot write batches");
-  const common = { Datacenter: datacenterOf(request, context), Token: tokenOf(request) };
   const send = (Ops: readonly KVBatchOp[]): Promise<KVBatchResponse> =>
     context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
       throw httpErrorOf(batchRefusals, error);
