@@ -181,6 +181,7 @@ const refused = ["near"];
 const unnamed: Readonly<Record<string, readonly string[]>> = {
   "GET /v1/kv/{key}": ["seperator"],
   "PUT /v1/txn": ["ttl"],
+  "PUT /v1/kv-batch": ["ttl"],
   "PUT /v1/kv-history/revert": ["ttl"],
   "GET /v1/acl/tokens": ["authmethod-ns"],
   "GET /v1/query/{id}/explain": ["limit"],
