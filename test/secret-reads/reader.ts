@@ -33,6 +33,12 @@ interface Open extends Seen, Disposable {
 /** Identical requests after which a server repeats its response from a lease. */
 const leaseRepeats = 4;
 
+/** Both sites are the last agent. The namespace makes them differ. */
+const sitesFile = `
+  defaults { token_env = "CONSUL_HTTP_TOKEN" }
+  site "a" { address = "http://a.test" }
+  site "b" { address = "http://b.test" namespace = "vault" }`;
+
 async function untilAll(all: readonly Open[], isReady: (one: Open) => boolean): Promise<void> {
   const explain = (): string =>
     all.flatMap((one) => (isReady(one) ? [] : `${one.asked} ${one.text}`)).join("\n");
@@ -150,7 +156,8 @@ export class Reader implements Disposable {
         resolve(reply.body);
         return new Promise(() => undefined);
       };
-      runFake(line.split(" "), { env: { CONSUL_HTTP_TOKEN: token }, respond }).then(
+      const env = { CONSUL_HTTP_TOKEN: token, PROCONSUL_SITES: "sites.hcl" };
+      runFake(line.split(" "), { env, files: { "sites.hcl": sitesFile }, respond }).then(
         ({ stdout, stderr }) => resolve(stdout + stderr),
         reject,
       );

@@ -19,6 +19,8 @@ import {
   registerSecret,
   reveals,
   secretPrefix,
+  sourceToken,
+  storeMirror,
   storeSecret,
   type Ids,
   type Send,
@@ -66,6 +68,7 @@ let secretCount = 0;
 async function rotate(): Promise<string> {
   const secret = secretPrefix + String((secretCount += 1)).padStart(3, "0");
   await storeSecret(send, ids, secret);
+  await storeMirror(send, server.url, secret);
   for (const agent of agents) await registerSecret(sender(agent), secret);
   return secret;
 }
@@ -88,7 +91,8 @@ async function tokenWith(Rules: string): Promise<{ policy: string; accessor: str
 
 const named = ["key", "node", "service", "session", "event", "query", "agent"];
 const onAllNames = named.map((kind) => `${kind}_prefix "" { policy = "write" }`).join("\n");
-const onAll = `${onAllNames}\n${["acl", "operator", "keyring"].map((kind) => `${kind} = "write"`).join("\n")}`;
+const onOtherSite = 'namespace "vault" { key_prefix "" { policy = "list" } }';
+const onAll = `${onAllNames}\n${onOtherSite}\n${["acl", "operator", "keyring"].map((kind) => `${kind} = "write"`).join("\n")}`;
 
 const readerOf = (token: string, name = "vault"): Reader =>
   new Reader({ agents, ids, token, name, resumeAt: "1" });
@@ -111,6 +115,8 @@ test("with permission, every read reveals the secret or is known to show no such
   const silent = new Set(seen.map(({ covers }) => covers));
   for (const { covers } of shown) silent.delete(covers);
   expect([...silent].sort()).toEqual(withoutSecret.toSorted());
+  const withToken = seen.filter(({ text }) => reveals(text, sourceToken)).map(({ covers }) => covers);
+  expect([...new Set(withToken)]).toEqual(["GET /v1/snapshot"]);
 });
 
 test.each([

@@ -8,6 +8,9 @@ export const secretPrefix = "s3cr3t";
 /** The last part of a key's name, which only listings show. */
 export const listedName = "l1st3d";
 
+/** A mirror's token, which only a snapshot holds. No agent knows it. */
+export const sourceToken = "s0urc3-t0k3n";
+
 /** IDs that the servers assigned. */
 export type Ids = Readonly<
   Record<"session" | "query" | "intention" | "policy" | "role" | "token" | "rule", string>
@@ -92,6 +95,16 @@ export async function storeSecret(send: Send, ids: Ids, secret: string): Promise
     [`PUT acl/binding-rule/${ids.rule}`, { BindType: "service", BindName: "vault", Description }],
   ];
   for (const [line, body] of writes) await send(line, body);
+}
+
+/** Replaces the secret in a mirror, which fails since `source` refuses its token. */
+export async function storeMirror(send: Send, source: string, secret: string): Promise<void> {
+  const folders = {
+    Prefix: "vault-source/",
+    TargetPrefix: "vault-copy/",
+    Exclude: [`vault-source/${secret}`],
+  };
+  await send("PUT mirror/vault", { From: [source], Token: sourceToken, ...folders });
 }
 
 /** Replaces the secret in an agent's own service and check. */
