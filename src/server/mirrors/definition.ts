@@ -59,7 +59,15 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
   const problem = SourceNamespace === "" ? undefined : namespaceNameProblem(SourceNamespace);
   demand(problem === undefined, `SourceNamespace: ${problem}`);
   const Prefix = parseFolder("Prefix", given.Prefix);
-  const TLS = parseTls(given.TLS, existing);
+  const widening = existing && wideningOf({ From, Prefix, SourceNamespace }, existing);
+  const reuse = (name: string, secret = ""): string => {
+    demand(
+      secret === "" || widening === undefined,
+      `${widening} needs the ${name} again, since the stored one reads only what it was given for`,
+    );
+    return secret;
+  };
+  const TLS = parseTls(given.TLS, () => reuse("client key", existing?.TLS.PrivateKey));
   demand(
     Object.values(TLS).every((one) => one === "") || From.every((one) => one.startsWith("https:")),
     "with TLS settings, each address must begin with https://",
@@ -73,7 +81,7 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
     SourceNamespace,
     Delay,
     MaxDeletePercent: MaxDeletePercent || defaultMaxDeletePercent,
-    Token: tokenOf({ ...given, From }, existing),
+    Token: given.Token === null ? reuse("token", existing?.Token) : parseSourceToken(given.Token),
     TLS,
   });
 }
@@ -109,27 +117,32 @@ function parseExclusions(prefix: ByteString, given: readonly ByteString[]): read
   return [...new Set(given)].sort();
 }
 
-/** A stored token goes to no new address, or whoever may update a mirror could read it. */
-function tokenOf({ Token, From }: MirrorDefinition, existing: StoredMirror | undefined): string {
-  if (Token !== null) {
-    demand(Token.length <= textBytesMax, `Token can have at most ${textBytesMax} characters`);
-    return parseToken(Token, "Token");
-  }
-  if (existing === undefined || existing.Token === "") return "";
-  demand(
-    (From ?? []).every((address) => existing.From?.includes(address) === true),
-    "a new address needs the token again, since the stored one is sent only to the stored addresses",
-  );
-  return existing.Token;
+/**
+ * Names a change that would read more of the source, or elsewhere. With the stored secrets, whoever may update a mirror
+ * would gain the rights of its creator at the source.
+ */
+function wideningOf(
+  given: Pick<StoredMirror, "From" | "Prefix" | "SourceNamespace">,
+  existing: StoredMirror,
+): string | undefined {
+  if ((given.From ?? []).some((address) => existing.From?.includes(address) !== true)) return "a new address";
+  if (given.SourceNamespace !== existing.SourceNamespace) return "another source namespace";
+  if (!given.Prefix.startsWith(existing.Prefix)) return "a prefix outside the stored one";
+  return undefined;
 }
 
-function parseTls(given: MirrorTls, existing: StoredMirror | undefined): StoredMirror["TLS"] {
+function parseSourceToken(text: string): string {
+  demand(text.length <= textBytesMax, `Token can have at most ${textBytesMax} characters`);
+  return parseToken(text, "Token");
+}
+
+function parseTls(given: MirrorTls, storedKey: () => string): StoredMirror["TLS"] {
   const parse = (name: string, text: string, read: typeof parseKeyFile): string => {
     demand(text.length <= pemBytesMax, `TLS.${name} can have at most ${pemBytesMax} bytes`);
     return text === "" ? "" : read(`TLS.${name}`, new TextEncoder().encode(text));
   };
   const ClientCert = parse("ClientCert", given.ClientCert, parseCertificateFile);
-  const key = given.PrivateKey ?? (ClientCert === "" ? "" : (existing?.TLS.PrivateKey ?? ""));
+  const key = given.PrivateKey ?? (ClientCert === "" ? "" : storedKey());
   const PrivateKey = parse("PrivateKey", key, parseKeyFile);
   demand((ClientCert === "") === (PrivateKey === ""), "TLS.ClientCert and TLS.PrivateKey need each other");
   demand(/^[\w.:-]{0,255}$/u.test(given.ServerName), "TLS.ServerName must be a host name");

@@ -130,7 +130,9 @@ export const mirrorEndpoints: readonly AnyEndpoint[] = [
     method: methods.mirrorFeeds,
     handle: async (server, { Prefix, RequireConsistent }, caller) => {
       if (RequireConsistent) await server.consensus.verifyLeader();
-      return { Feeds: feedsOf(caller.scope, Prefix) };
+      const isReadable = ({ Path }: SourceFeed): boolean =>
+        permits(caller.authorizer, keyRead, Prefix + Path);
+      return { Feeds: feedsOf(caller.scope, Prefix).filter(isReadable) };
     },
   }),
   endpoint({ method: methods.mirrorWrite, handle: write }),
