@@ -106,7 +106,7 @@ function outcomeOf<Value>(
       (value) => resolve({ kind: "answered", site, value }),
       (error: unknown) => {
         if (error instanceof ProconsulError)
-          resolve({ kind: "failed", site, reason: reasonOf(error), error });
+          resolve({ kind: "failed", site, reason: reasonOf(site, error), error });
         else reject(error);
       },
     );
@@ -114,8 +114,9 @@ function outcomeOf<Value>(
 }
 
 /** Describes a failed request in one line. The text may come from the site. */
-export function reasonOf(error: ProconsulError): string {
-  const text = escapeInline(withoutUrlSecrets(causeText(error)).replaceAll(/\s+/gu, " "));
+export function reasonOf({ withoutToken }: Site, error: ProconsulError): string {
+  const cause = causeText(error);
+  const text = escapeInline(withoutUrlSecrets(withoutToken?.(cause) ?? cause).replaceAll(/\s+/gu, " "));
   return text.length > reasonLengthMax ? `${text.slice(0, reasonLengthMax)}…` : text;
 }
 

@@ -12,4 +12,6 @@ export interface Site {
   readonly uiUrl: string | undefined;
   /** Carries the site's token, TLS settings and namespace. */
   readonly client: HttpClient;
+  /** Hides the site's token in a text from the site. A proxy's error may repeat the request's headers. */
+  readonly withoutToken?: (text: string) => string;
 }

@@ -96,10 +96,11 @@ export function siteStatuses(
 }
 
 async function readStatus(
-  { client }: Site,
+  site: Site,
   { signal, setPartial }: SiteCall<SiteStatus>,
   atMs: number,
 ): Promise<SiteStatus> {
+  const { client } = site;
   const leader = await statusLeader(client, { signal });
   const pending = { kind: "unknown", reason: timedOut } as const;
   // Without a leader, a request for these would wait for an election.
@@ -118,21 +119,21 @@ async function readStatus(
   const names = factNames.filter((name) => status[name] === pending);
   await forEachConcurrent(names, connectionsMax, async (name) => {
     if (signal.aborted) return;
-    const fact = await factOf<unknown>(readers[name]({ client, signal, atMs }));
+    const fact = await factOf<unknown>(site, readers[name]({ client, signal, atMs }));
     status = { ...status, [name]: fact };
     setPartial(status);
   });
   return status;
 }
 
-async function factOf<Value>(reading: Promise<Value>): Promise<Fact<Value>> {
+async function factOf<Value>(site: Site, reading: Promise<Value>): Promise<Fact<Value>> {
   try {
     return { kind: "known", value: await reading };
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     const kind = problemOf(error)?.kind;
     if (kind === "absent" || kind === "missing") return { kind: "unsupported" };
-    return { kind: "unknown", reason: kind === "leaderless" ? noLeader : reasonOf(error) };
+    return { kind: "unknown", reason: kind === "leaderless" ? noLeader : reasonOf(site, error) };
   }
 }
 

@@ -86,3 +86,19 @@ test.each<[string, FakeWorld, string]>([
     stderr: expect.stringContaining(message),
   });
 });
+
+test.each([
+  ["find web", /^/u],
+  ["status -format=json", /^\/v1\/operator/u],
+])("%s does not print a token that a site's error repeats", async (line, refused) => {
+  const { stdout, stderr } = await runFake(["sites", ...line.split(" ")], {
+    respond: ({ target, headers }) =>
+      refused.test(target)
+        ? { status: 400, body: `bad header ${headers["X-Consul-Token"]}` }
+        : { body: target.startsWith("/v1/status") ? '"a"' : "[]" },
+    files,
+    env,
+  });
+  expect(stdout + stderr).toContain("bad header hidden");
+  expect(stdout + stderr).not.toMatch(/(?:ams|lon|sin)-token/u);
+});

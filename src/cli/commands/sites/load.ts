@@ -6,6 +6,7 @@ import { resolveClientSettings, type ClientSettings } from "../../../client/http
 import type { Site } from "../../../client/sites/site.ts";
 import { parseSitesFile, type SiteDefinition } from "../../../client/sites/sites-file.ts";
 import { parseToken } from "../../../domain/token-text.ts";
+import { hidden } from "../../../lib/text/secret-text.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import type { CliFiles, CliHost } from "../../host.ts";
@@ -37,7 +38,10 @@ export async function loadSites({ host, flags, defer }: LoadContext): Promise<re
     );
     const transport = host.transports.open(settings.endpoint, settings.tls);
     defer(() => transport.close());
-    sites.push({ name, wave, labels, address, uiUrl, client: new HttpClient(transport, settings) });
+    const { token } = settings;
+    const withoutToken = (text: string): string => (token === "" ? text : text.replaceAll(token, hidden));
+    const client = new HttpClient(transport, settings);
+    sites.push({ name, wave, labels, address, uiUrl, client, withoutToken });
   }
   return sites;
 }
