@@ -117,13 +117,20 @@ export function useVirtualRows(
     isUniform: heights.startOf(count) === count * heights.rowPx,
     isAtTop: view.topPx <= 0,
     show: (index) => {
-      const now = viewOf(list.current, isBox);
-      const above = heights.startOf(index) - coveredPx - now.topPx;
-      const below = heights.startOf(index + 1) - now.topPx - now.heightPx;
-      const byPx = above < 0 ? above : Math.max(0, below);
+      const byPx = distanceToRow(heights, index, { ...viewOf(list.current, isBox), coveredPx });
       (isBox ? list.current : window)?.scrollBy({ top: byPx });
     },
   };
+}
+
+/** Returns the scroll distance that brings a row into view; 0 if it is visible. */
+function distanceToRow(
+  heights: RowHeights,
+  index: number,
+  view: View & { readonly coveredPx: number },
+): number {
+  const above = heights.startOf(index) - view.coveredPx - view.topPx;
+  return above < 0 ? above : Math.max(0, heights.startOf(index + 1) - view.topPx - view.heightPx);
 }
 
 /** Before the list is mounted, assumes that its first screen is visible. */
