@@ -19,10 +19,12 @@ const flags = {
   from: listFlag("URL of an agent of the source. Repeat it, or separate with commas, for failover."),
   prefix: optionalStringFlag("Prefix to copy; / for all keys.", "prefix"),
   "target-prefix": optionalStringFlag("Local prefix of the copy; that of the source by default.", "prefix"),
-  exclude: listFlag("Prefix of source keys that are not copied. May be repeated."),
+  exclude: listFlag(
+    "Full prefix of source keys that are not copied, such as app/local/. Repeat it for several; commas do not separate.",
+  ),
   delay: optionalDurationFlag("Time to wait before a change is applied.", "duration"),
   "max-delete-percent": optionalIntFlag(
-    `Share of the keys whose deletion needs a confirmation; ${defaultMaxDeletePercent} by default.`,
+    `Deleting a larger share of the keys needs a confirmation; 1 to 100, ${defaultMaxDeletePercent} by default.`,
     "percent",
   ),
   "source-namespace": optionalStringFlag("Namespace at the source; its token's by default.", "name"),
@@ -69,6 +71,12 @@ async function loadSourceToken({ host }: Context, path: string | undefined): Pro
   return token;
 }
 
+/** Rejects 0 too: the API reads it as the default, which allows more than the operator asked for. */
+function checkMaxDeletePercent({ flags: { "max-delete-percent": percent } }: Context): void {
+  if (percent !== undefined && (percent < 1 || percent > 100))
+    throw new CommandFailure("Error! -max-delete-percent must be between 1 and 100");
+}
+
 /** Keeps the settings for which no flag is given. */
 async function applyFlags(context: Context, Name: string, stored: Settings): Promise<MirrorDefinition> {
   const { flags: given } = context;
@@ -101,7 +109,10 @@ export const mirrorCreateCommand = defineCommand({
     $ {program} mirror create -name=config -from=https://hub1:8501,https://hub2:8501 -prefix=app/ \\
         -source-token-file=hub.token -source-ca-file=hub-ca.pem -delay=10m
 
-The copy refuses local writes. The source need not be reachable: the mirror keeps trying.`,
+The copy refuses local writes. The source need not be reachable: the mirror keeps trying.
+
+Your token needs operator:write and write access to the target prefix. The source's token needs read access
+to the source prefix.`,
   exitCodes,
   flags,
   run: async (context) => {
@@ -110,6 +121,7 @@ The copy refuses local writes. The source need not be reachable: the mirror keep
     // An unset shell variable must not select the whole store.
     if (!context.flags.prefix)
       throw new CommandFailure("Missing the required -prefix flag; / copies all keys");
+    checkMaxDeletePercent(context);
     const definition = await applyFlags(context, name, defaults);
     const client = await connect(context);
     const mirror = await orMirrorFailure("creating the mirror", writeMirror(client, definition, 0));
@@ -124,13 +136,14 @@ export const mirrorUpdateCommand = defineCommand({
     $ {program} mirror update -delay=5m config
     $ {program} mirror update -source-token-file=new.token config
 
--from and -exclude replace the stored lists, and an empty value removes a setting. A new address needs the
-token again, so that nobody can send the stored one elsewhere.`,
+-from and -exclude replace the stored lists, and an empty value removes a setting; for the delay, pass
+-delay=0s. A new address needs the token again, so that nobody can send the stored one elsewhere.`,
   exitCodes,
   flags,
   run: async (context) => {
     const name = nameOf(context);
     if (context.flags.prefix === "") throw new CommandFailure("Error! -prefix is empty; / copies all keys");
+    checkMaxDeletePercent(context);
     const client = await connect(context);
     const stored = await orMirrorFailure("reading the mirror", readMirror(client, name));
     const writing = writeMirror(client, await applyFlags(context, name, stored), stored.ModifyIndex);

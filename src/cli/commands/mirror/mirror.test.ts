@@ -76,6 +76,8 @@ test.each([
   ["create -name=config -from=hub:8500 -prefix=/ -source-token-file=empty", "empty has no token"],
   ["create -name=config -from=hub:8500 -prefix=/ -source-ca-file=empty", "empty has no certificate"],
   ["update -prefix= config", "-prefix is empty"],
+  ["update -max-delete-percent=0 config", "between 1 and 100"],
+  ["create -name=config -from=hub:8500 -prefix=/ -max-delete-percent=-1", "between 1 and 100"],
   ["pause -name=a b", "Pass one name"],
   ["pause -format=yaml config", "Invalid -format"],
 ])("%s is refused before any request", async (line, message) => {
