@@ -132,6 +132,22 @@ describe.each(["proconsul", "consul"] as const)("from %s", (mode) => {
     expect(await site.status()).toMatchObject({ State: "following", Keys: 18 });
   });
 
+  test("deletes a key that no URL can name, unless the token may have lost it", async () => {
+    const keys = { ...numbered(0, 4, "v"), "app/a\nb": "v", "app/c\nd": "v" };
+    const { hub, site, pass } = await mirrored({ mode, keys, mirror: { Token: "" } });
+    const whilePaused = async (change: () => unknown): Promise<void> => {
+      await site.ok("PUT mirror/m/pause");
+      await change();
+      await site.ok("PUT mirror/m/resume");
+      await pass();
+    };
+    await whilePaused(() => hub.commit({ "app/a\nb": null }));
+    expect(await site.status()).toMatchObject({ State: "following", Keys: 5 });
+    hub.tokens.set("s3cr3t", `key_prefix "" { policy = "list" } key_prefix "app/c" { policy = "deny" }`);
+    await whilePaused(() => site.ok("PUT mirror/m", { ...fromHub, Token: "s3cr3t" }));
+    expect((await site.status()).Deletion).toMatchObject({ Reason: "unreadable", Count: 1 });
+  });
+
   test("applies each state after the delay, and skips one that a pause has outlasted", async () => {
     const { hub, site, pass } = await mirrored({ mode, keys: { "app/a": "1" }, mirror: { Delay: "10s" } });
     for (const value of ["2", "bad"]) {
@@ -153,6 +169,31 @@ describe.each(["proconsul", "consul"] as const)("from %s", (mode) => {
 function onlyApp(keys: Record<string, string>): Record<string, string> {
   return Object.fromEntries(Object.entries(keys).filter(([key]) => key.startsWith("app/")));
 }
+
+test("it copies the keys that a new policy of Consul reveals, although no index changes", async () => {
+  const { hub, site, pass } = await mirrored({ mode: "consul", keys: { "app/a": "1" } });
+  const hide = (...keys: readonly string[]): unknown =>
+    hub.tokens.set(
+      "s3cr3t",
+      `key_prefix "" { policy = "list" } ${keys.map((key) => `key "${key}" { policy = "deny" }`).join(" ")}`,
+    );
+  hide("app/b", "app/c");
+  await pass(20_000);
+  await hub.commit({ "app/b": "1", "app/c": "1" });
+  await pass();
+  expect((await site.status()).Keys).toBe(1);
+  hide("app/c");
+  await pass(330_000);
+  expect((await site.status()).Keys).toBe(2);
+  hide();
+  await pass(35_000);
+  expect((await site.status()).Keys).toBe(3);
+});
+
+test("it fails for a prefix that Consul would redirect to another folder", async () => {
+  const { site } = await mirrored({ mode: "consul", mirror: { Prefix: "app//" } });
+  expect((await site.status()).LastError).toContain('Consul cannot list "app//"');
+});
 
 test("a new leader, and a restored snapshot, resume the stream at the stored position", async () => {
   const { hub, site, pass } = await mirrored();

@@ -38,6 +38,10 @@ const silenceMs = 10_000;
 /** Bounds the rate of listings. */
 const restMs = 10;
 const probesMax = 256;
+/** Age at which a filtered listing is repeated, since a change of ACLs changes no index of the keys. */
+const filteredListingMs = 5 * 60_000;
+/** Matches a name with an empty, `.` or `..` segment. Consul redirects its URL to that of another name. */
+const redirectedName = /(?:^|\/)(?:\/|\.\.?(?:\/|$))/u;
 /** Base64 and field names make a listing larger than its entries. */
 const responseBytesMax = 2 * mirrorBytesMax;
 
@@ -134,25 +138,35 @@ class HttpSource implements MirrorSource {
 
   /** Blocks on the names of one folder, which have the index of the whole tree, so an idle source sends no values. */
   async *#poll(signal: AbortSignal): AsyncGenerator<SourceEvent> {
-    let wasEmpty = false;
+    if (redirectedName.test(this.#prefix))
+      throw new ClientUseError(
+        `Consul cannot list ${JSON.stringify(this.#prefix)}: a prefix must have no empty, "." or ".." segment`,
+      );
+    let listed = { isEmpty: false, isFiltered: false, atMs: 0 };
+    const list = async (): Promise<SourceEvent> => {
+      const { state, isFiltered } = await this.#list(signal);
+      listed = { isEmpty: state.entries.size === 0, isFiltered, atMs: this.#clock.monotonicMs() };
+      return state;
+    };
     const query = async (last: SourceEvent | undefined): Promise<SourceEvent> => {
-      if (last === undefined) return this.#list(signal);
-      if (last.kind === "state") wasEmpty = last.entries.size === 0;
+      if (last === undefined) return list();
       const blocking = { index: String(Math.max(1, last.index)), waitMs, signal };
-      const { index, isEmpty } = await this.#readHeaders(
+      const { index, isEmpty, isFiltered } = await this.#readHeaders(
         this.#prefix,
         { keys: "", separator: "/" },
         blocking,
       );
       // In Consul, the recursive deletion of a shorter prefix may leave the index as it is. Measured with 1.16.4.
-      const isSame = index === last.index && (wasEmpty || !isEmpty);
-      return isSame ? { ...last, kind: "commit", entries: new Map() } : this.#list(signal);
+      const isSame = index === last.index && (listed.isEmpty || !isEmpty);
+      const isOld = this.#clock.monotonicMs() - listed.atMs > filteredListingMs;
+      const mayShowOthers = isFiltered !== listed.isFiltered || (isFiltered && isOld);
+      return isSame && !mayShowOthers ? { ...last, kind: "commit", entries: new Map() } : list();
     };
     const loop = { clock: this.#clock, signal, query, failed: rethrow, restMs: () => restMs };
     for await (const outcome of blockingQueries(loop)) if (outcome.kind === "result") yield outcome.result;
   }
 
-  async #list(signal: AbortSignal): Promise<SourceEvent> {
+  async #list(signal: AbortSignal): Promise<{ readonly state: SourceEvent; readonly isFiltered: boolean }> {
     const { found, index, isFiltered } = await this.#bounded({ signal }, (options) =>
       kvReadTree(this.#client, this.#prefix, options),
     );
@@ -160,7 +174,10 @@ class HttpSource implements MirrorSource {
       throw new ClientUseError(`the token may read no key below ${JSON.stringify(this.#prefix)}`);
     const entries = new Entries<SourceEntry>();
     for (const pair of found) entries.add(pair.Key, toEntry(pair));
-    return { kind: "state", entries: entries.byKey, index: Number(index), position: "" };
+    return {
+      state: { kind: "state", entries: entries.byKey, index: Number(index), position: "" },
+      isFiltered,
+    };
   }
 
   async feeds(signal: AbortSignal): Promise<readonly SourceFeed[]> {
@@ -188,12 +205,20 @@ class HttpSource implements MirrorSource {
     if (!isFiltered && !this.#client.isAnonymous) return false;
     if (isFiltered && keys.length > probesMax) return true;
     const stride = Math.ceil(keys.length / probesMax);
+    for (const key of keys.filter((_, at) => at % stride === 0))
+      if ((await this.#deniesRead(displayText(key), signal)) ?? isFiltered) return true;
+    return false;
+  }
+
+  /** Returns `undefined` for a key that only a transaction can name, such as one with a line feed. */
+  async #deniesRead(key: string, signal: AbortSignal): Promise<boolean | undefined> {
+    if (key === "" || redirectedName.test(key)) return undefined;
     try {
-      for (const key of keys.filter((_, at) => at % stride === 0))
-        if (key !== "") await this.#readHeaders(displayText(key), {}, { signal });
+      await this.#readHeaders(key, {}, { signal });
       return false;
     } catch (error) {
       if (error instanceof StatusError && error.status === 403) return true;
+      if (error instanceof StatusError && error.status === 400) return undefined;
       throw error;
     }
   }
