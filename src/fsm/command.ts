@@ -59,8 +59,6 @@ export interface Command<Body, Result> {
   readonly isOptional?: boolean;
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
-  /** Estimates the size of a large body, which spares its encoder the copies of a growing buffer. */
-  readonly capacityOf?: (body: Body) => number;
   /** `propose` refuses the command while a server lacks this. */
   readonly feature?: (body: Body) => CommandFeature | undefined;
   /** Tests if the command may exceed its namespace's quota of checks. */

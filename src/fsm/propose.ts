@@ -6,9 +6,11 @@ import type { CommandFeature } from "./features.ts";
 import { featureOf } from "../wire/rpc/additions.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
+import { SlicedResult, type SlicedWork } from "../lib/async/sliced-work.ts";
+import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
-import { MsgpackWriter, type AddedField } from "../wire/msgpack/writer.ts";
+import { MsgpackWriter, type AddedField, type OmittedList } from "../wire/msgpack/writer.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { ignoreUnknownTypeFlag, type Command } from "./command.ts";
 
@@ -40,6 +42,24 @@ export function propose<Body, Result>(
   }
   // The leader applies what its followers will decode, not what the caller passed.
   return proposer.propose(encoded.bytes, encoded.decoded) as Promise<Result>;
+}
+
+/**
+ * Like `propose`, for a command of many megabytes. Encodes it in time slices, into a buffer of `capacity` bytes, since
+ * one long stall would cost the server its leadership.
+ */
+export async function proposeLarge<Body, Result>(
+  proposer: Proposer,
+  command: Command<Body, Result>,
+  { body, capacity, clock }: { readonly body: Body; readonly capacity: number; readonly clock: Clock },
+): Promise<Result> {
+  const writer = new MsgpackWriter(capacity);
+  await new SlicedResult(clock, writeSliced(writer, command, body)).done();
+  const feature = command.feature?.(body);
+  if (feature !== undefined) proposer.admit?.(feature);
+  const { bytes, decoded, addedField } = readBack(command, writer, "input");
+  if (addedField !== undefined) proposer.admit?.(featureOf(addedField));
+  return proposer.propose(bytes, decoded) as Promise<Result>;
 }
 
 /** Like `propose`, for a command that the FSM decodes with a codec of its own, on the leader as on followers. */
@@ -79,10 +99,42 @@ interface Encoded<Body> {
 }
 
 function encodeChecked<Body>(command: Encodable<Body>, body: Body, origin: CommandOrigin): Encoded<Body> {
-  const writer = new MsgpackWriter(command.capacityOf?.(body));
+  const writer = new MsgpackWriter();
+  writeCommand(writer, command, body);
+  return readBack(command, writer, origin);
+}
+
+function writeCommand<Body>(writer: MsgpackWriter, command: Encodable<Body>, body: Body): void {
   writer.isSparse = command.isSparse === true;
   writer.byte(command.isOptional === true ? command.type | ignoreUnknownTypeFlag : command.type);
   command.codec.encode(writer, body);
+}
+
+/** Writes the command without the elements of its lists, and then inserts them one by one. */
+function* writeSliced<Body>(writer: MsgpackWriter, command: Encodable<Body>, body: Body): SlicedWork<void> {
+  const lists: OmittedList[] = [];
+  const frame = Object.assign(new MsgpackWriter(), { omittedLists: lists, omittedLengthMin: 1 });
+  writeCommand(frame, command, body);
+  writer.recordAddition(frame.addedField);
+  const bytes = frame.take();
+  let from = 0;
+  for (const { at, isSparse, elements, codec } of lists) {
+    writer.raw(bytes.subarray(from, at));
+    writer.isSparse = isSparse;
+    for (const element of elements) {
+      codec.encode(writer, element);
+      yield;
+    }
+    from = at;
+  }
+  writer.raw(bytes.subarray(from));
+}
+
+function readBack<Body>(
+  command: Encodable<Body>,
+  writer: MsgpackWriter,
+  origin: CommandOrigin,
+): Encoded<Body> {
   const bytes = writer.take();
   try {
     const decoded = command.codec.decode(new MsgpackReader(bytes, 1, origin));

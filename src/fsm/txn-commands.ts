@@ -1,21 +1,11 @@
 /** Log commands 8 and 60: transactions. */
-import { defaultTxnOpsMax } from "../domain/kv-limits.ts";
 import { recordReceipt } from "../state/txn/receipts.ts";
 import { recordingKeys } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
-import { TxnRequest, type TxnOp, type TxnResponse } from "../wire/structs/txn.ts";
+import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
 import { recordLogUse } from "../state/cluster/log-use.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
-
-/** Upper bound of an operation's encoding beyond its key and value. */
-const opBytes = 128;
-
-function capacityOf({ Ops }: TxnRequest): number {
-  if (Ops === null || Ops.length <= defaultTxnOpsMax) return 0;
-  const sizeOf = ({ KV }: TxnOp): number => (KV?.DirEnt.Key.length ?? 0) + (KV?.DirEnt.Value?.length ?? 0);
-  return Ops.reduce((sum, op) => sum + opBytes + sizeOf(op), opBytes);
-}
 
 /** The response's errors identify the rejected operations. */
 function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
@@ -23,7 +13,6 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
     type,
     codec: TxnRequest,
     isSparse: true,
-    capacityOf,
     apply: (store, index, request) => {
       const { Ops, Stamp } = request;
       // The leader's own catalog transactions have no stamp.

@@ -108,7 +108,7 @@ async function tokenFor(
           ? server
           : {
               ...server,
-              consensus: consensusIn({ consensus: server.consensus, store: scope }, home.namespace),
+              consensus: consensusIn({ ...server, store: scope }, home.namespace),
             },
       scope: home,
     },

@@ -1,15 +1,19 @@
 /** Binds a server's context and a caller to a namespace, so that code for the default one works there unchanged. */
 import { type Authorizer, isStranger } from "../../acl/authorizer.ts";
 import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { wrapCommand } from "../../wire/namespaces/envelope.ts";
+import { wrapCommand, wrapLargeCommand } from "../../wire/namespaces/envelope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { RootContext, Caller } from "../context.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
+
+/** A command of this size is copied in time slices, so later proposals may overtake it. */
+const largeCommandBytes = 8 * 1024 * 1024;
 
 /** Proposals reject with `RpcError` if the namespace is missing or being deleted, or above its quota. */
 export function contextIn(root: RootContext, namespace: string): RootContext {
@@ -30,7 +34,7 @@ export function contextIn(root: RootContext, namespace: string): RootContext {
 }
 
 export function consensusIn(
-  { consensus, store }: Pick<RootContext, "consensus" | "store">,
+  { consensus, store, clock }: Pick<RootContext, "consensus" | "store" | "clock">,
   namespace: string,
 ): Consensus {
   if (namespace === "") return consensus;
@@ -42,7 +46,11 @@ export function consensusIn(
       if (problem !== undefined) throw new RpcError(problem);
       const decoded: Envelope | undefined =
         body === undefined ? undefined : { namespace, type: command[0] ?? 0, body };
-      const result = await consensus.propose(wrapCommand(namespace, command), decoded);
+      const wrapped =
+        command.length < largeCommandBytes
+          ? wrapCommand(namespace, command)
+          : await new SlicedResult(clock, wrapLargeCommand(namespace, command)).done();
+      const result = await consensus.propose(wrapped, decoded);
       if (result instanceof NamespaceRefusal) throw new RpcError(result.text);
       return result;
     },

@@ -58,6 +58,8 @@ export interface OmittedList {
 export class MsgpackWriter {
   /** If set, long lists are added here instead of being written. */
   omittedLists: OmittedList[] | undefined;
+  /** Length from which a list counts as long. */
+  omittedLengthMin = 256;
   /** The first added field of the highest feature level that was written; see `recordAddition`. */
   addedField: AddedField | undefined;
   /** Structs omit their zero fields. Only for readers that decode into a new struct of a known type. */

@@ -15,8 +15,6 @@ import type { WriteJson } from "./json-writer.ts";
 export { emptyRecord, isJsonArray } from "./codec.ts";
 export { any } from "./free-form.ts";
 
-const longListLength = 256;
-
 /** Go slice. `null` is nil, which peers and clients distinguish from empty. */
 export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
   const writeItem: WriteJson<T> = (writer, one) => writeJson(writer, item, one);
@@ -30,7 +28,7 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     encode: (writer, value) => {
       if (value === null) return writer.nil();
       writer.arrayHeader(value.length);
-      if (value.length >= longListLength && writer.omittedLists !== undefined)
+      if (writer.omittedLists !== undefined && value.length >= writer.omittedLengthMin)
         writer.omittedLists.push({
           at: writer.length,
           isSparse: writer.isSparse,

@@ -1,6 +1,8 @@
 /** `KVS.ApplyBatch`: logs many KV operations as one ordinary transaction, which the consensus engine splits. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { batchErrorsMax, batchesAtOnceMax, batchSizeProblem, batchVerbs } from "../../../domain/kv-limits.ts";
+import { proposeLarge } from "../../../fsm/propose.ts";
+import { txnCommand } from "../../../fsm/txn-commands.ts";
 import { Semaphore } from "../../../lib/async/semaphore.ts";
 import { mapChunks } from "../../../lib/async/time-slicer.ts";
 import { quoteGo, quoteGoBytes } from "../../../lib/go/quote.ts";
@@ -20,10 +22,12 @@ import {
 } from "../../../wire/structs/txn.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Tenant } from "../../context.ts";
-import { proposeTxn } from "../../exact-writes.ts";
 import { quotaOf } from "../../namespaces/row-limits.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { bindTxn } from "./txn-tenants.ts";
+
+/** Upper bound of an operation's encoding beyond its key and value. */
+const opBytesMax = 160;
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.
@@ -56,7 +60,9 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
   refuseOverQuota(caller.scope, ops);
   const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
   const logged = TxnRequest.make({ Datacenter, Ops, Stamp });
-  const { Index, Errors } = await proposeTxn({ server, scope: caller.scope }, logged);
+  const capacity = ops.reduce((sum, op) => sum + opBytesMax + sizeOf(op), opBytesMax);
+  const { consensus, clock } = server;
+  const { Index, Errors } = await proposeLarge(consensus, txnCommand, { body: logged, capacity, clock });
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return { Index, Errors: Errors && Errors.slice(0, batchErrorsMax) };
 }
