@@ -2,7 +2,7 @@ import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseExactJson } from "./exact-json.ts";
 
-const itemBytesMax = 64 * 1024 * 1024;
+const defaultItemBytesMax = 64 * 1024 * 1024;
 const [space, quote, comma, backslash] = [0x20, 0x22, 0x2c, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 const decoder = new TextDecoder();
@@ -14,8 +14,9 @@ const decoder = new TextDecoder();
 export async function forEachArrayItem(
   body: AsyncIterable<Uint8Array>,
   visit: (item: unknown) => void,
+  itemBytesMax = defaultItemBytesMax,
 ): Promise<void> {
-  const splitter = new ArraySplitter(visit);
+  const splitter = new ArraySplitter(visit, itemBytesMax);
   for await (const chunk of body) splitter.push(chunk);
   if (!splitter.isComplete) throw malformed("the list is incomplete");
 }
@@ -33,6 +34,7 @@ function malformed(problem: string): DecodeError {
 
 class ArraySplitter {
   readonly #visit: (item: unknown) => void;
+  readonly #itemBytesMax: number;
   #position: "before" | "inside" | "after" = "before";
   /** Open brackets of the current item; 0 between items. */
   #depth = 0;
@@ -41,8 +43,9 @@ class ArraySplitter {
   #parts: Uint8Array[] = [];
   #partsBytes = 0;
 
-  constructor(visit: (item: unknown) => void) {
+  constructor(visit: (item: unknown) => void, itemBytesMax: number) {
     this.#visit = visit;
+    this.#itemBytesMax = itemBytesMax;
   }
 
   get isComplete(): boolean {
@@ -67,7 +70,8 @@ class ArraySplitter {
     if (this.#depth === 0) return;
     this.#parts.push(chunk.subarray(start));
     this.#partsBytes += chunk.length - start;
-    if (this.#partsBytes > itemBytesMax) throw malformed(`an item is longer than ${itemBytesMax} bytes`);
+    if (this.#partsBytes > this.#itemBytesMax)
+      throw malformed(`an item is longer than ${this.#itemBytesMax} bytes`);
   }
 
   #scanBetweenItems(byte: number): void {

@@ -8,7 +8,8 @@ import { httpMirrorSources } from "./mirror-source.ts";
 function reply(status: number, text: string, type = "application/json"): HttpReply {
   const headers: Readonly<Record<string, string>> = { "content-type": type, "x-consul-index": "7" };
   async function* body(): AsyncGenerator<Uint8Array> {
-    yield new TextEncoder().encode(text);
+    const bytes = new TextEncoder().encode(text);
+    for (let at = 0; at < bytes.length; at += 1 << 20) yield bytes.subarray(at, at + (1 << 20));
   }
   return { status, header: (name) => headers[name], body: body() };
 }
@@ -53,4 +54,13 @@ test("it notices that Consul has emptied a folder without raising its index", as
   const [absent, names] = [(): HttpReply => reply(404, ""), reply(200, '["a"]')];
   const events = await eventsOf(absent(), reply(200, '[{"Key":"a"}]'), names, absent(), absent(), absent());
   expect(events.slice(0, -1)).toEqual(["state 7 [a]", "commit 7 []", "state 7 []", "commit 7 []"]);
+});
+
+test("it gives up on an entry that does not end", async () => {
+  const long = "x".repeat(6 << 20);
+  expect(await eventsOf(reply(200, `data: ${long}`, "text/event-stream"))).toEqual([
+    "an event is longer than 4194304 bytes",
+  ]);
+  const [listed] = await eventsOf(reply(404, ""), reply(200, `[{"Key":"${long}`));
+  expect(listed).toEndWith("an item is longer than 4194304 bytes");
 });

@@ -2,6 +2,7 @@
 import * as wireMirrors from "../../wire/mirrors/structs.ts";
 import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
 import { blockingQueries } from "../../lib/async/blocking-queries.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
 import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -16,18 +17,19 @@ import {
 } from "../../ports/mirror-source.ts";
 import { parseAddress } from "../http/address.ts";
 import { ClientUseError, StatusError, TransportError } from "../http/errors.ts";
-import { HttpClient, readJson, readQuery, readRequest, type ReadOptions } from "../http/http-client.ts";
+import { HttpClient, readQuery, readRequest, type ReadOptions } from "../http/http-client.ts";
 import { mayBeFiltered } from "../http/indexed-read.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { apiRoute } from "../http/route.ts";
 import type { ServerEvent } from "../http/server-events.ts";
 import { renderExchangeFailure } from "../http/transport-text.ts";
 import type { HttpTransport, TransportOpener } from "../http/transport.ts";
+import { forEachArrayItem } from "../json/array-items.ts";
 import { readerOf } from "../json/derive.ts";
 import { parseExactJson } from "../json/exact-json.ts";
-import { toList, toRecord } from "../json/shape.ts";
+import { toRecord } from "../json/shape.ts";
 import { endOf, streamWithResume, toChange } from "../watch/follow.ts";
-import { kvReadTree, requestKey, toPair, type KvPair } from "./kv.ts";
+import { requestKey, toPair, type KvPair } from "./kv.ts";
 
 const toFeed = readerOf(wireMirrors.MirrorFeed);
 
@@ -44,6 +46,11 @@ const filteredListingMs = 5 * 60_000;
 const redirectedName = /(?:^|\/)(?:\/|\.\.?(?:\/|$))/u;
 /** Base64 and field names make a listing larger than its entries. */
 const responseBytesMax = 2 * mirrorBytesMax;
+/** One entry as JSON. It is parsed without a break, and may take 60 times its size. */
+const entryBytesMax = 4 * 1024 * 1024;
+const sliceBytes = 16 * 1024;
+const feedBytesMax = 16 * 1024;
+const feedsMax = 16_384;
 
 export interface MirrorSourceDeps {
   readonly transports: TransportOpener;
@@ -111,6 +118,7 @@ class HttpSource implements MirrorSource {
       topics: [`kv:${this.#prefix}`],
       after: position,
       withRows: true,
+      eventBytesMax: entryBytesMax,
       consistent: true,
       clock: this.#clock,
       retry: { succeeded: () => undefined, recordFailure: rethrow },
@@ -167,30 +175,38 @@ class HttpSource implements MirrorSource {
   }
 
   async #list(signal: AbortSignal): Promise<{ readonly state: SourceEvent; readonly isFiltered: boolean }> {
-    const { found, index, isFiltered } = await this.#bounded({ signal }, (options) =>
-      kvReadTree(this.#client, this.#prefix, options),
-    );
-    if (found.length === 0 && isFiltered)
-      throw new ClientUseError(`the token may read no key below ${JSON.stringify(this.#prefix)}`);
     const entries = new Entries<SourceEntry>();
-    for (const pair of found) entries.add(pair.Key, toEntry(pair));
-    return {
-      state: { kind: "state", entries: entries.byKey, index: Number(index), position: "" },
-      isFiltered,
+    const add = (item: unknown): void => {
+      const pair = toPair(item);
+      entries.add(pair.Key, toEntry(pair));
     };
+    return this.#bounded({ signal }, async (options) => {
+      const reply = await requestKey(this.#client, this.#prefix, { ...options, query: { recurse: "" } });
+      if (reply.status === 404) for await (const chunk of reply.body) void chunk;
+      else await forEachArrayItem(inSlices(reply.body, this.#clock), add, entryBytesMax);
+      const isFiltered = mayBeFiltered(this.#client, reply);
+      if (entries.byKey.size === 0 && isFiltered)
+        throw new ClientUseError(`the token may read no key below ${JSON.stringify(this.#prefix)}`);
+      const index = reply.index ?? 0;
+      return { state: { kind: "state", entries: entries.byKey, index, position: "" }, isFiltered };
+    });
   }
 
   async feeds(signal: AbortSignal): Promise<readonly SourceFeed[]> {
     if (!this.#hasFeeds) return [];
     try {
-      const json = await this.#bounded({ signal }, async (options) => {
+      const feeds: SourceFeed[] = [];
+      const add = (item: unknown): void => {
+        if (feeds.length >= feedsMax) throw new DecodeError(`the source has more than ${feedsMax} feeds`);
+        const feed = toFeed(item);
+        feeds.push({ ...feed, Prefix: utf8ByteString(feed.Prefix), Path: utf8ByteString(feed.Path) });
+      };
+      await this.#bounded({ signal }, async (options) => {
         const query = { folder: this.#prefix, ...readQuery(options) };
         const request = { ...apiRoute("GET /v1/mirrors/feeds"), query, ...readRequest(options) };
-        return readJson((await this.#client.request(request)).body);
+        await forEachArrayItem((await this.#client.request(request)).body, add, feedBytesMax);
       });
-      return toList(json)
-        .map((one) => toFeed(one))
-        .map((feed) => ({ ...feed, Prefix: utf8ByteString(feed.Prefix), Path: utf8ByteString(feed.Path) }));
+      return feeds;
     } catch (error) {
       if (!lacksRoute(error)) throw error;
       this.#hasFeeds = false;
@@ -257,6 +273,16 @@ class HttpSource implements MirrorSource {
       throw new TransportError(`${this.#address} did not respond in time`, { cause });
     }
   }
+}
+
+/** Lets the leader do other work between the chunks of a fast source. */
+async function* inSlices(body: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
+  const slicer = slicerOf(clock);
+  for await (const chunk of body)
+    for (let at = 0; at < chunk.length; at += sliceBytes) {
+      await slicer.next("computations");
+      yield chunk.subarray(at, at + sliceBytes);
+    }
 }
 
 function toEntry({ Value, Flags }: KvPair): SourceEntry {

@@ -50,6 +50,8 @@ export interface FollowOptions extends Pick<ReadOptions, "stale" | "consistent">
   readonly leader?: boolean;
   readonly clock: Clock;
   readonly retry?: RetryPolicy;
+  /** Bounds the memory of one event. No bound by default. */
+  readonly eventBytesMax?: number;
   /** Aborting ends it. */
   readonly signal: AbortSignal;
 }
@@ -109,6 +111,7 @@ async function* connect(
     stale,
     consistent,
     leader,
+    eventBytesMax,
   }: FollowOptions & { readonly withRows?: boolean },
 ): AsyncGenerator<ServerEvent> {
   // Not `using`, whose polyfill would be part of the bundle for browsers.
@@ -129,7 +132,7 @@ async function* connect(
     // Guards against a catch-all page from something other than an agent.
     if (header("content-type")?.startsWith("text/event-stream") !== true)
       throw new DecodeError("the response is not an event stream");
-    for await (const event of serverEvents(body)) {
+    for await (const event of serverEvents(body, eventBytesMax)) {
       timeout.renew(silenceMs);
       yield event;
     }
