@@ -254,7 +254,8 @@ test("many small deletions stop it too, also across leaders", async () => {
 test("the first copy deletes no local key unasked, and neither does a wider update", async () => {
   const { site, pass } = await mirrored({ mirror: { Exclude: ["app/own"] } });
   await site.ok("PUT kv/app/own", "x");
-  await site.ok("PUT mirror/m", fromHub);
+  expect(await site.outcome("PUT mirror/m", fromHub)).toContain("an exclusion needs the token again");
+  await site.ok("PUT mirror/m", { ...fromHub, Token: "s3cr3t" });
   await pass();
   expect((await site.status()).Deletion).toMatchObject({ Reason: "local", Keys: ["app/own"] });
   const stranger = await site.outcome("GET mirror/m", "", `operator = "read"`);

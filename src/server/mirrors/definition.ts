@@ -59,7 +59,8 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
   const problem = SourceNamespace === "" ? undefined : namespaceNameProblem(SourceNamespace);
   demand(problem === undefined, `SourceNamespace: ${problem}`);
   const Prefix = parseFolder("Prefix", given.Prefix);
-  const widening = existing && wideningOf({ From, Prefix, SourceNamespace }, existing);
+  const Exclude = parseExclusions(Prefix, given.Exclude ?? []);
+  const widening = existing && wideningOf({ From, Prefix, Exclude, SourceNamespace }, existing);
   const reuse = (name: string, secret = ""): string => {
     demand(
       secret === "" || widening === undefined,
@@ -77,7 +78,7 @@ function normalize(given: MirrorDefinition, existing: StoredMirror | undefined):
     From,
     Prefix,
     TargetPrefix: given.TargetPrefix === "" ? Prefix : parseFolder("TargetPrefix", given.TargetPrefix),
-    Exclude: parseExclusions(Prefix, given.Exclude ?? []),
+    Exclude,
     SourceNamespace,
     Delay,
     MaxDeletePercent: MaxDeletePercent || defaultMaxDeletePercent,
@@ -122,13 +123,16 @@ function parseExclusions(prefix: ByteString, given: readonly ByteString[]): read
  * would gain the rights of its creator at the source.
  */
 function wideningOf(
-  given: Pick<StoredMirror, "From" | "Prefix" | "SourceNamespace">,
+  given: Pick<StoredMirror, "From" | "Prefix" | "Exclude" | "SourceNamespace">,
   existing: StoredMirror,
 ): string | undefined {
   if ((given.From ?? []).some((address) => existing.From?.includes(address) !== true)) return "a new address";
   if (given.SourceNamespace !== existing.SourceNamespace) return "another source namespace";
   if (!given.Prefix.startsWith(existing.Prefix)) return "a prefix outside the stored one";
-  return undefined;
+  const isLifted = (one: string): boolean =>
+    (one.startsWith(given.Prefix) || given.Prefix.startsWith(one)) &&
+    given.Exclude?.some((other) => one.startsWith(other)) !== true;
+  return existing.Exclude?.some(isLifted) === true ? "the end of an exclusion" : undefined;
 }
 
 function parseSourceToken(text: string): string {

@@ -56,7 +56,7 @@ export const mirrorApi = area(
       PUT: parsedRpc(mirrorWrite, {
         ...writing,
         summary: "Creates or replaces a mirror. The source need not be reachable.",
-        details: `* An absent \`Token\` or \`PrivateKey\` keeps the stored one. A new address needs the token again.
+        details: `* An absent \`Token\` or \`PrivateKey\` keeps the stored one. A new address or source namespace, or more of the source's keys, need them again.
 * Status 409 means that \`cas\` does not match, that the target overlaps another mirror's, or that it feeds the source.
 * The mirror then compares all keys again. A paused one stays paused.`,
         query: {

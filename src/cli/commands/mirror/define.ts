@@ -137,7 +137,8 @@ export const mirrorUpdateCommand = defineCommand({
     $ {program} mirror update -source-token-file=new.token config
 
 -from and -exclude replace the stored lists, and an empty value removes a setting; for the delay, pass
--delay=0s. A new address needs the token again, so that nobody can send the stored one elsewhere.`,
+-delay=0s. A new address or source namespace, or more of the source's keys, need the token and the client
+key again.`,
   exitCodes,
   flags,
   run: async (context) => {
