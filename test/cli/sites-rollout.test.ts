@@ -188,6 +188,23 @@ test("a site that is down at the start is named, and can be skipped", async () =
   expect(await fleet.values()).toEqual([after, after, before]);
 });
 
+test("-revert names the sites at which the roll-out has already finished", async () => {
+  const fleet = await Fleet.start();
+  await fleet.rollOut("good", { intercept: freezing("nyc") });
+  await fleet.rollOut("good", {}, "-yes -skip=nyc");
+  expect((await fleet.run("", "-revert -yes shop")).stderr).toContain("stay as they are: ams, lon");
+  expect(await fleet.modes()).toBe("good good old");
+});
+
+test("a claim that gets no response may remain, and the refusal says so", async () => {
+  const fleet = await Fleet.start();
+  const intercept: Interceptor = (name, { method }, forward) =>
+    name === "nyc" && method === "PUT" ? forward().then(never) : forward();
+  expect((await fleet.rollOut("good", { intercept })).stderr).toContain("use -abandon");
+  expect((await fleet.run("", "-abandon -yes shop")).exit).toBe(0);
+  expect((await fleet.rollOut("other")).exit).toBe(0);
+});
+
 test("-revert needs no files, and keeps the keys that somebody has written since", async () => {
   const fleet = await Fleet.start();
   await fleet.rollOut("good", { intercept: freezing("nyc") });

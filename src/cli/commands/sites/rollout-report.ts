@@ -66,6 +66,7 @@ export class RolloutReport {
   readonly #kept = new Map<Site, readonly string[]>();
   #groups: readonly (readonly [Summary, readonly Site[]])[] = [];
   #isSoaking = false;
+  #hasClaimed = false;
 
   constructor(context: Context, subject: Subject) {
     this.#context = context;
@@ -123,6 +124,14 @@ export class RolloutReport {
         : "keep the new values, and lose the earlier ones";
     this.say(`Plan: ${action} the unfinished roll-out to ${prefix}`);
     if (changed.length > 0) this.say(`These sites ${effect}: ${namesOf(changed)}`);
+    const { records } = this.#subject.found;
+    const ended = sites.filter((site) => records.has(site) && records.get(site) === undefined);
+    if (action === "revert" && ended.length > 0)
+      this.#context.err(
+        escapeInline(
+          `Warning: these sites have no record of it, so their keys stay as they are: ${namesOf(ended)}`,
+        ),
+      );
   }
 
   /** Counts a site's answer. */
@@ -135,6 +144,7 @@ export class RolloutReport {
     switch (event.kind) {
       case "step":
         this.#isSoaking = false;
+        this.#hasClaimed ||= event.step === "claim";
         return progress.begin(stepLabels[event.step], "sites", event.siteCount);
       case "soaking":
         this.#isSoaking = true;
@@ -186,6 +196,9 @@ export class RolloutReport {
           `Error! Records may remain under ${recordsRoot}${prefix}. Run the command again to remove them`,
         ),
       );
+    // A claim that timed out can still arrive.
+    if (outcome === "refused" && this.#hasClaimed)
+      err("Warning: a failed site may keep this roll-out's claim. If that blocks another one, use -abandon");
     if (failures.length > 0) return 1;
     return isFailure ? revertedExit : 0;
   }
