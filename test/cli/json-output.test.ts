@@ -114,7 +114,7 @@ const others = `
   barrier, kv add, kv renew, queue push, queue run,
   mirror create, mirror delete, mirror pause, mirror resume, mirror update,
   namespace create, namespace delete, namespace update, namespace write,
-  kv delete, kv import, kv purge, kv put, kv revert, kv sync, sites rollout, leave, lock, login, logout, monitor,
+  kv delete, kv import, kv purge, kv put, kv revert, kv sync, sites rollout, sites ui, leave, lock, login, logout, monitor,
   operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
   operator recover apply, operator recover salvage, peering delete, peering establish, peering generate-token, reload,
   services deregister, services export, services register, snapshot agent, snapshot restore, snapshot save,
