@@ -64,10 +64,12 @@ function consulReplicate(program: string, replicate: string): System {
       await until("the federation", () => site.client.get(`/v1/kv/bench/first?dc=${hub.name}`));
       const flags = [`-consul-addr=${site.url}`, `-prefix=${prefix}/@${hub.name}`, "-wait=1ms:1ms"];
       const child = Bun.spawn([replicate, ...flags], { stdout: "ignore", stderr: "ignore" });
-      return {
-        pids: [child.pid],
-        [Symbol.asyncDispose]: () => child[Symbol.asyncDispose]() as Promise<void>,
+      const stop = async (): Promise<void> => {
+        // It ignores SIGTERM.
+        child.kill("SIGKILL");
+        await child.exited;
       };
+      return { pids: [child.pid], [Symbol.asyncDispose]: stop };
     },
   };
 }
