@@ -59,24 +59,33 @@ async function ask(name: string, host = "127.0.0.1"): Promise<DnsMessage> {
 }
 
 interface Metrics {
+  readonly Timestamp: string;
   readonly Counters: readonly { readonly Name: string; readonly Count: number }[];
 }
 
-/** Returns the number of service lookups that the server has counted. */
+/** Metrics report one interval at a time, and the queries of a test may fall into several. */
+const lookupsByInterval = new Map<string, number>();
+
+/** Returns the number of service lookups in all intervals seen so far. */
 async function countLookups(): Promise<number> {
-  const { Counters } = (await (await fetch(`${agent.httpUrl}/v1/agent/metrics`)).json()) as Metrics;
-  return Counters.filter(({ Name: name }) => name.includes("health.service.query")).reduce(
-    (sum, one) => sum + one.Count,
-    0,
+  const { Timestamp, Counters } = (await (
+    await fetch(`${agent.httpUrl}/v1/agent/metrics`)
+  ).json()) as Metrics;
+  const lookups = Counters.filter(({ Name: name }) => name.includes("health.service.query"));
+  lookupsByInterval.set(
+    Timestamp,
+    lookups.reduce((sum, one) => sum + one.Count, 0),
   );
+  return [...lookupsByInterval.values()].reduce((sum, count) => sum + count);
 }
 
 test(
   "each use of a retained answer counts as a service query",
   async () => {
-    for (let round = 0; round < 200; round += 1)
+    for (let round = 0; round < 200; round += 1) {
       expect((await ask("consul.service.consul.")).answers.length).toBe(1);
-    // Metrics report completed intervals only, and the last one may predate the queries.
+      if (round % 20 === 0) await countLookups();
+    }
     expect(await eventually(countLookups, (known) => known >= 200)).toBeGreaterThanOrEqual(200);
   },
   slowMs,
