@@ -149,6 +149,7 @@ async function readServers({ client, signal }: Source): Promise<Facts["servers"]
   // An unhealthy cluster answers 429 with the same JSON. A rate limit answers 429 with text.
   if (reply.status === 429 && !body.startsWith("{")) throw new StatusError(reply.status, body);
   const { FailureTolerance, Servers } = toHealth(parseExactJson(body));
+  if (Servers.length === 0) throw new StatusError(reply.status, "autopilot has no state yet");
   return {
     leaderName: Servers.find(({ Leader }) => Leader)?.Name ?? "",
     count: Servers.length,

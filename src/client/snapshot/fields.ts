@@ -17,6 +17,9 @@ type Leaf = string | number | bigint | boolean;
 /** Maps whose keys are the user's. There, a key with an empty value differs from an absent one. */
 const userMaps = /(?:^|\.)(?:\w*Meta|Config|Arguments|Add|Set)\./u;
 
+/** Optional settings of upstreams, whose default is not 0. Agents write them only if they are set. */
+const optionalNumbers = /\.Limits\.Max\w+$|\.PassiveHealthCheck\.(?:\w*Consecutive|\w+Ejection)\w+$/u;
+
 /** Returns the non-empty scalars by path, such as `Sources[0].Name`. */
 export function leavesOf(
   value: unknown,
@@ -30,8 +33,8 @@ export function leavesOf(
     if (/(?:^|\.)Subsets\.[^.]+$/u.test(path)) leaves.set(path, true);
     for (const [name, item] of Object.entries(value))
       leavesOf(item, path === "" ? name : `${path}.${name}`, leaves);
-  } else if (value !== null && value !== undefined && (Boolean(value) || userMaps.test(path))) {
-    leaves.set(path, value as Leaf);
+  } else if (value !== null && value !== undefined) {
+    if (Boolean(value) || userMaps.test(path) || optionalNumbers.test(path)) leaves.set(path, value as Leaf);
   }
   return leaves;
 }

@@ -108,3 +108,10 @@ test.each([
   });
   expect((await runSites(world, "status")).stdout).toMatch(/^a +unknown +10\.0\.0\.1:8300( +\?)+$/mu);
 });
+
+test("a new leader whose autopilot has no state is not passing", async () => {
+  const world = new StandInSites();
+  const reply = { status: 429, headers: {}, body: '{"Healthy":false,"Servers":null}' };
+  world.add("a", { intercept: (target) => (target.includes("autopilot") ? reply : undefined) });
+  expect((await runSites(world, "status")).stdout).toMatch(/^a +unknown [^]*autopilot has no state yet/mu);
+});
