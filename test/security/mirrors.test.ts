@@ -1,4 +1,4 @@
-/** What a caller with fewer rights than a mirror's creator can make it do, or learn from it. */
+/** Tests that a caller with fewer permissions than a mirror's creator cannot misuse it or learn from it. */
 import { expect, test } from "bun:test";
 import { Sites } from "../mirrors/sites.ts";
 

@@ -49,7 +49,7 @@ interface Facts {
   readonly version: string;
   /** Counts of failing checks. With `isFiltered`, ACLs may have hidden more. */
   readonly checks: { readonly critical: number; readonly warning: number; readonly isFiltered: boolean };
-  /** Those of the site's namespace if the file sets one, and otherwise of all. */
+  /** Covers the site's namespace if the file sets one, and otherwise all namespaces. */
   readonly mirrors: readonly MirrorSummary[];
   /** The next to expire, of the mesh's CA and the agent's own; `undefined` if there is none. */
   readonly certificate: Certificate | undefined;
