@@ -1,4 +1,8 @@
-/** Diagnoses upstream connectivity from Envoy's admin data. */
+/**
+ * Diagnoses upstream connectivity from Envoy's admin data.
+ *
+ * The JSON is Envoy's and has no struct here, so its fields are read by hand.
+ */
 import { textField, toList, toRecord } from "../../client/json/shape.ts";
 import type { EnvoyDump, Filter } from "./dump.ts";
 import { clustersOf, outboundListener, upstreamOf } from "./upstreams.ts";

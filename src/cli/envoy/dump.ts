@@ -1,4 +1,8 @@
-/** Parses the routing-related parts of Envoy's `/config_dump`: listeners, routes and clusters. */
+/**
+ * Parses the routing-related parts of Envoy's `/config_dump`: listeners, routes and clusters.
+ *
+ * The JSON is Envoy's and has no struct here, so its fields are read by hand.
+ */
 import { textField, textListField, toList, toRecord, type JsonRecord } from "../../client/json/shape.ts";
 
 /** A network filter, reduced to where it forwards traffic. */

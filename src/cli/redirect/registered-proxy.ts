@@ -1,4 +1,8 @@
-/** Derives redirection ports from a proxy's registration. */
+/**
+ * Derives redirection ports from a proxy's registration.
+ *
+ * `Proxy.Config` is an opaque map without a struct, so its keys are read by hand.
+ */
 import * as wireAgentCheck from "../../wire/definitions/agent-check.ts";
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";

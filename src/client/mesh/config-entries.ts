@@ -1,4 +1,8 @@
-/** Config entry endpoints. */
+/**
+ * Config entry endpoints.
+ *
+ * Entries stay plain JSON, because a user's entry may use either spelling, and unknown fields must pass through.
+ */
 import { call } from "../http/api.ts";
 import { readQuery, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";

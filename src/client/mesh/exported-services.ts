@@ -1,8 +1,7 @@
 /** Edits the exported-services config entry. Unknown fields are preserved. */
 import * as wireGateways from "../../wire/structs/config/gateways.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { listOf, objectOf, text } from "../json/reader.ts";
-import { textField, toList, toRecord, type JsonRecord } from "../json/shape.ts";
+import { toList, toRecord, type JsonRecord } from "../json/shape.ts";
 import { pickOf } from "../json/derive.ts";
 
 /** The cluster's single entry. */
@@ -11,9 +10,10 @@ export const exportsEntryKey = { kind: "exported-services", name: "default" } as
 /** Wildcard service name. */
 export const everyService = "*";
 
-const toExport = objectOf({
-  Name: text,
-  Consumers: listOf(pickOf(wireGateways.ServiceConsumer, { Peer: true })),
+const toExport = pickOf(wireGateways.ServiceExport, {
+  Name: true,
+  Namespace: true,
+  Consumers: { Peer: true },
 });
 
 const servicesOf = (entry: JsonRecord): readonly JsonRecord[] =>
@@ -45,9 +45,10 @@ export function withConsumers(
   { service, namespace = "", consumers }: NewExport,
 ): JsonRecord {
   const rows = servicesOf(entry ?? {});
-  const isIt = (row: JsonRecord): boolean =>
-    textField(row, "Name") === service &&
-    foldNamespace(textField(row, "Namespace")) === foldNamespace(namespace);
+  const isIt = (row: JsonRecord): boolean => {
+    const { Name, Namespace } = toExport(row);
+    return Name === service && foldNamespace(Namespace) === foldNamespace(namespace);
+  };
   const at = rows.findIndex(isIt);
   const known = rows[at] ?? { Name: service, ...(namespace === "" ? {} : { Namespace: namespace }) };
   const present = toList(known["Consumers"] ?? []).map((one) => toRecord(one));

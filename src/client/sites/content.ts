@@ -1,4 +1,5 @@
 /** Reads a site's keys, config entries and policies item by item, without IDs, indexes and computed fields. */
+import * as wireKv from "../../wire/structs/kv.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
@@ -11,8 +12,9 @@ import { readAll, type HttpClient, type ReadOptions } from "../http/http-client.
 import { mayBeFiltered, read, readExact } from "../http/indexed-read.ts";
 import { apiRoute } from "../http/route.ts";
 import { forEachArrayItem } from "../json/array-items.ts";
+import { pickOf } from "../json/derive.ts";
 import { anyObject, bigInteger, listOf } from "../json/reader.ts";
-import { textField, toRecord, type JsonRecord } from "../json/shape.ts";
+import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { requestKey } from "../kv/kv.ts";
 import { entryKeyOf } from "../mesh/config-entries.ts";
 import { without, withoutDerived } from "../snapshot/fields.ts";
@@ -66,6 +68,8 @@ export async function visitContent(
     await (kind === policyKind ? visitPolicies(visiting) : visitEntries(kind, visiting));
 }
 
+const toKeyContent = pickOf(wireKv.DirEntry, { Key: true, Value: true, Flags: bigInteger });
+
 /** Uses one request, which is one state of the site. Pages could mix several. */
 async function visitKeys(
   prefix: string,
@@ -76,9 +80,7 @@ async function visitKeys(
   if (reply.status === 404) await readAll(reply.body);
   else
     await forEachArrayItem(reply.body, (item) => {
-      const row = toRecord(item);
-      const key = textField(row, "Key");
-      const fields = { Value: textField(row, "Value"), Flags: bigInteger(row["Flags"], "Flags") };
+      const { Key: key, ...fields } = toKeyContent(item);
       if (!exclude.some((skipped) => key.startsWith(skipped))) visit({ kind: "kv", key, fields });
     });
   if (mayBeFiltered(client, reply)) throw new HiddenContentError(client, "keys");

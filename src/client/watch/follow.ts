@@ -4,6 +4,7 @@
  *     for await (const event of follow(client, { topics: ["kv:app/"], clock, signal })) …
  *
  * `/v1/stream` is a Proconsul extension: see docs/build/watches.md. Other agents return 404 or 501.
+ * The envelope of an event has no struct, so its fields are read by hand; its row passes through unchanged.
  */
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";

@@ -1,5 +1,9 @@
+/**
+ * Formats network errors as Go does, because operators and scripts match on check output.
+ *
+ * The errors are the runtime's and have no struct, so their fields are read by hand.
+ */
 import { messageOf } from "../../lib/errors.ts";
-/** Formats network errors as Go does, because operators and scripts match on check output. */
 
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",

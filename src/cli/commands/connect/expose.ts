@@ -1,9 +1,15 @@
-/** `connect expose`: adds a service to an ingress gateway listener and creates an allow intention. */
+/**
+ * `connect expose`: adds a service to an ingress gateway listener and creates an allow intention.
+ *
+ * The entry is edited as plain JSON, so that unknown fields are preserved.
+ */
+import * as wireGateways from "../../../wire/structs/config/gateways.ts";
 import { readEntry, writeEntry } from "../../../client/mesh/config-entries.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { readIntention, replaceIntention } from "../../../client/mesh/intentions.ts";
-import { numberField, textField, toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
+import { pickOf } from "../../../client/json/derive.ts";
+import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
@@ -18,6 +24,10 @@ interface Exposure {
 }
 
 const kind = "ingress-gateway";
+
+const toGateway = pickOf(wireGateways.IngressGateway, { ModifyIndex: true });
+const toListener = pickOf(wireGateways.IngressListener, { Port: true, Protocol: true });
+const toService = pickOf(wireGateways.IngressService, { Name: true });
 
 /** Reads the gateway's config entry, or returns a new one if absent. */
 async function gatewayEntry(client: HttpClient, name: string): Promise<JsonRecord> {
@@ -35,20 +45,20 @@ function withService(
   { service, port, protocol, hosts }: Exposure,
 ): { readonly listeners: readonly JsonRecord[]; readonly wasThere: boolean } {
   const exposed = { Name: service, ...(hosts.length === 0 ? {} : { Hosts: hosts }) };
-  const at = listeners.findIndex((one) => numberField(one, "Port") === port);
+  const at = listeners.findIndex((one) => toListener(one).Port === port);
   const listener = listeners[at];
   if (listener === undefined)
     return {
       listeners: [...listeners, { Port: port, Protocol: protocol, Services: [exposed] }],
       wasThere: false,
     };
-  const present = textField(listener, "Protocol");
+  const present = toListener(listener).Protocol;
   if (present !== protocol)
     throw new CommandFailure(
       `Listener on port ${port} already configured with conflicting protocol ${JSON.stringify(present)}`,
     );
   const services = toList(listener["Services"] ?? []).map((one) => toRecord(one));
-  const others = services.filter((one) => textField(one, "Name") !== service);
+  const others = services.filter((one) => toService(one).Name !== service);
   const changed = { ...listener, Services: [...others, exposed] };
   return { listeners: listeners.with(at, changed), wasThere: others.length < services.length };
 }
@@ -99,7 +109,7 @@ allows the gateway to connect to it.
     const { listeners, wasThere } = withService(before, exposure);
     if (wasThere)
       out(`Updating service definition for ${JSON.stringify(destination)} on listener with port ${port}`);
-    const seen = "ModifyIndex" in entry ? numberField(entry, "ModifyIndex") : 0;
+    const seen = toGateway(entry).ModifyIndex;
     const isWritten = await orFail(
       writeEntry(client, { ...entry, Listeners: listeners }, seen),
       (reason) => `Error writing ingress config entry: ${reason}`,

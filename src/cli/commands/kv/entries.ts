@@ -1,4 +1,8 @@
-/** Parses `kv import` input: `kv export` output or a KV API response. */
+/**
+ * Parses `kv import` input: `kv export` output or a KV API response.
+ *
+ * Fields are read by hand, because a user's file may spell them in any case, and its expiry and flags need validation.
+ */
 import { parseUserJson } from "../../../client/json/user-json.ts";
 import type { KvEntry } from "../../../client/kv/import.ts";
 import { textField, toRecord, type JsonRecord } from "../../../client/json/shape.ts";

@@ -30,7 +30,7 @@ export const GatewayTLSConfig = struct("GatewayTLSConfig", {
 
 const limits = { MaxConnections: uint32, MaxPendingRequests: uint32, MaxConcurrentRequests: uint32 } as const;
 
-const IngressService = struct("IngressService", {
+export const IngressService = struct("IngressService", {
   Name: str,
   Hosts: list(str),
   ...tenancy,
@@ -99,17 +99,15 @@ export const ServiceConsumer = struct("ServiceConsumer", {
   ...sparse({ SamenessGroup: str }),
 });
 
+export const ServiceExport = struct("ExportedService", {
+  Name: str,
+  ...sparse({ Namespace: str, Consumers: list(ServiceConsumer) }),
+});
+
 export const ExportedServices = struct("ExportedServicesConfigEntry", {
   Kind: kindOf("exported-services", { wire: null }),
   Name: str,
-  ...sparse({
-    Services: list(
-      struct("ExportedService", {
-        Name: str,
-        ...sparse({ Namespace: str, Consumers: list(ServiceConsumer) }),
-      }),
-    ),
-  }),
+  ...sparse({ Services: list(ServiceExport) }),
   ...entryTail,
 });
 export type ExportedServices = Infer<typeof ExportedServices>;
