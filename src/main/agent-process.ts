@@ -351,7 +351,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
   const { deps, core, agent } = assembly;
   const { config } = deps;
   const log = assembly.log.named("http");
-  const ui = openUi(() => current.config, deps.build, log);
+  const ui = openUi(() => current.config, deps.build, { log, retention: assembly.retention });
   return createApp({
     routes: [
       ...allRoutes(agent),

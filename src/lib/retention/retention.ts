@@ -1,6 +1,6 @@
 /**
  * One memory budget for everything that an agent retains of its reads: results, their rendered and compressed bytes,
- * responses, DNS answers, and the dependencies of other agents' copies.
+ * responses, DNS answers, the compressed files of a custom UI, and the dependencies of other agents' copies.
  *
  * Each user has a `RetainedMap` of its own and removes its outdated entries. The budget evicts from all maps alike: the
  * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more

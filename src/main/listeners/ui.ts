@@ -8,6 +8,7 @@ import type { PageData } from "../../http/ui/page-template.ts";
 import type { Guard } from "../../http/table-routes.ts";
 import type { Route } from "../../http/types.ts";
 import type { Log } from "../../lib/log.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
 import { labelStyle } from "../../domain/ui-label.ts";
 import type { UiPageConfig } from "../../domain/ui-page-config.ts";
 import type { BuildInfo } from "../../runtime/build-info.ts";
@@ -17,11 +18,15 @@ import { queryMetricsServer } from "../../runtime/ui/metrics-server.ts";
 import { providerScript, withProviderScripts } from "../../runtime/ui/provider-scripts.ts";
 
 /** Returns the UI handler if the UI is enabled. `config` is called per page, but the UI's path is fixed at startup. */
-export function openUi(config: () => Config, build: BuildInfo, log: Log): UiHandler | undefined {
+export function openUi(
+  config: () => Config,
+  build: BuildInfo,
+  { log, retention }: { readonly log: Log; readonly retention: Retention },
+): UiHandler | undefined {
   const { enabled, dir, contentPath } = config().ui;
   const scripts = (): readonly string[] => config().ui.metricsProviderFiles;
   if (dir !== undefined) {
-    const files = withProviderScripts(folderFiles(dir, log), scripts, log);
+    const files = withProviderScripts(folderFiles(dir, log, retention), scripts, log);
     return createUiHandler(
       contentPath,
       directorySite(files, () => pageData(config())),

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { ContentEncoding } from "../../http/ui/files.ts";
 import { silentLog } from "../../lib/log.ts";
+import { Retention } from "../../lib/retention/retention.ts";
 import { folderFiles } from "./folder.ts";
 
 let outside = "";
@@ -28,7 +29,7 @@ async function read(
   name: string,
   accepted: readonly ContentEncoding[] = ["br", "gzip"],
 ): Promise<readonly [packing: ContentEncoding | undefined, bytes: Buffer] | undefined> {
-  const file = await folderFiles(folder, silentLog).find(name);
+  const file = await folderFiles(folder, silentLog, new Retention()).find(name);
   if (file === undefined) return undefined;
   const { body, packing } = await file.read(accepted);
   const parts: Uint8Array[] = [];
@@ -66,7 +67,7 @@ test("streams a large file", async () => {
 });
 
 test("rereads a changed file", async () => {
-  const files = folderFiles(folder, silentLog);
+  const files = folderFiles(folder, silentLog, new Retention());
   const path = join(folder, "changing.js");
   const texts: string[] = [];
   const versions = new Set<string>();
@@ -83,4 +84,19 @@ test("rereads a changed file", async () => {
   }
   expect(texts).toEqual(["one", "two"]);
   expect(versions.size).toBe(2);
+});
+
+test("compresses a file once, until the budget evicts it", async () => {
+  const retention = new Retention(10_000);
+  const file = await folderFiles(folder, silentLog, retention).find("sub/long name.js");
+  const compressed = async (): Promise<Uint8Array> => (await file?.read(["gzip"]))?.body as Uint8Array;
+  const first = await compressed();
+  expect(await compressed()).toBe(first);
+  const others = new Retention();
+  others.map().set("same size", "", first.length);
+  expect(retention.bytes).toBe(others.bytes);
+  retention.map().set("a large result", "", 10_000);
+  const second = await compressed();
+  expect(second).not.toBe(first);
+  expect(second).toEqual(first);
 });

@@ -7,19 +7,21 @@ import { gzip } from "node:zlib";
 import type { ContentEncoding, UiContent, UiFile, UiFiles } from "../../http/ui/files.ts";
 import { messageOf, errnoOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 
 /** Larger files are streamed. */
 const readBytesMax = 16 * 1024 * 1024;
 /** Minimum size worth compressing. */
 const packedBytesMin = 1400;
-/** Total size of the cache of compressed files. */
-const cacheBytesMax = 32 * 1024 * 1024;
 const isText = /\.(?:css|html|js|json|map|mjs|svg|txt|xml)$/iu;
 
-/** An unreadable file is logged and treated as missing. */
-export function folderFiles(folder: string, log: Log): UiFiles {
-  const packed = new CompressedFileCache();
+/** Compressed files by path. */
+type PackedFiles = RetainedMap<string, { readonly version: string; readonly bytes: Uint8Array }>;
+
+/** An unreadable file is logged and treated as missing. Compressed files count against `retention`. */
+export function folderFiles(folder: string, log: Log, retention: Retention): UiFiles {
+  const packed: PackedFiles = retention.map();
   if (!existsSync(join(folder, "index.html"))) {
     log.warn("ui_config.dir has no index.html: only its files are served", { folder });
   }
@@ -58,9 +60,9 @@ interface Found {
 
 class FolderFile implements UiFile {
   readonly #found: Found;
-  readonly #packed: CompressedFileCache;
+  readonly #packed: PackedFiles;
 
-  constructor(found: Found, packed: CompressedFileCache) {
+  constructor(found: Found, packed: PackedFiles) {
     this.#found = found;
     this.#packed = packed;
   }
@@ -75,40 +77,24 @@ class FolderFile implements UiFile {
     if (!accepted.includes("gzip") || size < packedBytesMin || !isText.test(path)) {
       return { body: await readFile(path) };
     }
-    return { body: await this.#packed.read(this.#found), packing: "gzip" };
+    return { body: await this.#compressed(), packing: "gzip" };
   }
 
   async text(): Promise<string> {
     return decodeTextFile(await readFile(this.#found.path));
+  }
+
+  async #compressed(): Promise<Uint8Array> {
+    const { path, version } = this.#found;
+    const known = this.#packed.get(path);
+    if (known?.version === version) return known.bytes;
+    const bytes = await promisify(gzip)(await readFile(path));
+    this.#packed.set(path, { version, bytes }, bytes.length);
+    return bytes;
   }
 }
 
 /** Opens the file on the first read, so `HEAD` never opens it. */
 async function* piecesOf(path: string): AsyncGenerator<Uint8Array> {
   yield* createReadStream(path) as AsyncIterable<Buffer>;
-}
-
-/** LRU cache of compressed files. */
-class CompressedFileCache {
-  readonly #cache = new Map<string, { readonly version: string; readonly bytes: Uint8Array }>();
-  #cacheBytes = 0;
-
-  async read({ path, version }: Found): Promise<Uint8Array> {
-    const known = this.#cache.get(path);
-    this.#drop(path);
-    const bytes = known?.version === version ? known.bytes : await promisify(gzip)(await readFile(path));
-    this.#drop(path);
-    this.#cache.set(path, { version, bytes });
-    this.#cacheBytes += bytes.length;
-    for (const [oldest] of this.#cache) {
-      if (this.#cacheBytes <= cacheBytesMax) break;
-      this.#drop(oldest);
-    }
-    return bytes;
-  }
-
-  #drop(path: string): void {
-    this.#cacheBytes -= this.#cache.get(path)?.bytes.length ?? 0;
-    this.#cache.delete(path);
-  }
 }

@@ -22,7 +22,7 @@ import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, isPrimary, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
-import type { ValidatorCache } from "./login-methods.ts";
+import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
 
@@ -63,7 +63,7 @@ function stubOf(method: AclAuthMethod): AclAuthMethodListStub {
 
 async function set(
   { server, scope }: ScopedContext,
-  known: ValidatorCache,
+  known: MethodValidators,
   given: AclAuthMethod,
 ): Promise<AclAuthMethod> {
   if (given.Name === "") throw refused("no Name is set");
@@ -120,7 +120,7 @@ export function methodNamed(scope: Scope, name: string): AclAuthMethod {
   throw PermissionDeniedError.relayed(`${codes.aclNotFound.text}: auth method ${quoteGo(name)} not found`);
 }
 
-export function authMethodEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {
+export function authMethodEndpoints(known: MethodValidators): readonly AnyEndpoint[] {
   return [
     read,
     list,

@@ -14,7 +14,7 @@ import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, freshId, isUuid, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
-import type { ValidatorCache } from "./login-methods.ts";
+import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkBindingRuleLimits } from "../namespaces/selector-limits.ts";
 
@@ -88,7 +88,7 @@ function completed({ server, scope }: ScopedContext, given: AclBindingRule): Acl
 
 async function setRule(
   { server, scope }: ScopedContext,
-  known: ValidatorCache,
+  known: MethodValidators,
   given: AclBindingRule,
 ): Promise<AclBindingRule> {
   // Some clients send empty variables with every bind type.
@@ -101,7 +101,7 @@ async function setRule(
   if (method === undefined)
     throw new RpcError(`cannot find auth method with name ${quoteGo(rule.AuthMethod)}`);
   checkBindingRuleLimits(scope, rule, () => rulesOf(scope, rule.AuthMethod));
-  checkBindingRule(rule, known.of(server, method).bindingSchema);
+  checkBindingRule(rule, known.of({ server, scope }, method).bindingSchema);
   if (rule.BindType === "node" && scope.namespace !== "")
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");
   if (addedBindTypes.has(rule.BindType))
@@ -114,7 +114,7 @@ async function setRule(
   return aclBindingRules.get(scope, rule.ID) ?? rule;
 }
 
-export function bindingRuleEndpoints(known: ValidatorCache): readonly AnyEndpoint[] {
+export function bindingRuleEndpoints(known: MethodValidators): readonly AnyEndpoint[] {
   const set = endpoint({
     method: methods.aclBindingRuleSet,
     validate: requireLogins,

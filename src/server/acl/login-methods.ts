@@ -1,11 +1,18 @@
-/** Caches one validator, with its keys, for the current version of each auth method. */
+/**
+ * Holds one validator, with its provider's keys, for the current version of each auth method in use.
+ *
+ * A validator lives as long as its method, outside the retention budget: eviction would fail logins while the provider
+ * is unreachable. Their number is at most twice that of the methods at the last sweep, or one.
+ */
 import { LoginError } from "../../acl/login/method-error.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { aclAuthMethods } from "../../state/acl/tables.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import { AclAuthMethod } from "../../wire/structs/acl.ts";
-import type { ServerContext } from "../context.ts";
+import type { ScopedContext, ServerContext } from "../context.ts";
 import { AwsValidator } from "./login-aws.ts";
 import { withoutErrorBodies, type LoginHttp } from "./login-http.ts";
 import { JwtValidator } from "./login-jwt.ts";
@@ -25,15 +32,23 @@ const types: ReadonlyMap<string, Open> = new Map<string, Open>([
 /** The list from Consul CE; clients match on this string. */
 const typesText = "[aws-iam jwt kubernetes]";
 
-export class ValidatorCache {
+interface OpenMethod {
+  readonly namespace: string;
+  readonly name: string;
+  readonly json: string;
+  readonly validator: Validator;
+}
+
+export class MethodValidators {
   readonly #http: LoginHttp;
-  readonly #known = new Map<string, { readonly method: string; readonly validator: Validator }>();
+  readonly #known = new Map<string, OpenMethod>();
+  #sweepAtSize = 1;
 
   constructor(http: LoginHttp) {
     this.#http = http;
   }
 
-  /** Creates an uncached validator. Throws `LoginError` for an invalid auth method. */
+  /** Creates a validator without holding it. Throws `LoginError` for an invalid auth method. */
   open({ clock, log }: ServerContext, method: AclAuthMethod): Validator {
     const open = types.get(method.Type);
     if (open === undefined) throw new LoginError(`Type should be one of: ${typesText}`);
@@ -42,18 +57,19 @@ export class ValidatorCache {
   }
 
   /**
-   * Returns the cached validator of a stored auth method. Throws `LoginError` if a newer version stored an unsupported
+   * Returns the validator of a stored auth method. Throws `LoginError` if a newer version stored an unsupported
    * config.
    */
-  of(server: ServerContext, method: AclAuthMethod): Validator {
+  of({ server, scope }: ScopedContext, method: AclAuthMethod): Validator {
     const name = joinName(method);
     // Compares content, because a snapshot may restore a different method with the same name and index.
-    const text = AclAuthMethod.json(method);
+    const json = AclAuthMethod.json(method);
     const known = this.#known.get(name);
-    if (known?.method === text) return known.validator;
+    if (known?.json === json) return known.validator;
+    if (known === undefined && this.#known.size >= this.#sweepAtSize) this.#sweep(scope);
     try {
       const validator = this.open(server, method);
-      this.#known.set(name, { method: text, validator });
+      this.#known.set(name, { namespace: namespaceOf(method), name: method.Name, json, validator });
       return validator;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
@@ -62,8 +78,16 @@ export class ValidatorCache {
     }
   }
 
-  /** Evicts a deleted auth method by its qualified name. */
+  /** Drops the validator of a deleted auth method by its qualified name. */
   forget(name: string): void {
     this.#known.delete(name);
+  }
+
+  /** Drops the validators of methods that went without `forget`: with a namespace, a restore or another leader. */
+  #sweep(scope: Scope): void {
+    const cluster = scope.unwatched("no reply depends on the other methods").cluster;
+    for (const [key, { namespace, name }] of this.#known)
+      if (aclAuthMethods.get(cluster.in(namespace), name) === undefined) this.#known.delete(key);
+    this.#sweepAtSize = 2 * this.#known.size;
   }
 }

@@ -17,7 +17,7 @@ import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
 import type { RootContext } from "../context.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { ValidatorCache } from "./login-methods.ts";
+import { MethodValidators } from "./login-methods.ts";
 import { loginEndpoints } from "./login.ts";
 import { besideConsulServer } from "./testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -222,10 +222,11 @@ test("global tokens are handled by the primary datacenter", async () => {
   expect(requests).toEqual([["ACL.Logout", { Token: "s", Datacenter: "dc0" }]]);
 });
 
-test("a validator is cached, and recreated when a snapshot replaces its method", () => {
+test("a validator is reused, and recreated when a snapshot replaces its method", () => {
   const store = new StateStore();
-  const context = testContext(store, new InstantConsensus(stateMachine(store)));
-  const known = new ValidatorCache(noHttp);
+  const server = testContext(store, new InstantConsensus(stateMachine(store)));
+  const context = { server, scope: store.cluster };
+  const known = new MethodValidators(noHttp);
   const method = AclAuthMethod.make({ Name: "q", Type: "jwt", Config, ModifyIndex: 7 });
   const first = known.of(context, method);
   expect(known.of(context, { ...method })).toBe(first);
@@ -236,4 +237,18 @@ test("a validator is cached, and recreated when a snapshot replaces its method",
   expect(() => known.of(context, { ...method, Config: {} })).toThrow(
     'auth method validator for "q" could not be initialized: exactly one of',
   );
+});
+
+test("the validator of a method that another leader deleted is dropped, and the others stay", async () => {
+  const store = new StateStore();
+  const consensus = new InstantConsensus(stateMachine(store));
+  const context = { server: testContext(store, consensus), scope: store.cluster };
+  const known = new MethodValidators(noHttp);
+  const named = (Name: string): AclAuthMethod => AclAuthMethod.make({ Name, Type: "jwt", Config });
+  await proposeAcl(consensus, aclWrites.setAuthMethods, { AuthMethods: ["a", "b", "c"].map(named) });
+  const [deleted, stored] = [known.of(context, named("a")), known.of(context, named("b"))];
+  await proposeAcl(consensus, aclWrites.deleteAuthMethods, { AuthMethodNames: ["a"] });
+  known.of(context, named("c"));
+  expect(known.of(context, named("b"))).toBe(stored);
+  expect(known.of(context, named("a"))).not.toBe(deleted);
 });

@@ -36,7 +36,7 @@ import { bindingRuleEndpoints, rulesOf } from "./binding-rule.ts";
 import { aclNotFound, callPrimary, isPrimary, timed } from "./common.ts";
 import { requireLogins } from "./login-access.ts";
 import type { LoginHttp } from "./login-http.ts";
-import { ValidatorCache } from "./login-methods.ts";
+import { MethodValidators } from "./login-methods.ts";
 import { OidcValidator } from "./login-oidc.ts";
 import { createToken } from "./token-writer.ts";
 import { unlessRefused } from "../refused.ts";
@@ -47,7 +47,7 @@ type Meta = Readonly<Record<string, string>> | null;
 
 /** Returns all auth method, binding rule and login endpoints. `http` reaches the identity providers. */
 export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
-  const known = new ValidatorCache(http);
+  const known = new MethodValidators(http);
   return [
     ...authMethodEndpoints(known),
     ...bindingRuleEndpoints(known),
@@ -55,7 +55,7 @@ export function loginEndpoints(http: LoginHttp): readonly AnyEndpoint[] {
   ];
 }
 
-const login = (known: ValidatorCache): AnyEndpoint =>
+const login = (known: MethodValidators): AnyEndpoint =>
   endpoint({
     method: aclLogin,
     handle: async (server, { Auth: auth, Token }, { scope }) => {
@@ -64,7 +64,7 @@ const login = (known: ValidatorCache): AnyEndpoint =>
       if (Token !== "") throw new RpcError("do not provide a token when logging in");
       const method = methodNamed(scope, auth.AuthMethod);
       return timed(server, "login", async () => {
-        const identity = await known.of(server, method).identify(auth.BearerToken);
+        const identity = await known.of({ server, scope }, method).identify(auth.BearerToken);
         return tokenFor({ server, scope }, { method, identity, meta: auth.Meta });
       });
     },
@@ -174,17 +174,17 @@ const browserMethods = endpoint({
 /** Returns the named auth method and its validator. Throws unless its type is `oidc`. */
 function browserMethod(
   { server, scope }: ScopedContext,
-  known: ValidatorCache,
+  known: MethodValidators,
   name: string,
 ): { readonly method: AclAuthMethod; readonly validator: OidcValidator } {
   requireLogins(server);
   const method = methodNamed(scope, name);
-  const validator = known.of(server, method);
+  const validator = known.of({ server, scope }, method);
   if (validator instanceof OidcValidator) return { method, validator };
   throw new LoginError(`auth method ${JSON.stringify(name)} is not of type "oidc"`);
 }
 
-const authUrl = (known: ValidatorCache): AnyEndpoint =>
+const authUrl = (known: MethodValidators): AnyEndpoint =>
   endpoint({
     method: aclOidcAuthUrl,
     handle: async (server, { AuthMethod, RedirectURI, ClientNonce, Meta }, { scope }) => {
@@ -194,7 +194,7 @@ const authUrl = (known: ValidatorCache): AnyEndpoint =>
     },
   });
 
-const callback = (known: ValidatorCache): AnyEndpoint =>
+const callback = (known: MethodValidators): AnyEndpoint =>
   endpoint({
     method: aclOidcCallback,
     handle: async (server, { AuthMethod, State, Code, ClientNonce }, { scope }) => {

@@ -4,7 +4,7 @@ import { DecodeError } from "../../../lib/errors.ts";
 import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId } from "../../core/entry.ts";
 import type { RaftRequest } from "../../core/messages.ts";
-import { AppendCache } from "../append-cache.ts";
+import { AppendEncoder } from "../append-encoder.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest, requestKindOf } from "./message-codec.ts";
 import { ValueScanner } from "./value-scanner.ts";
@@ -232,7 +232,7 @@ test("the header address is used if Leader is empty", () => {
 });
 
 test("the same entries are encoded once for all followers", () => {
-  const cache = new AppendCache();
+  const encoder = new AppendEncoder();
   const shared = { index: logIndex(5), term: term(2), type: 0, data: Uint8Array.of(1) };
   const message = {
     kind: "appendEntries",
@@ -243,10 +243,10 @@ test("the same entries are encoded once for all followers", () => {
     prevLogTerm: term(2),
     leaderCommit: logIndex(4),
   } as const;
-  const first = cache.encode({ ...message, entries: [shared] });
-  expect(cache.encode({ ...message, entries: [shared] })).toBe(first);
-  expect(cache.encode({ ...message, entries: [shared], leaderCommit: logIndex(5) })).not.toBe(first);
-  expect(cache.encode({ ...message, entries: [{ ...shared, data: Uint8Array.of(2) }] })).not.toBe(first);
+  const first = encoder.encode({ ...message, entries: [shared] });
+  expect(encoder.encode({ ...message, entries: [shared] })).toBe(first);
+  expect(encoder.encode({ ...message, entries: [shared], leaderCommit: logIndex(5) })).not.toBe(first);
+  expect(encoder.encode({ ...message, entries: [{ ...shared, data: Uint8Array.of(2) }] })).not.toBe(first);
 });
 
 /** Removes the last field of the map that follows the type byte or the empty error. */

@@ -15,7 +15,7 @@ import type { Metrics } from "../../../lib/metrics.ts";
 import { parseHostPort, type Connection, type Net } from "../../../lib/net.ts";
 import { NetworkError } from "../../../lib/errors/network-error.ts";
 import type { RaftRequest } from "../../core/messages.ts";
-import { AppendCache } from "../append-cache.ts";
+import { AppendEncoder } from "../append-encoder.ts";
 import { ViolationReporter } from "../violation-reporter.ts";
 import { ControlPool } from "./control-pool.ts";
 import { InboundConnection } from "./inbound-connection.ts";
@@ -83,7 +83,7 @@ export class NetTransport implements Transport {
   readonly #preamble: Uint8Array;
   readonly #peers = new Map<string, Peer>();
   readonly #unflushed = new Set<RequestLane>();
-  readonly #appends = new AppendCache();
+  readonly #appends = new AppendEncoder();
   readonly #inbound = new Set<InboundConnection>();
   readonly #snapshots = new Set<Connection>();
   #handler: TransportHandler | undefined;

@@ -1,34 +1,36 @@
 /**
- * Caches encoded AppendEntries requests, because the same batch usually goes to every follower.
+ * Encodes an AppendEntries request once for all followers, which usually receive the same batch.
  *
  * A request does not name its recipient, so the same position, entries and commit index encode to the same bytes.
+ * A transport has one window of the latest requests, bounded by `windowRequestsMax` and `windowBytesMax`. It is outside
+ * the retention budget, so that a load of reads cannot slow replication.
  */
 import type { AppendEntriesRequest } from "../core/messages.ts";
 import { encodeRequest } from "./transport/message-codec.ts";
 
 /** Matches the default in-flight limit per follower, so that the next follower finds every batch. */
-const cachedMax = 16;
-const cachedBytesMax = 16 * 1024 * 1024;
+const windowRequestsMax = 16;
+const windowBytesMax = 16 * 1024 * 1024;
 
-interface CachedRequest {
+interface EncodedRequest {
   readonly message: AppendEntriesRequest;
   readonly bytes: Uint8Array;
 }
 
-export class AppendCache {
-  #cached: CachedRequest[] = [];
-  #cachedBytes = 0;
+export class AppendEncoder {
+  #window: EncodedRequest[] = [];
+  #windowBytes = 0;
 
   /** Returns the encoded request. The caller must not modify it. */
   encode(message: AppendEntriesRequest): Uint8Array {
     if (message.entries.length === 0) return encodeRequest(message);
-    const known = this.#cached.find((one) => isSame(one.message, message));
+    const known = this.#window.find((one) => isSame(one.message, message));
     if (known !== undefined) return known.bytes;
     const bytes = encodeRequest(message);
-    this.#cached.push({ message, bytes });
-    this.#cachedBytes += bytes.length;
-    while (this.#cached.length > cachedMax || this.#cachedBytes > cachedBytesMax)
-      this.#cachedBytes -= this.#cached.shift()?.bytes.length ?? 0;
+    this.#window.push({ message, bytes });
+    this.#windowBytes += bytes.length;
+    while (this.#window.length > windowRequestsMax || this.#windowBytes > windowBytesMax)
+      this.#windowBytes -= this.#window.shift()?.bytes.length ?? 0;
     return bytes;
   }
 }
