@@ -6,7 +6,7 @@
  * has a history, and the check `db` has changed its status. In format 5, the service `web` is only in the registration
  * journal, and in format 6 only in the padding of the Raft journal. Their snapshots are those of format 4.
  * Format 7 is the directory of format 6 after a start and a write. Format 8 adds a counter in a namespace.
- * Format 9 adds a write with an idempotency key.
+ * Format 9 adds a write with an idempotency key, and format 10 a queue whose first item was released once.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -89,13 +89,17 @@ async function expectHistories(agent: AgentProcess, format: number): Promise<voi
   expect(await read(agent, history)).toMatchObject([{ From: "warning", To: "critical" }, ...earlier]);
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
     expect(await contentsOf(agent)).toEqual(expected(25));
     if (format >= 2) expect(await read(agent, "/v1/agent/service/web")).toMatchObject({ Tags: ["v1"] });
     if (format >= 8) expect(await read(agent, "/v1/kv/count?raw&ns=team")).toBe(5);
+    if (format >= 10) {
+      expect(await read(agent, "/v1/queue/status/jobs/")).toMatchObject([{ Ready: 2, Claimed: 0 }]);
+      expect(await read(agent, "/v1/kv/jobs/?recurse")).toMatchObject([{ LockIndex: 1 }, { LockIndex: 0 }]);
+    }
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);

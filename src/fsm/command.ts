@@ -42,6 +42,7 @@ export const commandType = {
   crossNamespaceTxn: 59,
   coordination: 63,
   mirror: 56,
+  queue: 55,
   leaderAnnouncement: 53,
 } as const;
 

@@ -108,9 +108,9 @@ function restore(
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
     history.compactAtBytes = KeyJournal.CompactAtBytes;
-    for (const { Key, Index, Stamp, Before } of KeyJournal.Changes ?? []) {
+    for (const { Key, Index, Stamp, Before, IsTransient } of KeyJournal.Changes ?? []) {
       const owned = Before && { ...Before, Key, Value: ownedValue(Before.Value) };
-      history.restore({ Key, Index, Stamp, Before: owned });
+      history.restore({ Key, Index, Stamp, Before: owned, IsTransient });
     }
   }
   if (HealthJournal !== null) {

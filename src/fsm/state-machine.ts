@@ -34,6 +34,7 @@ import { coordinationCommand } from "./coordination/command.ts";
 import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
 import { storedTables } from "../state/stored-tables.ts";
 import { mirrorCommand } from "./mirrors/command.ts";
+import { queueCommand } from "./coordination/queue-command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -48,6 +49,7 @@ const commands: readonly AnyCommand[] = [
   txnCommand,
   extendedTxnCommand,
   coordinationCommand,
+  queueCommand,
   mirrorCommand,
   autopilotCommand,
   systemMetadataCommand,

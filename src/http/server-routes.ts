@@ -18,6 +18,7 @@ import { uiRoutes } from "./ui/ui-routes.ts";
 import type { Route } from "./types.ts";
 import { coordinationRoutes } from "./coordination/routes.ts";
 import { mirrorRoutes } from "./kv/mirror-routes.ts";
+import { queueRoutes } from "./coordination/queue-routes.ts";
 
 /** Excludes routes that need the agent itself: local services, streams and snapshots. */
 export const serverRoutes: readonly Route[] = [
@@ -25,6 +26,7 @@ export const serverRoutes: readonly Route[] = [
   ...kvRoutes,
   ...namespaceRoutes,
   ...kvHistoryRoutes,
+  ...queueRoutes,
   ...mirrorRoutes,
   ...txnRoutes,
   ...coordinationRoutes,

@@ -39,6 +39,13 @@ export class AclFilter {
     return rows;
   }
 
+  /** Tests one row of a list that the caller walks itself. */
+  keeps(may: (authorizer: Authorizer) => boolean): boolean {
+    const isReadable = may(peerAuthorizer(this.#caller.authorizer, this.#peer));
+    this.#hides ||= !isReadable;
+    return isReadable;
+  }
+
   /** Like `rows`, and lets other requests run while it checks a long list. The permissions are those at its start. */
   async slicedRows<T>(
     server: { readonly clock: Clock },

@@ -39,6 +39,7 @@ import { virtualIpEndpoints } from "./endpoints/mesh/virtual-ip.ts";
 import { namespaceEndpoints } from "./namespaces/endpoints.ts";
 import { coordinationEndpoints } from "./coordination/endpoints.ts";
 import { mirrorEndpoints } from "./mirrors/endpoints.ts";
+import { queueEndpoints } from "./queues/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
@@ -65,6 +66,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...kvEndpoints,
     ...kvRangeEndpoints,
     ...meshListEndpoints,
+    ...queueEndpoints,
     ...mirrorEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,

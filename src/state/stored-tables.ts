@@ -3,10 +3,11 @@ import { contenders } from "./coordination/contenders.ts";
 import { kvs } from "./kv/tables.ts";
 import { sessions } from "./sessions/table.ts";
 import type { Scope } from "./store/scope.ts";
-import { anyTable, type AnyTable, type TableAddition } from "./store/table.ts";
+import { anyTable, type AddedRows, type AnyTable } from "./store/table.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { namespaceScopes } from "./namespaces/table.ts";
 import { mirrors } from "./kv/mirrors.ts";
+import { queueSettings } from "./queues/settings.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */
 export const storedTables: readonly AnyTable[] = [
@@ -14,15 +15,18 @@ export const storedTables: readonly AnyTable[] = [
   anyTable(kvs),
   anyTable(contenders),
   anyTable(mirrors),
+  anyTable(queueSettings),
 ];
 
-/** Describes the tables that Consul lacks and that have rows in any namespace. */
-export function addedTablesInUse(scope: Scope): readonly TableAddition[] {
+/** Describes the tables and groups that Consul lacks and that have rows in any namespace. */
+export function addedTablesInUse(scope: Scope): readonly AddedRows[] {
   return storedTables.flatMap((table) => {
-    const { added } = table.spec;
+    const { addedGroup, added = addedGroup } = table.spec;
     if (added === undefined) return [];
     // A namespace itself keeps out the servers below its level.
     const scopes = added.level > featureLevels.namespaces ? namespaceScopes(scope) : [scope];
-    return scopes.some((one) => table.scan(one).size > 0) ? added : [];
+    const hasRows = (one: Scope): boolean =>
+      (addedGroup === undefined ? table.scan(one) : table.scanIndex(one, addedGroup.group)).size > 0;
+    return scopes.some(hasRows) ? added : [];
   });
 }

@@ -11,7 +11,7 @@ type Bound = Exclude<keyof NamespaceQuota, "RequestsPerSecond"> | "evicted" | "o
 
 /** The tables and cells by the names of their constants. */
 const bounds: Readonly<Record<Bound, string>> = {
-  Keys: "kvs contenders changedLocks",
+  Keys: "kvs contenders changedLocks queueSettings",
   Bytes: "kvHistoryLog kvDeletionLog kvMetadataLog receipts tombstones recorded",
   Instances: "services countsByName countsByKind nodeTenants virtualIps freeVirtualIps lastIndexes",
   Checks: "checks healthHistoryLog",

@@ -38,6 +38,13 @@ export function dataWrites({ session }: Ids): readonly Write[] {
     ...["claim/k/q/", "release/{item}", "claim/k/q/", "ack/{item}"].map((path): Write => [
       `PUT queue/${path}?session=${session}`,
     ]),
+    ["PUT queue/settings/k/q/?max-attempts=1"],
+    ["PUT kv/k/q/?sequence", "item"],
+    ...["PUT queue/retry/k/q/?recurse", "DELETE queue/dead/k/q/?recurse"].flatMap((line): Write[] => [
+      [`PUT queue/claim/k/q/?session=${session}`],
+      [`PUT queue/release/{item}?session=${session}`],
+      [line],
+    ]),
     [`PUT barrier/k/gate?session=${session}&count=1`],
     ["PUT session/create", { Node: "n1", NodeChecks: [] }],
     instance("passing"),
@@ -87,6 +94,7 @@ export function accessAndMeshWrites(ids: Ids, namespace: string): readonly Write
 export function removals(ids: Ids): readonly Write[] {
   const deleted = [
     "kv/k/?recurse",
+    "queue/settings/k/q/",
     "mirror/a",
     "health/floor/a",
     "config/service-defaults/a",

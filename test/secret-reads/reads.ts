@@ -32,6 +32,7 @@ const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT
 /** Writes whose response is more than a boolean, but holds only what the caller sent or created. */
 const echoingWrites = words(`
   PUT /v1/namespace, PUT /v1/namespace/{name}, PUT /v1/kv-batch,
+  PUT /v1/queue/settings/{key}, PUT /v1/queue/retry/{key}, DELETE /v1/queue/dead/{key},
   PUT /v1/mirror/{name}, PUT /v1/mirror/{name}/pause, PUT /v1/mirror/{name}/resume,
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
   PUT /v1/event/fire/{name}, POST /v1/operator/raft/transfer-leader, PUT /v1/operator/feature/{name},
@@ -76,7 +77,7 @@ export const withoutSecret = words(`
   GET /v1/kv-history/limits, GET /v1/openapi.json, GET /v1/operator/autopilot/configuration,
   GET /v1/operator/autopilot/health, GET /v1/operator/autopilot/state,
   GET /v1/operator/backup, GET /v1/activity/counts, GET /v1/agent/metrics/history, GET /v1/health/timelines,
-  GET /v1/mirrors/feeds, sites find, sites status,
+  GET /v1/mirrors/feeds, GET /v1/queue/status/{key}, sites find, sites status,
   GET /v1/leases, GET /v1/operator/rollback, GET /v1/operator/replication,
   GET /v1/operator/external-checks, GET /v1/operator/feature/{name}, GET /v1/operator/features,
   GET /v1/operator/keyring, GET /v1/operator/raft/configuration, GET /v1/operator/usage,
@@ -109,6 +110,8 @@ function samplesOf(ids: Ids, name: string): Readonly<Record<string, Sample>> {
   return {
     "/v1/txn": { body: [[tree], ...[...operations, ...catalog].map((one) => [one])] },
     "/v1/queue/claim/{key}": { at: `${name}/`, queries: [`session=${ids.session}`] },
+    "/v1/queue/status/{key}": { at: `${name}-jobs/`, queries: ["", "recurse"] },
+    "/v1/queue/dead/{key}": { at: `${name}-jobs/` },
     "/v1/session/info/{id}": { at: ids.session },
     "/v1/session/renew/{id}": { at: ids.session },
     "/v1/catalog/gateway-services/{gateway}": { at: `${name}-out` },

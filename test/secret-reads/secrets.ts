@@ -95,6 +95,16 @@ export async function storeSecret(send: Send, ids: Ids, secret: string): Promise
     [`PUT acl/binding-rule/${ids.rule}`, { BindType: "service", BindName: "vault", Description }],
   ];
   for (const [line, body] of writes) await send(line, body);
+  await storeDeadLetter(send, ids, secret);
+}
+
+async function storeDeadLetter(send: Send, { session }: Ids, secret: string): Promise<void> {
+  await send("PUT queue/settings/vault-jobs/?max-attempts=1");
+  const key = `vault-jobs/${"0".repeat(20)}`;
+  await send(`DELETE kv/${key}`);
+  await send(`PUT kv/${key}`, secret);
+  await send(`PUT queue/claim/vault-jobs/?session=${session}`);
+  await send(`PUT queue/release/${key}?session=${session}&reason=${secret}`);
 }
 
 /** Replaces the secret in a mirror, which fails since `source` refuses its token. */

@@ -113,6 +113,9 @@ beforeAll(async () => {
   await fillMirror();
   const SessionID = await write("session/create", { Node: "n1", NodeChecks: [] });
   await write(`kv/a/held?acquire=${SessionID}`, "");
+  const worker = await write("session/create", { Node: "n1", NodeChecks: [] });
+  const failing = ["queue/settings/a/?max-attempts=1", "kv/a/?sequence", `queue/claim/a/?session=${worker}`];
+  for (const path of [...failing, `session/destroy/${worker}`]) await write(path, "");
   for (const method of ["PUT", "DELETE"]) await write("kv/a/deleted", "", method);
   fields = {
     Node: "n1",

@@ -40,6 +40,16 @@ const lockedKey = async (manage: Manage): Promise<readonly string[]> => {
   await manage("PUT", `/v1/kv/m/lock?acquire=${(await session(manage)).join()}`);
   return ["m/lock"];
 };
+const deadLetter = async (manage: Manage): Promise<readonly string[]> => {
+  const id = (await session(manage)).join();
+  const writes = [
+    "queue/settings/m/failed/?max-attempts=1",
+    "kv/m/failed/?sequence",
+    `queue/claim/m/failed/?session=${id}`,
+  ];
+  for (const path of [...writes, `session/destroy/${id}`]) await manage("PUT", `/v1/${path}`);
+  return ["m/failed/"];
+};
 /** Permissions are checked before the session. */
 const anySession = "session=00000000-0000-4000-8000-000000000001";
 const namespace = async (manage: Manage): Promise<readonly string[]> => {
@@ -182,6 +192,12 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "PUT /v1/queue/claim/{key}": { ...names("m/jobs/"), query: anySession },
   "PUT /v1/queue/ack/{key}": { ...names("m/jobs/1"), query: anySession },
   "PUT /v1/queue/release/{key}": { ...names("m/jobs/1"), query: anySession },
+  "GET /v1/queue/status/{key}": names("m/jobs/"),
+  "PUT /v1/queue/settings/{key}": { ...names("m/jobs/"), query: "max-attempts=1" },
+  "DELETE /v1/queue/settings/{key}": names("m/jobs/"),
+  "GET /v1/queue/dead/{key}": { names: deadLetter, shows: "m/failed/" },
+  "DELETE /v1/queue/dead/{key}": names("m/jobs/1"),
+  "PUT /v1/queue/retry/{key}": names("m/jobs/1"),
   "PUT /v1/barrier/{key}": { ...names("m/barrier"), query: `${anySession}&count=1` },
   "GET /v1/health/history": { names: failedCheck, shows: "m-flap" },
   "GET /v1/activity": {

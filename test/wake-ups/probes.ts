@@ -84,6 +84,8 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
       at: ["k/a", "k/"],
       queries: ["recurse", `recurse&${limited}`, `session=${ids.session}`],
     },
+    "/v1/queue/status/{key}": { at: ["k/q/"], queries: ["recurse"] },
+    "/v1/queue/dead/{key}": { at: ["k/q/"] },
     "/v1/session/info/{id}": { at: [ids.session] },
     "/v1/session/node/{node}": { at: ["n1", "N2"] },
     "/v1/catalog/nodes": { filter: "Meta.env == prod" },

@@ -28,6 +28,7 @@ const publicKey = generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.e
 export const jwtMethod = { Name: "a", Type: "jwt", Config: { JWTValidationPubKeys: [publicKey.toString()] } };
 const rules =
   'key_prefix "k/a" { policy = "read" } node "n1" { policy = "read" } service "a" { policy = "read" }';
+const queueItem = `k/q/${"0".repeat(20)}`;
 const nodeIds: Readonly<Record<string, string>> = {
   n1: "aaaaaaaa-0000-4000-8000-000000000000",
   n2: "bbbbbbbb-0000-4000-8000-000000000000",
@@ -129,6 +130,13 @@ export class AimedWrites {
       ["PUT health/floor/a", { MinHealthyPercent: 50 }],
       ["PUT kv-history/limits", { Rules: [{ Prefix: "l", MaxVersions: 2 }] }],
       [`PUT kv/k/a?acquire=${this.#ids.session}`, "a"],
+      ["PUT queue/settings/k/q/?max-attempts=1"],
+      [`PUT kv/${queueItem}`, "a"],
+      [`PUT queue/claim/k/q/?session=${this.#ids.session}`],
+      [`PUT queue/release/${queueItem}?session=${this.#ids.session}`],
+      [`PUT kv/${queueItem}`, "b"],
+      [`PUT queue/retry/${queueItem}`],
+      ["DELETE queue/settings/k/q/"],
     ];
     return [...writes.map((write) => this.#http(() => write)), ...this.#access(), ...this.#serversOwn()];
   }

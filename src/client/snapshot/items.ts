@@ -24,6 +24,7 @@ export type StateItems = ReadonlyMap<string, ReadonlyMap<string, RawRecord>>;
 const identities: Readonly<Record<string, readonly [kind: string, ...fields: string[]]>> = {
   Namespace: ["namespace", "Name"],
   Mirror: ["mirror", "Name"],
+  QueueSettings: ["queue-settings", "Prefix"],
   Session: ["session", "ID"],
   PreparedQuery: ["prepared-query", "ID"],
   Autopilot: ["autopilot"],

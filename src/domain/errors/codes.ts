@@ -61,6 +61,8 @@ export const olderServer: ErrorCode = {
 };
 export const rangesUnsupported: StatusCode = { text: "Reading a range or at an index", status: 501 };
 export const coordinationUnsupported: StatusCode = { text: "The coordination API", status: 501 };
+export const queuesUnsupported: StatusCode = { text: "This use of a queue", status: 501 };
+export const delayUnsupported: StatusCode = { text: "The field Delay", status: 501 };
 export const crossNamespaceUnsupported: StatusCode = {
   text: "The transaction across namespaces",
   status: 501,

@@ -18,6 +18,7 @@ import { StateStore } from "../../state/store/store.ts";
 import type { Contender } from "../../wire/structs/coordination.ts";
 import { stateMachine } from "../state-machine.ts";
 import { randomCommand } from "../testing/random-commands.ts";
+import { itemStates } from "../../state/queues/item-state.ts";
 
 const canShare = (rows: readonly Contender[]): boolean =>
   rows.length < 2 || rows.every(({ Mode, Limit }) => Mode === "shared" && rows.length <= (Limit || Infinity));
@@ -39,7 +40,12 @@ function brokenInvariant(scope: Scope, { Key, State, Session }: Contender): stri
 
 /** A restore counts the usage again, so a comparison finds a counter that has drifted. */
 function contentsOf(store: StateStore): unknown {
-  return namespaceScopes(store).map((scope) => [contenders.all(scope), kvs.all(scope), usageOf(scope)]);
+  return namespaceScopes(store).map((scope) => [
+    contenders.all(scope),
+    kvs.all(scope),
+    [...kvs.counts(scope).entries()],
+    usageOf(scope),
+  ]);
 }
 
 /** Returns the refusals and the states of contenders that occurred. */
@@ -59,6 +65,8 @@ function run(seed: number): string[] {
         if (broken !== undefined) throw new Error(`seed ${seed}, index ${index}: ${broken}`);
         events.add(`${row.State} ${row.Mode}`);
       }
+    for (const scope of namespaceScopes(store))
+      for (const [group] of kvs.counts(scope).entries()) events.add(`${group.split("/")[0]} item`);
     if (index % 200 > 0) continue;
     follower.restore(Buffer.concat([...follower.snapshot()]));
     expect(contentsOf(restored)).toEqual(contentsOf(store));
@@ -72,5 +80,14 @@ test("random commands on a few keys keep the invariants, and a server that loads
     `${state} shared`,
   ]);
   const refusals = [/may have \d+ key/u, /may have \d+ bytes/u, "is being deleted", "does not exist"];
-  runSeedsUntil([...locks, "waiting barrier", "paused barrier", ...refusals], run);
+  runSeedsUntil(
+    [
+      ...locks,
+      "waiting barrier",
+      "paused barrier",
+      ...itemStates.map((state) => `${state} item`),
+      ...refusals,
+    ],
+    run,
+  );
 }, 120_000);

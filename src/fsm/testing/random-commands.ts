@@ -22,6 +22,8 @@ import { crossNamespaceTxnCommand } from "../namespaces/txn-command.ts";
 import { encodeCommand } from "../propose.ts";
 import { sessionCommand } from "../session-commands.ts";
 import { extendedTxnCommand, txnCommand } from "../txn-commands.ts";
+import { queueCommand } from "../coordination/queue-command.ts";
+import { QueueRequest } from "../../wire/queues/structs.ts";
 
 const queue = utf8ByteString("q/");
 const item = utf8ByteString(sequencePrefix(queue).padEnd(queue.length + 20, "0"));
@@ -63,6 +65,8 @@ export function randomCommand(rng: Rng, root: Scope, index: number): Uint8Array 
     acquire,
     arrive,
     consume,
+    consume,
+    manageQueue,
     timeOut,
     write,
     transact,
@@ -125,7 +129,21 @@ function arrive(draw: Draw): Uint8Array {
 function consume(draw: Draw): Uint8Array {
   const Op = draw.pick("claim", "claim", "ack", "release");
   const entry = randomEntry(draw);
-  return coordinate(draw, { Op, Key: Op === "claim" ? queue : entry.Key, Session: entry.Session });
+  const Delay = draw.pick(null, null, 0, 1e9);
+  return coordinate(draw, { Op, Key: Op === "claim" ? queue : entry.Key, Session: entry.Session, Delay });
+}
+
+function manageQueue(draw: Draw): Uint8Array {
+  const { index, Stamp, pick } = draw;
+  const request = QueueRequest.make({
+    Op: pick("configure", "configure", "reset", "retry", "discard", "wake", "wake"),
+    ...pick({ Key: queue, IsPrefix: true }, { Key: queue, IsPrefix: true }, { Key: randomKey(draw) }),
+    MaxAttempts: pick(null, 1, 2),
+    Backoff: pick(null, 0),
+    Time: index * 100,
+    Stamp,
+  });
+  return encodeCommand(queueCommand, request);
 }
 
 function timeOut(draw: Draw): Uint8Array {
@@ -145,7 +163,7 @@ function randomOperation(draw: Draw): TxnOp {
   if (Verb === "destroy")
     return TxnOp.make({ Session: { Verb: "delete", Session: Session.make({ ID: randomSession(draw) }) } });
   const DirEnt = { ...randomEntry(draw), ...(Verb === "sequence" && { Key: queue }) };
-  return TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) });
+  return TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt, Delay: draw.pick(0, 0, 1e9) }) });
 }
 
 function randomTxn({ index, Stamp, pick }: Draw, operation: () => TxnOp): TxnRequest {

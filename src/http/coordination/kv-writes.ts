@@ -22,6 +22,7 @@ import {
 import {
   coordinate,
   indexHeader,
+  parseDelayNs,
   parseIdempotencyKey,
   parsePositive,
   parseWaitMs,
@@ -69,7 +70,8 @@ export async function coordinationWrite(
 }
 
 function parseOp(request: RoutedRequest, context: HttpContext, op: TxnKVOp): TxnKVOp {
-  if (op.Verb === "sequence") return op;
+  if (op.Verb === "sequence") return { ...op, Delay: parseDelayNs(request.query, "delay") ?? 0 };
+  refuseConflicts(request, [op.Verb, "delay"]);
   if (op.DirEnt.Value !== null) throw new HttpError(400, `?${op.Verb} takes no request body`);
   const text = request.query.get(op.Verb);
   if (op.Verb === "renew") {

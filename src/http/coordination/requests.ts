@@ -5,9 +5,10 @@ import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { coordinationRefusals } from "../../wire/rpc/coordination-methods.ts";
 import { CoordinationRequest, type CoordinationReply } from "../../wire/structs/coordination.ts";
-import { datacenterOf, tokenOf } from "../read-params.ts";
+import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import {
+  decodePath,
   HttpError,
   type HttpContext,
   type HttpResponse,
@@ -15,6 +16,12 @@ import {
   type RoutedRequest,
 } from "../types.ts";
 import { applyAndWait } from "./wait.ts";
+import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
+import type { QueueListRequest } from "../../wire/queues/structs.ts";
+import { missingKey } from "../kv/kv-params.ts";
+import { escapeCursor, limitOf, rawParam } from "../paging.ts";
+import { readHeaders } from "../read-headers.ts";
+import { delayProblem } from "../../domain/queues.ts";
 
 /** Omits the header for 0, which stands for a server that reports no index. */
 export function indexHeader(index: number): Readonly<Record<string, string>> {
@@ -56,6 +63,15 @@ export function parseWaitMs(query: QueryParams, name: string): number {
   throw new HttpError(400, `Invalid ${name} ${quoteGo(query.get(name))}: expected a duration such as 60s`);
 }
 
+/** Returns `null` for an absent parameter. Throws `HttpError` 400. */
+export function parseDelayNs(query: QueryParams, name: string): number | null {
+  const delayNs = query.has(name) ? parseWaitMs(query, name) * millisecondNs : null;
+  const problem = delayProblem(name, delayNs);
+  if (problem !== undefined)
+    throw new HttpError(400, `Invalid ${name} ${quoteGo(query.get(name))}: ${problem}`);
+  return delayNs;
+}
+
 /** Throws `HttpError` 400. */
 export function parsePositive(query: QueryParams, name: string): number {
   const text = query.get(name);
@@ -70,4 +86,33 @@ export function parseIdempotencyKey(request: RoutedRequest): string {
   if (key === undefined) return "";
   if (key !== "" && key.length <= idempotencyKeyLengthMax) return key;
   throw new HttpError(400, `Invalid ${name}: expected 1 to ${idempotencyKeyLengthMax} characters`);
+}
+
+export function parseTarget(request: RoutedRequest): { readonly Key: ByteString; readonly Session: string } {
+  return { Key: decodePath(request.rest), Session: request.query.get("session") };
+}
+
+/** Parses the read of one key, or with `?recurse` of a page of those with a prefix. Throws `HttpError` 400. */
+export function parseListing(request: RoutedRequest, context: HttpContext): QueueListRequest {
+  const { query, search } = request;
+  const listing = {
+    ...readParams(request, context),
+    Key: decodePath(request.rest),
+    IsPrefix: query.has("recurse"),
+    After: (query.has("after") ? rawParam(search, "after") : undefined) ?? utf8ByteString(""),
+    Limit: limitOf(query.get("limit")),
+  };
+  if (listing.Key === "" && !listing.IsPrefix) throw missingKey();
+  return listing;
+}
+
+export function pageResponse(
+  request: RoutedRequest,
+  json: string,
+  reply: Parameters<typeof readHeaders>[0] & { readonly Next: ByteString },
+): HttpResponse {
+  return jsonResponse(request, json, {
+    ...readHeaders(reply),
+    ...(reply.Next === "" ? {} : { "X-Proconsul-Next": escapeCursor(reply.Next) }),
+  });
 }

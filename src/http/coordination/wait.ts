@@ -73,7 +73,7 @@ async function awaitProgress(
     // The state predates the write: either a deposed leader has responded, or a snapshot was restored.
     if (found.Status !== "waiting" && found.StatusIndex <= index)
       found = await rpc.call(coordinationProgress, { ...query, RequireConsistent: true }, signal);
-    return { Status: found.Status, StatusIndex: found.StatusIndex, Item: null };
+    return { Status: found.Status, StatusIndex: found.StatusIndex, Item: null, Limits: null };
   } catch (error) {
     // An election can outlast the hold timeout of an RPC. A failure that persists also fails the last write.
     if (!(error instanceof ProconsulError) || error instanceof PermissionDeniedError) throw error;

@@ -120,7 +120,7 @@ function txnOp(given: JsonObject, settings: TxnSettings): TxnOp | undefined {
 }
 
 function kvOp(
-  { Verb, Key, Value, Flags, Index, Session, TTL, Delta, Compare }: Infer<typeof KVTxnOp>,
+  { Verb, Key, Value, Flags, Index, Session, TTL, Delay, Delta, Compare }: Infer<typeof KVTxnOp>,
   settings: TxnSettings,
 ): NonNullable<TxnOp["KV"]> {
   checkKvOp({ Verb, Key, Value }, settings);
@@ -139,7 +139,7 @@ function kvOp(
     ModifyIndex: Index,
     ExpiresAt: 0,
   };
-  return { Verb, DirEnt, TTL, Compare, IndexOffset: 0 };
+  return { Verb, DirEnt, TTL, Compare, IndexOffset: 0, Delay };
 }
 
 /** Throws `HttpError` for a name or a size that the agent refuses. */

@@ -6,6 +6,7 @@ import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { clientOf, type Answer } from "./in-process.ts";
 import { HttpWorld } from "./world.ts";
+import { itemDelays } from "../../server/queues/delays.ts";
 
 /** A request that may still be waiting. */
 export interface Pending {
@@ -31,7 +32,7 @@ export class CoordinationWorld extends HttpWorld {
     const consensus = withFeatureGate(this.context.consensus, this.context);
     this.rpc = new Server({ ...this.context, consensus, uuid: () => this.#nextId }, serverEndpoints());
     this.send = clientOf(this.rpc);
-    contenderTimeouts(this.context, silentLog).start();
+    for (const routine of [contenderTimeouts, itemDelays]) routine(this.context, silentLog).start();
   }
 
   /** Starts with the sessions `a` to `e`. */

@@ -24,6 +24,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { unlessRefused } from "../refused.ts";
 import { listLocks } from "./lock-list.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
+import { delayProblem, limitReason } from "../../domain/queues.ts";
 
 /** Proposals of one acquisition that race with the release of a plain lock and a change of the sessions. */
 const attemptsMax = 16;
@@ -34,7 +35,7 @@ async function apply(
   caller: Caller,
 ): Promise<CoordinationReply> {
   const { scope } = caller;
-  const problem = requestProblem(request);
+  const problem = requestProblem(request) ?? delayProblem("delay", request.Delay);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
   if (request.Op !== "pause") refuseMirrored(scope, request.Key, request.Op === "claim" ? "tree" : "key");
   server.consensus.admit?.(coordinationFeature);
@@ -55,6 +56,7 @@ async function proposeRequest(
     const logged = {
       ...request,
       Token: "",
+      Reason: request.Reason && limitReason(request.Reason),
       Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
     };
     if (request.Op === "acquire") {

@@ -7,7 +7,6 @@ import { plainHolder } from "../../state/coordination/acquire.ts";
 import {
   activeContenders,
   contenders,
-  escapeKey,
   getContender,
   isWaiting,
   occupiesSlot,
@@ -24,6 +23,7 @@ import { blockingRead, type ReadResult } from "../blocking.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead, sessionRead } from "../../wire/acl/row-checks.ts";
+import { escapeKey } from "../../state/store/escape-key.ts";
 
 /** A page ends with the lock at which it has this many holders and waiters. */
 const partiesMax = 10_000;

@@ -27,6 +27,7 @@ import { nodes } from "../../state/catalog/tables.ts";
 import { contenderTimeouts } from "../coordination/timeouts.ts";
 import { historyShrinking } from "../namespaces/history-shrinking.ts";
 import { mirrorRoutine } from "../mirrors/routine.ts";
+import { itemDelays } from "../queues/delays.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -102,6 +103,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
     new KvExpiry({ clock, expiryClock, store, log, remove: (entry) => removeExpired(context, entry) }),
     tombstoneHints(deps),
     contenderTimeouts(context, log),
+    itemDelays(context, log),
     kvHistoryTrim(context, log),
     historyShrinking(context, log),
     new FloorMonitor(context, log),

@@ -18,6 +18,7 @@ import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/struct
 import { loggedAdditions } from "../stored-additions.ts";
 import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
+import { queueCommand } from "../../fsm/coordination/queue-command.ts";
 
 type Feature = keyof typeof featureLevels;
 
@@ -51,6 +52,13 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   historyAllowance: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "shrink" }))],
   clockSteps: [encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op: "clock-step" }))],
   mirrors: [Uint8Array.of(mirrorCommand.type, emptyMap)],
+  queues: [
+    Uint8Array.of(queueCommand.type, emptyMap),
+    encodeCommand(
+      extendedTxnCommand,
+      TxnRequest.make({ Ops: [TxnOp.make({ KV: TxnKVOp.make({ Verb: "sequence", Delay: 1 }) })] }),
+    ),
+  ],
 };
 
 const cases = Object.entries(commandsOf).flatMap(([feature, commands]) =>

@@ -25,6 +25,7 @@ export const replayLevels = {
   "cross-namespace": featureLevels.crossNamespaceTxns,
   "imported-queue": featureLevels.sequenceOffsets,
   mirror: featureLevels.mirrors,
+  queue: featureLevels.queues,
 } as const;
 export type LoggedFeature = keyof typeof replayLevels;
 const loggedFeatures = Object.keys(replayLevels) as readonly LoggedFeature[];

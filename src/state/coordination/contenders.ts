@@ -15,11 +15,7 @@ import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-
-/** Escapes the separator, which a key may contain. Preserves order and prefixes. */
-export function escapeKey(key: string): string {
-  return key.replaceAll("\u0001", "\u0001\u0002").replaceAll(keySeparator, "\u0001\u0001");
-}
+import { escapeKey } from "../store/escape-key.ts";
 
 export type ContenderId = Pick<Contender, "Key" | "Session">;
 

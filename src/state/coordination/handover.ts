@@ -12,9 +12,9 @@ import {
   isWaiting,
   occupiesSlot,
   type ChangedLock,
-  escapeKey,
 } from "./contenders.ts";
 import { assert } from "../../lib/assert.ts";
+import { escapeKey } from "../store/escape-key.ts";
 
 /**
  * Serves the queues that the current command has changed. It runs last, because a later step of the command could

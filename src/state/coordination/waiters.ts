@@ -9,16 +9,16 @@ import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import {
   contenders,
-  escapeKey,
   getContender,
   isHolding,
   isWaiting,
   removeContender,
   type ContenderId,
 } from "./contenders.ts";
+import { escapeKey } from "../store/escape-key.ts";
 
 export function progress(Status: CoordinationReply["Status"], StatusIndex: number): CoordinationReply {
-  return { Status, StatusIndex, Item: null };
+  return { Status, StatusIndex, Item: null, Limits: null };
 }
 
 /** Depends on one row, so that a handover wakes one waiter. */

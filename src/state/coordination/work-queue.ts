@@ -1,12 +1,12 @@
 /**
  * Work queues. An item is a sequence key, and a claim is a plain lock on it, so the end of the session returns it.
- * Its `LockIndex` counts its deliveries.
+ * Its `LockIndex` counts its attempts. `src/state/queues` has the settings, delays and dead letters.
  */
 import * as codes from "../../domain/errors/codes.ts";
 import type { CoordinationReply, CoordinationRequest } from "../../wire/structs/coordination.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
-import { isSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
+import { isSequenceKey } from "../../domain/sequence-keys.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -14,8 +14,12 @@ import type { Scope } from "../store/scope.ts";
 import { isReserved, type ContenderId } from "./contenders.ts";
 import { progress } from "./waiters.ts";
 import { assert } from "../../lib/assert.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { released } from "../queues/attempts.ts";
+import { queueGroup } from "../queues/item-state.ts";
+import { backoffMsOf, queueSettings, wholeMs } from "../queues/settings.ts";
 
-/** Returns the session's item, or else the oldest free one after `skipped` others. O(claimed items). */
+/** Returns the session's item, or else the oldest ready one after `skipped` others. O(log n + skipped). */
 export function nextItem(
   scope: Scope,
   { Key: prefix, Session }: ContenderId,
@@ -23,13 +27,9 @@ export function nextItem(
 ): DirEntry | undefined {
   const claimed = claimedItem(scope, { Key: prefix, Session });
   if (claimed !== undefined) return claimed;
-  const start = sequencePrefix(prefix);
   let freeCount = 0;
-  for (const [, entry] of kvs.scan(scope, start).withPrefix(start)) {
-    if (entry.Session === "" && isSequenceKey(prefix, entry.Key) && !isReserved(scope, entry)) freeCount += 1;
-    if (freeCount > skipped) return entry;
-  }
-  return undefined;
+  const isNext = (entry: DirEntry): boolean => !isReserved(scope, entry) && (freeCount += 1) > skipped;
+  return kvs.first(scope, ["byQueue", queueGroup("ready", prefix)], isNext);
 }
 
 function claimedItem(scope: Scope, { Key: prefix, Session }: ContenderId): DirEntry | undefined {
@@ -67,19 +67,25 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
     Item === found || kvs.get(scope, Item.Key)?.Session === Session,
     "a delivered item is locked by its consumer",
   );
-  return { ...progress("done", Item.ModifyIndex), Item };
+  const settings = queueSettings.get(scope, id.Key);
+  const Limits = settings && {
+    MaxAttempts: settings.MaxAttempts,
+    Backoff: backoffMsOf(settings, Item.LockIndex) * millisecondNs,
+  };
+  return { ...progress("done", Item.ModifyIndex), Item, Limits: Limits ?? null };
 }
 
 /** Deletes (`ack`) or returns (`release`) an item, if the session still has it. */
 export function finishItem(
   scope: Scope,
   index: number,
-  { Op, Key, Session }: Pick<CoordinationRequest, "Op" | "Key" | "Session">,
+  { Op, Key, Session, Delay, Reason }: CoordinationRequest,
 ): CoordinationReply {
   const item = kvs.get(scope, Key);
   if (item?.Session.toLowerCase() !== Session.toLowerCase()) return progress("failed", index);
+  const failure = { reason: Reason || released.reason, delayMs: Delay === null ? undefined : wholeMs(Delay) };
   if (Op === "ack") kvDelete(scope, index, Key);
-  else kvUnlock(scope, index, item);
+  else kvUnlock(scope, index, item, failure);
   assert(Op !== "ack" || !kvs.has(scope, Key), "an acknowledged item leaves its queue");
   return progress("done", index);
 }

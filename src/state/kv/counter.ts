@@ -3,7 +3,7 @@ import { quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
-import { kvSet } from "./kv.ts";
+import { kvSetCounter } from "./kv.ts";
 import { kvs } from "./tables.ts";
 
 /** Adds the given value to the stored one. Flags and expiry stay unless they are given. */
@@ -14,7 +14,7 @@ export function kvAdd(scope: Scope, index: number, given: DirEntry): DirEntry | 
   const [current, delta] = [parseCounter(stored.Value), parseCounter(given.Value)];
   if (current === undefined) return refuse("its value is not a 64-bit integer");
   if (delta === undefined || !isInt64(current + delta)) return refuse("the sum is not a 64-bit integer");
-  return kvSet(scope, index, {
+  return kvSetCounter(scope, index, {
     ...stored,
     Value: encodeCounter(current + delta),
     Flags: given.Flags === 0n ? stored.Flags : given.Flags,

@@ -3,7 +3,8 @@
  *
  * A write only appends a reference to the entry that it replaces. There is no index by key, whose upkeep would cost as
  * much as the write. The limits are applied by `retained`: on each read, and by a compaction whenever the list has
- * doubled. See docs/internals/key-history.md.
+ * doubled. The changes of queue items and counters are transient: they have a budget of their own, and so displace no
+ * others. See docs/internals/key-history.md.
  */
 import { millisecondNs } from "../../lib/duration.ts";
 import type { KeyChange, KeyHistoryRule } from "../../wire/structs/kv-history.ts";
@@ -14,10 +15,15 @@ import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 /** Memory of a change and its entry, without key and value. */
 const changeOverheadBytes = 320;
 
+/** Budget of the transient changes, as a share of that of the others. */
+export const transientShare = 1 / 4;
+
 /** Counts only the replaced value: the new one is either current, or replaced by a later change. */
 export function changeBytes({ Key, Before }: KeyChange): number {
   return changeOverheadBytes + Key.length + (Before?.Value?.length ?? 0);
 }
+
+const transientBytesOf = (change: KeyChange): number => (change.IsTransient ? changeBytes(change) : 0);
 
 export function isExpired({ Stamp }: KeyChange, { MaxAge }: KeyHistoryRule, nowMs: number): boolean {
   return MaxAge > 0 && Stamp.Time !== 0 && nowMs - Stamp.Time > MaxAge / millisecondNs;
@@ -35,12 +41,15 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   limits = defaultHistoryLimits;
   /** The leader's time in the latest stamp or trim; 0 while no history is recorded. */
   timeMs = 0;
+  /** Not part of `bytes`. */
+  transientBytes = 0;
 
   clone(): KvHistoryLog {
     const copy = new KvHistoryLog();
     this.shareWith(copy);
     copy.limits = this.limits;
     copy.timeMs = this.timeMs;
+    copy.transientBytes = this.transientBytes;
     return copy;
   }
 
@@ -49,7 +58,36 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   }
 
   protected bytesOf(change: KeyChange): number {
-    return changeBytes(change);
+    return change.IsTransient ? 0 : changeBytes(change);
+  }
+
+  override restore(change: KeyChange): void {
+    super.restore(change);
+    this.transientBytes += transientBytesOf(change);
+  }
+
+  override append(change: KeyChange): boolean {
+    const hasCompacted = super.append(change);
+    const isFull = this.transientBytes > this.bytesMax * transientShare;
+    if (isFull) this.compact();
+    return hasCompacted || isFull;
+  }
+
+  override compact(): void {
+    const transientMax = this.bytesMax * transientShare;
+    if (this.transientBytes > transientMax) this.shrinkTransient(transientMax / 2);
+    super.compact();
+  }
+
+  override replace(changes: KeyChange[]): void {
+    super.replace(changes);
+    this.transientBytes = changes.reduce((sum, change) => sum + transientBytesOf(change), 0);
+  }
+
+  /** Drops the oldest transient changes, and with each the earlier changes of its key. */
+  shrinkTransient(bytesMax: number): void {
+    const changes = this.filter(() => true);
+    this.replace(this.newestWithin(changes, Infinity, this.retentionTest(changes[0]?.Index, bytesMax)));
   }
 
   /** Returns the last change's stamp if it is equal, so that a burst of writes retains one object. */
@@ -69,9 +107,11 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   }
 
   /** Returns the test of `retained`. It must get the changes newest first, and none below `firstIndex`. */
-  retentionTest(firstIndex = 0): (change: KeyChange) => boolean {
+  retentionTest(firstIndex = 0, transientBytesMax = Infinity): (change: KeyChange) => boolean {
     const budgets = new Map<string, KeyBudget>();
     const ruleBytes = new Map<KeyHistoryRule, number>();
+    const transientRuleBytes = new Map<KeyHistoryRule, number>();
+    let transientBytes = 0;
     return (change) => {
       let budget = budgets.get(change.Key);
       if (budget === undefined) {
@@ -84,8 +124,13 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
       if (budget.index !== change.Index) budget.left -= 1;
       budget.index = change.Index;
       if (budget.left < 0) return false;
-      if (isExpired(change, rule, this.timeMs) || !charge(ruleBytes, rule, changeBytes(change)))
-        budget.left = -1;
+      transientBytes += transientBytesOf(change);
+      const used = change.IsTransient ? transientRuleBytes : ruleBytes;
+      const isBeyond =
+        isExpired(change, rule, this.timeMs) ||
+        (change.IsTransient && transientBytes > transientBytesMax) ||
+        !charge(used, rule, changeBytes(change));
+      if (isBeyond) budget.left = -1;
       return budget.left >= 0;
     };
   }

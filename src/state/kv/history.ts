@@ -1,5 +1,5 @@
 /** Mutations of the key history. Time, author and limits all come from the log. */
-import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import type { KeyChange } from "../../wire/structs/kv-history.ts";
 import type { ChangeStamp, DirEntry } from "../../wire/structs/kv.ts";
 import type { HistoryLimits } from "./history-limits.ts";
@@ -65,13 +65,15 @@ export function onBehalfOf(scope: Scope, stamp: ChangeStamp, run: () => void): v
   scope.withStamp({ stamp, keysOf: [scope] }, run);
 }
 
-/** Records that a key was created or deleted, or got another value or other flags. */
+/** Records that a key was created or deleted, or got another value or other flags. `entry` is its last state. */
 // oxlint-disable-next-line max-params -- hot path: an options object would be allocated for each write
-export function recordChange(scope: Scope, Index: number, Key: ByteString, Before: DirEntry | null): void {
+export function recordChange(scope: Scope, Index: number, entry: DirEntry, Before: DirEntry | null): void {
   const history = kvHistoryLog.write(scope);
   const Stamp = scope.keyStamp;
-  if (Stamp !== null && history.limits.ruleOf(Key).MaxVersions > 0)
-    history.append({ Key, Index, Stamp, Before });
+  const { Key } = entry;
+  if (Stamp === null || history.limits.ruleOf(Key).MaxVersions === 0) return;
+  const IsTransient = entry.IsCounter === true || parentOfSequenceKey(Key) !== undefined;
+  history.append({ Key, Index, Stamp, Before, IsTransient });
 }
 
 /** Records that only the lock or the TTL of an entry changed. */
@@ -81,7 +83,7 @@ export function recordMetadataChange(scope: Scope, Index: number, Before: DirEnt
   if (Stamp === null || limits.ruleOf(Before.Key).MaxVersions === 0) return;
   const log = kvMetadataLog.write(scope);
   log.capacityBytes = limits.totalBytes * revisionLogShare;
-  log.append({ Key: Before.Key, Index, Stamp, Before });
+  log.append({ Key: Before.Key, Index, Stamp, Before, IsTransient: false });
 }
 
 export function recordDeletion(scope: Scope, Index: number, { Key, CreateIndex }: DirEntry): void {
@@ -121,6 +123,11 @@ export function trimHistory(scope: Scope, index: number, Time: number): void {
 
 export function shrinkKeyHistory(scope: Scope, index: number, bytesMax: number): void {
   kvHistoryLog.write(scope).shrink(bytesMax);
+  markChanged(scope, index);
+}
+
+export function shrinkTransientHistory(scope: Scope, index: number, bytesMax: number): void {
+  kvHistoryLog.write(scope).shrinkTransient(bytesMax);
   markChanged(scope, index);
 }
 

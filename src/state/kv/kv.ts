@@ -8,7 +8,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry, QueueItem } from "../../wire/structs/kv.ts";
 import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
 import { addTombstone, deletionIndex, tombstonesIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
@@ -19,6 +19,8 @@ import { sessions } from "../sessions/table.ts";
 import { holdersOf, isHolding, isReserved, removeContender } from "../coordination/contenders.ts";
 import { markSequence } from "./sequence-marks.ts";
 import { noteKeyChange } from "./mirrors.ts";
+import { recordLogUse } from "../cluster/log-use.ts";
+import { failedItem, pushedItem, released, sessionEnded } from "../queues/attempts.ts";
 
 /** Entries below a prefix. */
 export interface KvListing {
@@ -59,6 +61,19 @@ export function kvSet(scope: Scope, index: number, given: DirEntry): DirEntry {
     session: existing?.Session ?? "",
     lockIndex: given.LockIndex,
   });
+}
+
+/** Like `kvAssign`, and stores the given `Item`. It must not come from a request. */
+export function kvSetItem(scope: Scope, index: number, given: DirEntry): DirEntry {
+  const { Key, Session: session, LockIndex: lockIndex, Item: item } = given;
+  return write(scope, index, { given, existing: kvs.get(scope, Key), session, lockIndex, item });
+}
+
+/** Like `kvSet`, and marks the value as a sum. */
+export function kvSetCounter(scope: Scope, index: number, given: DirEntry): DirEntry {
+  const existing = kvs.get(scope, given.Key);
+  const session = existing?.Session ?? "";
+  return write(scope, index, { given, existing, session, lockIndex: given.LockIndex, isSum: true });
 }
 
 /** Sets an entry if its ModifyIndex is the given one; 0 means that it must not exist. */
@@ -102,7 +117,13 @@ export function kvLock(scope: Scope, index: number, given: DirEntry): DirEntry |
  * Sets an entry and releases its lock if the given session holds it; `undefined` if it does not. A waiter leaves the
  * queue. Of several holders, only the last one sets the entry.
  */
-export function kvUnlock(scope: Scope, index: number, given: DirEntry): DirEntry | Refusal | undefined {
+// oxlint-disable-next-line max-params -- only the release of a queue item has a failure of its own
+export function kvUnlock(
+  scope: Scope,
+  index: number,
+  given: DirEntry,
+  failure = released,
+): DirEntry | Refusal | undefined {
   if (given.Session === "") return new Refusal("missing session");
   const existing = kvs.get(scope, given.Key);
   // Only the leader ends the lock delay of an ended session.
@@ -113,14 +134,17 @@ export function kvUnlock(scope: Scope, index: number, given: DirEntry): DirEntry
   if (existing === undefined || (existing.Session !== given.Session && !isQueuedHolder)) return undefined;
   const other = left?.Mode === "shared" ? holdersOf(scope, given.Key).at(-1) : undefined;
   if (other !== undefined) return kvAssign(scope, index, { ...existing, Session: other.Session });
-  return write(scope, index, { given, existing, session: "", lockIndex: existing.LockIndex });
+  const item = failedItem(scope, existing, failure);
+  return write(scope, index, { given, existing, session: "", lockIndex: existing.LockIndex, item });
 }
 
 /** Releases the lock of an entry whose session was invalidated. A shared lock then names another of its holders. */
 export function kvRelease(scope: Scope, index: number, key: string): void {
   const existing = kvs.get(scope, key);
-  if (existing !== undefined)
-    kvAssign(scope, index, { ...existing, Session: holdersOf(scope, key).at(-1)?.Session ?? "" });
+  if (existing === undefined) return;
+  const session = holdersOf(scope, key).at(-1)?.Session ?? "";
+  const item = session === "" ? failedItem(scope, existing, sessionEnded) : existing.Item;
+  write(scope, index, { given: existing, existing, session, lockIndex: existing.LockIndex, item });
 }
 
 /** Deletes a key; nothing happens if it is missing. */
@@ -157,18 +181,25 @@ interface Write {
   readonly existing: DirEntry | undefined;
   readonly session: string;
   readonly lockIndex: number;
+  /** Replaces the state of a queue item. */
+  readonly item?: QueueItem | undefined;
+  readonly isSum?: true;
 }
 
-function write(scope: Scope, index: number, { given, existing, session, lockIndex }: Write): DirEntry {
+function write(scope: Scope, index: number, change: Write): DirEntry {
+  const { given, existing, session, lockIndex } = change;
+  const item = change.item ?? (existing === undefined ? pushedItem(scope, given.Key) : existing.Item);
   const hasSameContent =
     existing !== undefined && existing.Flags === given.Flags && sameBytes(existing.Value, given.Value);
+  const changesState = (existing?.Item?.State ?? "") !== (item?.State ?? "");
   const unchanged =
     hasSameContent &&
+    !changesState &&
     existing.LockIndex === lockIndex &&
     existing.Session === session &&
     existing.ExpiresAt === given.ExpiresAt;
   if (unchanged) return existing;
-  const entry = scope.own<DirEntry>({
+  let entry = scope.own<DirEntry>({
     LockIndex: lockIndex,
     // The versions of a key share one string.
     Key: existing?.Key ?? given.Key,
@@ -179,19 +210,24 @@ function write(scope: Scope, index: number, { given, existing, session, lockInde
     ModifyIndex: index,
     ExpiresAt: given.ExpiresAt,
   });
+  if (item !== undefined) entry = { ...entry, Item: item };
+  if (change.isSum ?? (hasSameContent && existing.IsCounter)) entry = { ...entry, IsCounter: true };
   kvs.replace(scope, { key: entry.Key, index, before: existing, after: entry });
   noteKeyChange(scope, index, entry.Key);
+  if (changesState) recordLogUse(scope, index, "queue");
   if (existing === undefined) markSequence(scope, index, entry.Key);
   if (hasSameContent) recordMetadataChange(scope, index, existing);
-  else recordChange(scope, index, entry.Key, existing ?? null);
+  else recordChange(scope, index, entry, existing ?? null);
   return entry;
 }
 
 function remove(scope: Scope, index: number, entry: DirEntry): void {
-  recordChange(scope, index, entry.Key, entry);
+  recordChange(scope, index, entry, entry);
   recordDeletion(scope, index, entry);
   kvs.delete(scope, index, entry.Key);
   noteKeyChange(scope, index, entry.Key);
+  // The log may have claims that passed this item. An older server would replay them differently.
+  if (entry.Item !== undefined && entry.Item.State !== "") recordLogUse(scope, index, "queue");
   markSequence(scope, index, entry.Key);
   if (entry.Session !== "")
     for (const holder of holdersOf(scope, entry.Key)) removeContender(scope, index, holder);

@@ -7,7 +7,7 @@ import { quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/structs/kv.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
-import { kvSet } from "./kv.ts";
+import { kvSetItem } from "./kv.ts";
 import { kvs } from "./tables.ts";
 import {
   isSequenceKey,
@@ -16,6 +16,8 @@ import {
   sequencePrefix,
 } from "../../domain/sequence-keys.ts";
 import type { TxnKVOp } from "../../wire/structs/txn.ts";
+import { pushedItem } from "../queues/attempts.ts";
+import { wholeMs } from "../queues/settings.ts";
 
 /** Other keys that the search for the last number passes. */
 const skippedMax = 64;
@@ -24,11 +26,17 @@ const skippedMax = 64;
 export function kvSequence(
   scope: Scope,
   index: number,
-  { DirEnt: given, IndexOffset }: TxnKVOp,
+  { DirEnt: given, IndexOffset, Delay }: TxnKVOp,
 ): DirEntry | Refusal {
   const Key = nextKey(scope, index + IndexOffset, given.Key);
-  if (Key !== undefined && isSequenceKey(given.Key, Key)) return kvSet(scope, index, { ...given, Key });
-  return new Refusal(`failed to extend sequence ${quoteGoBytes(given.Key)}, other keys occupy its numbers`);
+  if (Key === undefined || !isSequenceKey(given.Key, Key))
+    return new Refusal(`failed to extend sequence ${quoteGoBytes(given.Key)}, other keys occupy its numbers`);
+  return kvSetItem(scope, index, {
+    ...given,
+    Key,
+    Session: "",
+    Item: pushedItem(scope, Key, wholeMs(Delay)),
+  });
 }
 
 /** Continues after a higher number, which comes from this transaction or was imported from another cluster. */

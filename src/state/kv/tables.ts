@@ -3,6 +3,8 @@ import { DirEntry } from "../../wire/structs/kv.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
 import { KvHistoryLog } from "./history-log.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { queueGroupOf, withheldGroupOf } from "../queues/item-state.ts";
 
 /** Fits every safe integer, so that string order equals time order. */
 const expiryDigits = 16;
@@ -15,8 +17,11 @@ const valueSlackBytes = 1024;
 export const expiryOf = ({ ExpiresAt }: Pick<DirEntry, "ExpiresAt">): string =>
   String(ExpiresAt).padStart(expiryDigits, "0");
 
-/** Keys are byte strings. `bySession` holds the locked entries, and `byExpiry` those with a TTL. */
-export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({
+/**
+ * Keys are byte strings. `bySession` holds the locked entries, `byExpiry` those with a TTL, `byQueue` the sequence
+ * keys, and `withheld` the delayed items and dead letters among them.
+ */
+export const kvs = new Table<DirEntry, "bySession" | "byExpiry" | "byQueue" | "withheld">({
   name: "kvs",
   level: "scope",
   quota: { Keys: "rows", Bytes: "bytes" },
@@ -24,6 +29,17 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry">({
   groups: {
     bySession: ({ Session }) => (Session === "" ? undefined : Session.toLowerCase()),
     byExpiry: (entry) => (entry.ExpiresAt === 0 ? undefined : expiryOf(entry)),
+    byQueue: queueGroupOf,
+    withheld: withheldGroupOf,
+  },
+  counted: "byQueue",
+  addedGroup: {
+    group: "withheld",
+    level: featureLevels.queues,
+    kind: "delayed items or dead letters",
+    clause: "a queue has delayed items or dead letters",
+    remedy:
+      'Wait for the delays, and retry or delete the dead letters. "proconsul queue status" counts them.',
   },
   isWatchedByPrefix: true,
   bytesOf: ({ Key, Value }) => Key.length + (Value?.length ?? 0),

@@ -122,7 +122,10 @@ function versionsOf(current: DirEntry | null, changes: readonly KeyChange[]): Ke
   return versions;
 }
 
-function versionOf({ Key, Index, Stamp }: Omit<KeyChange, "Before">, entry: DirEntry | null): KeyVersion {
+function versionOf(
+  { Key, Index, Stamp }: Pick<KeyChange, "Key" | "Index" | "Stamp">,
+  entry: DirEntry | null,
+): KeyVersion {
   return {
     Key,
     Version: Index,

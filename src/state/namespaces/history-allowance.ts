@@ -1,11 +1,12 @@
 /** Ties the size of a namespace's histories and receipts to its quota. */
 import { healthHistoryLog, shrinkHealthHistory } from "../catalog/health-history.ts";
-import { shrinkKeyHistory } from "../kv/history.ts";
+import { shrinkKeyHistory, shrinkTransientHistory } from "../kv/history.ts";
 import { kvDeletionLog, kvMetadataLog } from "../kv/revision-logs.ts";
 import { kvHistoryLog } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
 import { receipts, shrinkReceipts } from "../txn/receipts.ts";
 import { namespaces } from "./table.ts";
+import { transientShare } from "../kv/history-log.ts";
 
 /** The FSM applies these, so a change to them needs a new feature level. */
 const allowanceBytesMin = 1024 * 1024;
@@ -19,6 +20,11 @@ interface History {
 
 const histories: readonly History[] = [
   { quota: "Bytes", bytes: (scope) => kvHistoryLog.read(scope).bytes, shrink: shrinkKeyHistory },
+  {
+    quota: "Bytes",
+    bytes: (scope) => kvHistoryLog.read(scope).transientBytes / transientShare,
+    shrink: (scope, index, bytesMax) => shrinkTransientHistory(scope, index, bytesMax * transientShare),
+  },
   { quota: "Bytes", bytes: (scope) => receipts.bytes(scope), shrink: shrinkReceipts },
   {
     quota: "Checks",

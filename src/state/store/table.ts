@@ -44,6 +44,8 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly hasOwners?: true;
   /** Non-unique indexes. A row has any number of values in each, and no value contains a stray NUL. */
   readonly groups?: Readonly<Record<Group, (row: Row) => string | readonly string[] | undefined>>;
+  /** The group whose rows are counted by value, for `count` and `counts`. An amendment must not move a row in it. */
+  readonly counted?: NoInfer<Group>;
   /** Unique indexes. A row that takes a value replaces the row that held it. */
   readonly unique?: Readonly<Record<Unique, (row: Row) => string | undefined>>;
   /** Consul keeps no last index for this table, and snapshots must not have one. */
@@ -68,19 +70,24 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly quota?: Readonly<Partial<Record<QuotaResource, "rows" | "bytes" | NoInfer<Group>>>>;
   /** Marks a table that Consul lacks. */
   readonly added?: TableAddition;
+  /** Marks the rows of a group as such, in a table that Consul has. */
+  readonly addedGroup?: AddedRows & { readonly group: NoInfer<Group> };
 }
 
 /** The amounts that each write is checked against. `countObjects` is too slow for that. */
 export type QuotaResource = Exclude<keyof NamespaceUsage, "Objects">;
 
-/** While the table has rows, servers below the feature level `level` are kept out, with these texts. */
-export interface TableAddition {
+/** Rows that keep out the servers below the feature level `level`, with these texts. */
+export interface AddedRows {
   readonly level: number;
-  /** Name of the record type in `snapshot inspect`. */
-  readonly recordName: string;
   readonly kind: string;
   readonly clause: string;
   readonly remedy: string;
+}
+
+interface TableAddition extends AddedRows {
+  /** Name of the record type in `snapshot inspect`. */
+  readonly recordName: string;
 }
 
 /** A table without its row type, for lists. */
@@ -96,11 +103,14 @@ interface Secondary<Row> {
   readonly position: number;
   readonly topic: WatchTopic;
   readonly isUnique: boolean;
+  readonly isCounted: boolean;
   readonly valuesOf: (row: Row) => string | readonly string[] | undefined;
 }
 
 class TableData<Row> {
   bytes = 0;
+  /** Rows by value of the `counted` group. No count is 0. */
+  counts: OrderedMap<number> | undefined;
   readonly rows: OrderedMap<Row>;
   /** A group maps `VALUE NUL KEY` to the row, and a unique index `VALUE`. */
   readonly secondary: readonly OrderedMap<Row>[];
@@ -116,7 +126,16 @@ class TableData<Row> {
       this.secondary.map((entries) => entries.clone()),
     );
     copy.bytes = this.bytes;
+    copy.counts = this.counts?.clone();
     return copy;
+  }
+
+  addToCount(value: string, delta: number): void {
+    this.counts ??= new OrderedMap<number>();
+    const count = (this.counts.get(value) ?? 0) + delta;
+    assert(count >= 0, "a count covers the rows that leave it");
+    if (count === 0) this.counts.delete(value);
+    else this.counts.set(value, count);
   }
 }
 
@@ -142,6 +161,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
           valuesOf,
           topic: topicAt(spec.level, `${spec.name}.${name}`),
           isUnique: name in (spec.unique ?? {}),
+          isCounted: name === spec.counted,
         },
       ]),
     );
@@ -224,6 +244,25 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#entries(scope, group, value).valuesWithPrefix(value + keySeparator);
   }
 
+  /** Yields the rows of a group whose keys follow `after`. The caller does not write meanwhile. */
+  *listAfter(scope: Scope, [group, value]: readonly [Group, string], after: string): Iterable<Row> {
+    const prefix = value + keySeparator;
+    for (const [key, row] of this.#entries(scope, group, value).entriesFrom(prefix + after)) {
+      if (!key.startsWith(prefix)) return;
+      if (key !== prefix + after) yield row;
+    }
+  }
+
+  /** Returns the number of rows with a value in the `counted` group. O(log n). */
+  count(scope: Scope, value: string): number {
+    return this.#counts(scope, value).get(value) ?? 0;
+  }
+
+  /** Returns the live map of the values in the `counted` group, each with its number of rows. */
+  counts(scope: Scope): ReadonlyOrderedMap<number> {
+    return this.#counts(scope, undefined);
+  }
+
   /** Returns the first row of a group that `matches`, without reading the rest. */
   first(
     scope: Scope,
@@ -283,6 +322,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       for (const value of former) entries.delete(value + suffix);
       for (const value of current) entries.set(value + suffix, after);
       if (isSameValue(former, current)) continue;
+      assert(!index.isCounted, "an amendment changes no count");
       for (const value of [undefined, ...former, ...current]) owner.fire(topic(index.topic, value));
     }
     owner.markAmended(key);
@@ -342,6 +382,12 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#data(scope, topic(index.topic, value)).secondary[index.position] as OrderedMap<Row>;
   }
 
+  #counts(scope: Scope, value: string | undefined): ReadonlyOrderedMap<number> {
+    const { counted } = this.spec;
+    assert(counted !== undefined, "the table counts a group");
+    return this.#data(scope, this.indexTopic(counted, value)).counts ?? new OrderedMap<number>();
+  }
+
   /** Deletes the other rows that hold one of the row's unique values. */
   #displace(scope: Scope, index: number, row: Row): void {
     for (const [name, valueOf] of Object.entries<(row: Row) => string | undefined>(this.spec.unique ?? {})) {
@@ -384,10 +430,12 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
         if (retained?.has(value) ?? value === current[0]) continue;
         // Fails if a stored row was modified, or if a value depends on more than the row.
         assert(entries.delete(value + suffix), "a stored row has its index entries");
+        if (index.isCounted) data.addToCount(value, -1);
         scope.fire(topic(index.topic, value));
       }
       for (const value of current) {
         entries.set(value + suffix, after as Row);
+        if (index.isCounted && !former.includes(value)) data.addToCount(value, 1);
         scope.fire(topic(index.topic, value));
       }
       scope.fire(index.topic);

@@ -1,4 +1,4 @@
-/** Lock listings, work queues and barriers. */
+/** Lock listings and barriers. */
 import {
   coordinationRefusals,
   coordinationStatus,
@@ -8,7 +8,6 @@ import {
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { LockState } from "../structs/coordination.ts";
-import { DirEntry } from "../structs/kv.ts";
 import { area, duration, flag, integerParameter, text } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
 import { rpc, servedBy } from "./rpc-operation.ts";
@@ -31,37 +30,6 @@ export const coordinationApi = area(
           ...pages,
         },
         response: list(LockState),
-      },
-    },
-    "/v1/queue/claim/{key}": {
-      PUT: {
-        ...servedBy(coordinationApply),
-        summary:
-          "Claims the oldest free sequence key with this prefix. Returns a list of that entry, or an empty one.",
-        details:
-          "A session that already has an item of the queue gets it again. The token must be able to write the whole prefix.",
-        query: {
-          ...session,
-          wait: duration("Waits this long for an item, at most `10m`. The default is not to wait."),
-        },
-        response: list(DirEntry),
-      },
-    },
-    "/v1/queue/ack/{key}": {
-      PUT: {
-        ...servedBy(coordinationApply),
-        summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
-        query: { ...session, "idempotency-key": text("A repetition with this key returns `true` again.") },
-        response: bool,
-      },
-    },
-    "/v1/queue/release/{key}": {
-      PUT: {
-        ...servedBy(coordinationApply),
-        summary:
-          "Returns a claimed item to its place in the queue. Returns `false` if the session does not have it.",
-        query: session,
-        response: bool,
       },
     },
     "/v1/barrier/{key}": {

@@ -108,6 +108,7 @@ export const kvApi = area(
           "idempotency-key": text(
             `With \`add\`, \`sequence\` or \`cas\`: applies a repeated request once. ${idempotencyRules}`,
           ),
+          delay: duration("With `sequence`: no worker gets the item for this long, at most `8760h`."),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
             str,

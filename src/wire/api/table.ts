@@ -32,6 +32,7 @@ import { quorumApi } from "./quorum.ts";
 import { virtualIpApi } from "./virtual-ips.ts";
 import { coordinationApi } from "./coordination.ts";
 import { mirrorApi } from "./mirrors.ts";
+import { queueApi } from "./queues.ts";
 
 export const openApiArea = area(
   "OpenAPI",
@@ -56,6 +57,7 @@ const table = [
   kvBatchApi,
   sessionApi,
   coordinationApi,
+  queueApi,
   agentServiceApi,
   agentCheckApi,
   leaseApi,

@@ -26,6 +26,7 @@ export const featureLevels = {
   logCompaction: 8,
   clockSteps: 8,
   mirrors: 9,
+  queues: 10,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

@@ -79,6 +79,7 @@ export const coordinationRefusals = {
     codes.usedKey,
     codes.queueFull,
     codes.coordinationUnsupported,
+    codes.delayUnsupported,
   ],
   unsupported: `${codes.coordinationUnsupported.text} ${codes.olderServer.text}: one does not`,
 } as const;

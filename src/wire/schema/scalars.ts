@@ -255,3 +255,6 @@ export const bytes: Codec<Uint8Array | null> = {
     return fromBase64(value);
   },
 };
+
+/** Decodes any text, so that an unknown value is refused by the endpoint and never fails a log or a snapshot. */
+export const oneOf = <Value extends string>(): Codec<Value> => str as unknown as Codec<Value>;

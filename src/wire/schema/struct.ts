@@ -11,7 +11,7 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { once } from "../../lib/once.ts";
 import { snakeCase } from "../../lib/text/snake-case.ts";
-import type { Origin } from "../msgpack/reader.ts";
+import type { MsgpackReader, Origin } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import { asObject } from "./collections.ts";
 import type { Codec, Form, JsonObject, JsonValue } from "./codec.ts";
@@ -79,6 +79,18 @@ export interface Field<T> extends FieldOptions {
 
 export function field<T>(codec: Codec<T>, options: FieldOptions): Field<T> {
   return { codec, ...options };
+}
+
+/** Declares a field outside JSON that is absent until it is set, and so costs other rows neither bytes nor memory. */
+export function rare<T>(codec: Codec<T>): Field<T | undefined> {
+  const optional = {
+    ...codec,
+    zero: undefined,
+    isEmpty: (value: T | undefined) => value === undefined,
+    encode: (writer: MsgpackWriter, value: T) => codec.encode(writer, value),
+    decode: (reader: MsgpackReader) => codec.decode(reader),
+  };
+  return field(optional as Codec<T | undefined>, { json: null, omitEmptyWire: true });
 }
 
 export type Declared = Readonly<Record<string, Codec<unknown> | Field<unknown>>>;

@@ -1,16 +1,14 @@
 /** Structs of lock queues, barriers and work queues, which are Proconsul extensions. */
-import type { Infer, Codec } from "../schema/codec.ts";
+import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { bool, bytes, byteStr, durationText, str, u64, uint } from "../schema/scalars.ts";
-import { field, struct } from "../schema/struct.ts";
+import { bool, bytes, byteStr, durationNs, durationText, oneOf, str, u64, uint } from "../schema/scalars.ts";
+import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "./common.ts";
 import { DirEntry, stamped } from "./kv.ts";
+import { featureLevels } from "../gossip/agent-tags.ts";
 
 const optional = { omitEmptyJson: true } as const;
-
-/** Decodes any text, so that an unknown value is refused by the endpoint and never fails a log or a snapshot. */
-const oneOf = <Value extends string>(): Codec<Value> => str as unknown as Codec<Value>;
 
 /** "" in an operation that needs none. */
 const mode = oneOf<"exclusive" | "shared" | "barrier" | "">();
@@ -56,6 +54,10 @@ export const CoordinationRequest = struct("CoordinationRequest", {
   Index: uint,
   /** Remaining lock delay of the key, which only the leader knows. */
   DelayMs: uint,
+  /** For `release`: replaces the queue's backoff. */
+  Delay: field(ptr(durationNs), added("proconsul", featureLevels.queues)),
+  /** For `release`. Older servers ignore it. */
+  Reason: field(str, { omitEmptyWire: true }),
   Token: str,
   ...stamped,
 });
@@ -68,7 +70,14 @@ const progress = {
   StatusIndex: uint,
 } as const;
 
-export const CoordinationReply = struct("CoordinationReply", { ...progress, Item: ptr(DirEntry) });
+/** The queue's settings as they apply to a claimed item: `Backoff` follows if this attempt fails. */
+const AttemptLimits = struct("AttemptLimits", { MaxAttempts: uint, Backoff: durationNs });
+
+export const CoordinationReply = struct("CoordinationReply", {
+  ...progress,
+  Item: ptr(DirEntry),
+  Limits: field(ptr(AttemptLimits), { omitEmptyWire: true }),
+});
 export type CoordinationReply = Infer<typeof CoordinationReply>;
 
 /** Argument of Coordination.Progress. `Op` is `acquire`, `arrive` or `claim`. */

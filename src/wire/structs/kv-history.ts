@@ -156,6 +156,8 @@ export const KeyChange = struct("KeyChange", {
   Index: uint,
   Stamp: ChangeStamp,
   Before: ptr(DirEntry),
+  /** A change of a queue item or a counter. */
+  IsTransient: field(bool, { omitEmptyWire: true, omitEmptyJson: true }),
 });
 export type KeyChange = Infer<typeof KeyChange>;
 

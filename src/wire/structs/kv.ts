@@ -2,16 +2,26 @@
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, bytes, byteStr, durationNs, str, u64, uint } from "../schema/scalars.ts";
-import { field, struct } from "../schema/struct.ts";
+import { bool, bytes, byteStr, durationNs, oneOf, str, u64, uint } from "../schema/scalars.ts";
+import { field, rare, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "./common.ts";
 
-/**
- * A KV entry. `ExpiresAt` is a Proconsul extension that Consul ignores: the expiry time in Unix milliseconds, or 0
- * (omitted) for never.
- */
-export const DirEntry = namespacedStruct("DirEntry", {
+/** State of a sequence key as an item of a work queue; see `src/state/queues/item-state.ts`. */
+export const QueueItem = struct("QueueItem", {
+  /** "" for a ready or claimed item. */
+  State: field(oneOf<"" | "delayed" | "dead">(), { omitEmptyWire: true }),
+  /** Time since which it waits for a worker, or is a dead letter; 0 if unknown. */
+  Since: field(instantMs, { omitEmptyWire: true }),
+  /** End of its delay. */
+  DueAt: field(instantMs, { omitEmptyWire: true }),
+  /** Cause of its last failed attempt. */
+  Reason: field(str, { omitEmptyWire: true }),
+});
+export type QueueItem = Infer<typeof QueueItem>;
+
+/** `ExpiresAt` is a Proconsul extension that Consul ignores: the expiry time, or 0 (omitted) for never. */
+export const entryFields = {
   LockIndex: uint,
   Key: byteStr,
   Flags: u64,
@@ -19,7 +29,21 @@ export const DirEntry = namespacedStruct("DirEntry", {
   Session: field(str, { omitEmptyJson: true }),
   ...raftIndex,
   ExpiresAt: field(instantMs, { omitEmptyJson: true, omitEmptyWire: true, selectable: false }),
-});
+} as const;
+
+/** Fields that only the FSM sets. It ignores them in a request, as Consul and older servers do everywhere. */
+interface EntryUse {
+  readonly Item?: QueueItem | undefined;
+  /** The value comes from `add`. */
+  readonly IsCounter?: boolean | undefined;
+}
+
+/** A KV entry. */
+export const DirEntry = namespacedStruct("DirEntry", {
+  ...entryFields,
+  Item: rare(QueueItem),
+  IsCounter: rare(bool),
+}) as StructCodec<StructValue<typeof entryFields> & EntryUse & { readonly Namespace?: string }>;
 export type DirEntry = Infer<typeof DirEntry>;
 
 /** Time and author of a change, for the key history. `Cause` is "", `revert`, `expire` or `session`. */

@@ -2,13 +2,14 @@
 import type { Infer } from "../schema/codec.ts";
 import { any, list, ptr } from "../schema/collections.ts";
 import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } from "../schema/scalars.ts";
-import { field, struct } from "../schema/struct.ts";
+import { added, field, struct } from "../schema/struct.ts";
 import { HealthCheck, Node } from "./catalog.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 import { DirEntry, stamped, idempotent, receiptHead } from "./kv.ts";
 import { NodeService } from "../definitions/service.ts";
 import { Session } from "./session.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
+import { featureLevels } from "../gossip/agent-tags.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 const extension = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -21,6 +22,8 @@ export const TxnKVOp = struct("TxnKVOp", {
   Compare: field(str, extension),
   /** Set by the leader: `sequence` adds it to the log index. */
   IndexOffset: field(uint, extension),
+  /** For `sequence`: time for which no worker gets the item. */
+  Delay: field(durationNs, added("proconsul", featureLevels.queues)),
 });
 export type TxnKVOp = Infer<typeof TxnKVOp>;
 export const TxnNodeOp = struct("TxnNodeOp", { Verb: str, Node });
@@ -52,6 +55,7 @@ export const KVTxnOp = struct("api.KVTxnOp", {
   Index: uint,
   Session: str,
   TTL: field(durationText, emptyJson),
+  Delay: field(durationText, emptyJson),
   Delta: field(ptr(int), emptyJson),
   Compare: field(str, emptyJson),
 });

@@ -113,7 +113,7 @@ function toTxnOp({ Verb, Key, Value, Flags, Index }: KVBatchOp): TxnOp {
     ModifyIndex: Index,
     ExpiresAt: 0,
   };
-  const KV = { Verb, DirEnt, TTL: 0, Compare: "", IndexOffset: 0 };
+  const KV = { Verb, DirEnt, TTL: 0, Compare: "", IndexOffset: 0, Delay: 0 };
   return { Intention: null, KV, Node: null, Service: null, Check: null, Session: null };
 }
 

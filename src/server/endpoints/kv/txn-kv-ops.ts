@@ -9,10 +9,11 @@ import type { TxnBranches, TxnError, TxnKVOp, TxnOp } from "../../../wire/struct
 import type { Tenant } from "../../context.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
 import { sequenceOffset } from "../../coordination/sequence-offset.ts";
+import { delayProblem } from "../../../domain/queues.ts";
 
 /** Converts the TTL to an expiry, and replaces the caller's own expiry and offset. Throws `RpcError`. */
 export function normalizeKvOp(tenant: Tenant, op: TxnKVOp): TxnKVOp {
-  const problem = kvOpProblem(op);
+  const problem = kvOpProblem(op) ?? delayProblem("delay", op.Delay);
   if (problem !== undefined) throw new RpcError(problem);
   const IndexOffset = op.Verb === "sequence" ? sequenceOffset(tenant, op.DirEnt.Key) : 0;
   if (op.TTL === 0 && op.DirEnt.ExpiresAt === 0 && op.IndexOffset === IndexOffset) return op;
@@ -22,7 +23,8 @@ export function normalizeKvOp(tenant: Tenant, op: TxnKVOp): TxnKVOp {
 }
 
 function kvOpProblem(op: TxnKVOp): string | undefined {
-  const { Verb, TTL, Compare } = op;
+  const { Verb, TTL, Compare, Delay } = op;
+  if (Delay !== 0 && Verb !== "sequence") return `the verb ${quoteGo(Verb)} takes no Delay`;
   if ((TTL !== 0 || Verb === "renew") && TTL < millisecondNs) return "the TTL must be at least 1ms";
   if (TTL !== 0 && !kvStoringVerbs.has(Verb) && Verb !== "renew" && Verb !== "unlock")
     return `the verb ${quoteGo(Verb)} takes no TTL`;

@@ -1,0 +1,41 @@
+/** Limits and the backoff of work queues. The FSM depends on them: changing one changes the data format. */
+import { millisecondNs } from "../lib/duration.ts";
+
+const hourMs = 3_600_000;
+
+/** Longest delay of an item, and longest backoff. */
+const itemDelayHoursMax = 365 * 24;
+export const attemptsCeiling = 1_000_000;
+/** A longer reason is cut. */
+const reasonBytesMax = 512;
+/** Items that one command wakes, retries or deletes. A command is applied without a break. */
+export const itemsPerCommandMax = 1024;
+/** Queues or dead letters in one page of a listing. */
+export const queueRowsMax = 1000;
+
+export const defaultBackoffMs = 1000;
+export const defaultMaxBackoffMs = 300_000;
+
+export interface Backoff {
+  readonly firstMs: number;
+  /** Has no effect below `firstMs`. */
+  readonly maxMs: number;
+}
+
+/** Returns the delay after a failed attempt, which doubles from the second one on. */
+export function backoffMs({ firstMs, maxMs }: Backoff, attempts: number): number {
+  const doublings = Math.min(Math.max(attempts - 1, 0), 40);
+  return Math.min(firstMs * 2 ** doublings, Math.max(firstMs, maxMs));
+}
+
+/** Cuts a reason to its limit, between two characters. */
+export function limitReason(reason: string): string {
+  const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(reasonBytesMax));
+  return reason.slice(0, read);
+}
+
+export function delayProblem(name: string, delayNs: number | null): string | undefined {
+  if (delayNs === null || (delayNs >= 0 && delayNs <= itemDelayHoursMax * hourMs * millisecondNs))
+    return undefined;
+  return `the ${name} must be between 0s and ${itemDelayHoursMax}h`;
+}

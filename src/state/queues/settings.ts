@@ -1,0 +1,47 @@
+/** The table of the queues that limit attempts or have a backoff. */
+import { backoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { QueueSettings, type QueueRequest } from "../../wire/queues/structs.ts";
+import type { Scope } from "../store/scope.ts";
+import { Table } from "../store/table.ts";
+
+export const queueSettings = new Table<QueueSettings>({
+  name: "queue-settings",
+  level: "scope",
+  key: ({ Prefix }) => Prefix,
+  bytesOf: ({ Prefix }) => Prefix.length,
+  quota: { Keys: "rows", Bytes: "bytes" },
+  added: {
+    level: featureLevels.queues,
+    recordName: "QueueSettings",
+    kind: "queue settings",
+    clause: "a queue has settings",
+    remedy: 'Delete them with "proconsul queue configure -reset". "proconsul queue status" lists them.',
+  },
+  record: { type: 55, codec: QueueSettings, indexOf: ({ ModifyIndex }) => ModifyIndex },
+});
+
+/** Returns the stored settings. A request that changes none raises no index. */
+export function configureQueue(scope: Scope, index: number, request: QueueRequest): QueueSettings {
+  const existing = queueSettings.get(scope, request.Key);
+  const settings: QueueSettings = {
+    Prefix: request.Key,
+    MaxAttempts: request.MaxAttempts ?? existing?.MaxAttempts ?? 0,
+    Backoff: request.Backoff ?? existing?.Backoff ?? defaultBackoffMs * millisecondNs,
+    MaxBackoff: request.MaxBackoff ?? existing?.MaxBackoff ?? defaultMaxBackoffMs * millisecondNs,
+    CreateIndex: existing?.CreateIndex ?? index,
+    ModifyIndex: index,
+  };
+  if (existing !== undefined && isSameValue({ ...existing, ModifyIndex: index }, settings)) return existing;
+  queueSettings.put(scope, index, settings);
+  return settings;
+}
+
+/** Returns the delay after an item's failed attempt. */
+export function backoffMsOf({ Backoff, MaxBackoff }: QueueSettings, attempts: number): number {
+  return backoffMs({ firstMs: wholeMs(Backoff), maxMs: wholeMs(MaxBackoff) }, attempts);
+}
+
+export const wholeMs = (durationNs: number): number => Math.ceil(durationNs / millisecondNs);

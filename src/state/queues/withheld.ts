@@ -1,0 +1,56 @@
+/** Ends the delays of items, and retries and deletes dead letters. */
+import { itemsPerCommandMax } from "../../domain/queues.ts";
+import { assert } from "../../lib/assert.ts";
+import { QueueReply, type QueueRequest } from "../../wire/queues/structs.ts";
+import { QueueItem, type DirEntry } from "../../wire/structs/kv.ts";
+import { kvDelete, kvSetItem } from "../kv/kv.ts";
+import { kvs } from "../kv/tables.ts";
+import type { Scope } from "../store/scope.ts";
+import { commandTimeMs } from "./attempts.ts";
+import { queueGroup } from "./item-state.ts";
+
+/** Returns the time at which the first delay ends; `undefined` if no item is delayed. */
+export function nextDueMs(scope: Scope): number | undefined {
+  const item = kvs.scanIndex(scope, "withheld").firstFrom("")?.Item;
+  return item?.State === "delayed" ? item.DueAt : undefined;
+}
+
+/** Makes a batch of the items ready whose delay has ended at `timeMs`. Returns their number. */
+export function wakeItems(scope: Scope, index: number, timeMs: number): number {
+  const due: DirEntry[] = [];
+  for (const entry of kvs.scanIndex(scope, "withheld").values()) {
+    if (entry.Item?.State !== "delayed" || entry.Item.DueAt > timeMs) break;
+    if (due.push(entry) >= itemsPerCommandMax) break;
+  }
+  for (const entry of due)
+    kvSetItem(scope, index, { ...entry, Item: { ...(entry.Item ?? QueueItem.zero), State: "", DueAt: 0 } });
+  return due.length;
+}
+
+/** Yields the dead letters of a queue whose keys follow `after`. The caller does not write meanwhile. */
+export function deadLetters(scope: Scope, prefix: string, after: string): Iterable<DirEntry> {
+  return kvs.listAfter(scope, ["byQueue", queueGroup("dead", prefix)], after);
+}
+
+/** Retries or deletes one dead letter, or a batch of those of a queue. */
+export function resolveDeadLetters(scope: Scope, index: number, request: QueueRequest): QueueReply {
+  const letters = selectDeadLetters(scope, request);
+  for (const letter of letters) {
+    assert(letter.Item?.State === "dead", "only a dead letter is retried or discarded");
+    const Item = { ...letter.Item, State: "", Since: commandTimeMs(scope) } as const;
+    if (request.Op === "retry") kvSetItem(scope, index, { ...letter, LockIndex: 0, Item });
+    else kvDelete(scope, index, letter.Key);
+  }
+  const last = letters[itemsPerCommandMax - 1];
+  return QueueReply.make({ Count: letters.length, ...(last && { Next: last.Key }) });
+}
+
+function selectDeadLetters(scope: Scope, { Key, IsPrefix, After }: QueueRequest): readonly DirEntry[] {
+  if (!IsPrefix) {
+    const entry = kvs.get(scope, Key);
+    return entry?.Item?.State === "dead" ? [entry] : [];
+  }
+  const letters: DirEntry[] = [];
+  for (const letter of deadLetters(scope, Key, After)) if (letters.push(letter) >= itemsPerCommandMax) break;
+  return letters;
+}

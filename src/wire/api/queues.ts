@@ -1,0 +1,126 @@
+/** Work queues. */
+import * as methods from "../queues/methods.ts";
+import { ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from "../queues/structs.ts";
+import { coordinationApply } from "../rpc/coordination-methods.ts";
+import { list } from "../schema/collections.ts";
+import { bool, uint } from "../schema/scalars.ts";
+import { area, duration, flag, integerParameter, text } from "./operation.ts";
+import { datacenter, pages, reads } from "./parameters.ts";
+import { parsedRpc, servedBy } from "./rpc-operation.ts";
+
+const { queueApply, queueDeadLetters, queueRefusals, queueStatus } = methods;
+const session = { ...datacenter, session: text("The caller's session.") } as const;
+const deadLetters = {
+  ...queueRefusals,
+  query: {
+    ...datacenter,
+    recurse: flag("Takes the key as a queue's prefix, and handles all its dead letters."),
+  },
+  response: uint,
+  reply: "Count",
+} as const;
+
+export const queueApi = area(
+  "Work queues",
+  "Proconsul extensions; see [Work queues](../build/locks.md#work-queues). `PUT /v1/kv/PREFIX?sequence` pushes an item. Claims and settings need `key:write` on the whole prefix.",
+  {
+    "/v1/queue/claim/{key}": {
+      PUT: {
+        ...servedBy(coordinationApply),
+        summary:
+          "Claims the oldest ready item with this prefix. Returns a list of that item, or an empty one.",
+        details:
+          "A claim counts as an attempt. A session that already has an item of the queue gets it again, without another attempt.",
+        query: {
+          ...session,
+          wait: duration("Waits this long for an item, at most `10m`. The default is not to wait."),
+        },
+        response: list(ClaimedItem),
+      },
+    },
+    "/v1/queue/ack/{key}": {
+      PUT: {
+        ...servedBy(coordinationApply),
+        summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
+        query: { ...session, "idempotency-key": text("A repetition with this key returns `true` again.") },
+        response: bool,
+      },
+    },
+    "/v1/queue/release/{key}": {
+      PUT: {
+        ...servedBy(coordinationApply),
+        summary:
+          "Returns a claimed item to its place in the queue. Returns `false` if the session does not have it.",
+        details: "After the queue's last attempt, the item becomes a dead letter instead.",
+        query: {
+          ...session,
+          delay: duration(
+            "Lets later items pass for this long, at most `8760h`. Replaces the queue's backoff.",
+          ),
+          reason: text("Cause of the failure. The first 512 bytes are stored with the item."),
+        },
+        response: bool,
+      },
+    },
+    "/v1/queue/status/{key}": {
+      GET: {
+        ...servedBy(queueStatus),
+        summary: "Counts the items of a queue by state, and returns its settings.",
+        query: {
+          ...reads,
+          recurse: flag("Lists all queues with this prefix that have items or settings."),
+          ...pages,
+        },
+        response: list(QueueStatus),
+      },
+    },
+    "/v1/queue/settings/{key}": {
+      PUT: parsedRpc(queueApply, {
+        ...queueRefusals,
+        summary: "Sets the attempts and the backoff of the queue with this prefix.",
+        details: "An omitted setting keeps its value. A change applies when an attempt next fails.",
+        query: {
+          ...datacenter,
+          "max-attempts": integerParameter(
+            "Failed attempts that make an item a dead letter. The default, `0`, is no limit.",
+          ),
+          backoff: duration(
+            "Delay after the first failed attempt. It doubles with each further one. Default: `1s`.",
+          ),
+          "max-backoff": duration("Limit of the doubling. Default: `5m`."),
+        },
+        response: QueueSettings,
+        reply: "Settings",
+        example: "curl -X PUT 'http://127.0.0.1:8500/v1/queue/settings/images/?max-attempts=5'",
+      }),
+      DELETE: parsedRpc(queueApply, {
+        ...queueRefusals,
+        summary: "Deletes the settings of a queue. Returns `false` if it had none.",
+        details: "Its items, delays and dead letters stay.",
+        query: datacenter,
+        response: bool,
+        reply: ({ Count }) => Count > 0,
+      }),
+    },
+    "/v1/queue/dead/{key}": {
+      GET: {
+        ...servedBy(queueDeadLetters),
+        summary: "Lists the dead letters of the queue with this prefix, in the order of their keys.",
+        details: "A page ends after 1,000 dead letters or 4 MiB.",
+        query: { ...reads, ...pages },
+        response: list(DeadLetter),
+      },
+      DELETE: parsedRpc(queueApply, {
+        ...deadLetters,
+        summary: "Deletes a dead letter, and no other key. Returns the number of deleted ones.",
+      }),
+    },
+    "/v1/queue/retry/{key}": {
+      PUT: parsedRpc(queueApply, {
+        ...deadLetters,
+        summary:
+          "Returns a dead letter to its place in the queue, with no attempts. Returns the number of retried ones.",
+      }),
+    },
+  },
+);

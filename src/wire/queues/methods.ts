@@ -1,0 +1,52 @@
+/** RPCs for the settings, status and dead letters of work queues. Claims use `Coordination.Apply`. */
+import * as codes from "../../domain/errors/codes.ts";
+import { sequencePrefix } from "../../domain/sequence-keys.ts";
+import type { Checks } from "../acl/access.ts";
+import { keyRead } from "../acl/row-checks.ts";
+import { featureLevels, type Feature } from "../gossip/agent-tags.ts";
+import { read, write } from "../rpc/method.ts";
+import { DeadLetterList, QueueList, QueueListRequest, QueueReply, QueueRequest } from "./structs.ts";
+
+export const queuesFeature: Feature = { subject: codes.queuesUnsupported.text, level: featureLevels.queues };
+
+/** The status counts the items, so a rule for the prefix's own name is not enough. */
+export const queueRead: Checks<string> = [{ permission: "key:read", on: sequencePrefix }];
+
+const isOneItem = ({ Op, IsPrefix }: QueueRequest): boolean =>
+  (Op === "retry" || Op === "discard") && !IsPrefix;
+
+export const queueApply = write("Queue.Apply", {
+  request: QueueRequest,
+  reply: QueueReply,
+  access: {
+    requires: [
+      { permission: "key:write", on: ({ Key }) => Key, when: isOneItem },
+      { permission: "key:write", on: ({ Key }) => Key, when: (one) => !isOneItem(one), extent: "prefix" },
+    ],
+  },
+  tenancy: "namespace",
+  feature: queuesFeature,
+});
+export const queueStatus = read("Queue.Status", {
+  request: QueueListRequest,
+  reply: QueueList,
+  access: {
+    requires: [
+      { permission: "key:read", on: ({ Key }) => Key, when: ({ IsPrefix }) => !IsPrefix },
+      { permission: "key:list", on: ({ Key }) => Key, when: ({ IsPrefix }) => IsPrefix },
+    ],
+    checks: queueRead,
+  },
+  tenancy: "namespace",
+});
+export const queueDeadLetters = read("Queue.DeadLetters", {
+  request: QueueListRequest,
+  reply: DeadLetterList,
+  access: { requires: [{ permission: "key:list", on: ({ Key }) => Key }], checks: keyRead },
+  tenancy: "namespace",
+});
+
+export const queueRefusals = {
+  errors: [codes.invalidRequest, codes.queuesUnsupported],
+  unsupported: `${queuesFeature.subject} ${codes.olderServer.text}: one does not`,
+} as const;

@@ -1,0 +1,31 @@
+/** Work queues. */
+export const queues = `
+[QueueSettings QueueStatus ClaimedItem]
+Prefix: Prefix of the queue's items.
+MaxAttempts: Failed attempts that make an item a dead letter; 0 or absent for no limit.
+
+[QueueSettings]
+Backoff: Delay after an item's first failed attempt. It doubles with each further one.
+MaxBackoff: Limit of the doubling.
+
+[QueueStatus]
+Ready: Number of items that wait for a worker.
+Claimed: Number of items that workers have.
+Delayed: Number of items that wait for the end of a delay or a backoff.
+Dead: Number of dead letters.
+OldestAt: Time at which the first ready or claimed item was pushed or retried, or the delay of its push ended.
+Settings: The queue's settings; absent if it has none.
+
+[ClaimedItem]
+Attempts: Number of claims, including this one.
+Backoff: Delay that follows if this attempt fails; absent if the queue has no settings.
+Reason: Cause of the last failed attempt; absent if none has failed.
+
+[DeadLetter]
+Attempts: Number of failed attempts.
+Reason: Cause of the last failed attempt.
+Time: Time of the last failure.
+
+[KVTxnOp]
+Delay: For 'sequence': time for which no worker gets the item.
+`;
