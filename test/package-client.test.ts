@@ -102,7 +102,7 @@ test(
       "",
     ];
     run(project, join(root, "node_modules/.bin/tsc"), "--noEmit", ...settings, "readme.mts", "required.cts");
-    const readme = start(new Bun.Transpiler({ loader: "ts" }).transformSync(example));
+    const readme = start(example);
     expect([await readme.line(), await readme.ended]).toEqual(["1 http://127.0.0.1:8080", 0]);
   },
   slowMs,
@@ -173,6 +173,17 @@ describe("the recipes of docs/build/client.md", () => {
   const page = readFileSync(join(root, "docs/build/client.md"), "utf8");
   const recipe = (title: string): string =>
     new RegExp(`### ${title}\n[^]*?\`\`\`js\n([^]*?)\`\`\``, "u").exec(page)?.[1] ?? "";
+
+  test(
+    "the other examples run in Node as they are printed",
+    async () => {
+      const examples = [...page.matchAll(/```ts\n([^]*?)```/gu)].map(([, code = ""]) => code);
+      const ofClient = examples.filter((code) => code.includes('"proconsul-client"'));
+      expect(ofClient.length).toBeGreaterThan(4);
+      for (const code of ofClient) expect(await start(code).ended, code).toBe(0);
+    },
+    slowMs,
+  );
 
   test(
     "service with a TTL check",

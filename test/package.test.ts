@@ -239,11 +239,7 @@ describe("the examples of docs/build/client.md", () => {
     "run in Node, where `require` loads the package too",
     () => {
       const files = examples.map((code, index) => {
-        // Node 20 lacks types and `using`.
-        const script = new Bun.Transpiler({ loader: "ts" }).transformSync(
-          code.replaceAll("await using", "const"),
-        );
-        writeFileSync(join(project, `example-${index}.mjs`), script);
+        writeFileSync(join(project, `example-${index}.mjs`), code);
         return `example-${index}.mjs`;
       });
       writeFileSync(join(project, "all.mjs"), files.map((name) => `await import("./${name}");`).join("\n"));
