@@ -93,11 +93,13 @@ export async function buildExecutable(options: BuildOptions, platform?: Platform
 /** The last commit of `root` and its date; empty without git or outside a repository. */
 export function commitOf(root: string): Pick<BuildOptions, "revision" | "buildDate"> {
   try {
-    const git = ["-C", root, "log", "-1", "--format=%h %cI"];
-    const [revision = "", buildDate = ""] = execFileSync("git", git, { encoding: "utf8", stdio: "pipe" })
+    const git = ["-C", root, "log", "-1", "--no-show-signature", "--format=%H %ct"];
+    const [hash = "", timeS = ""] = execFileSync("git", git, { encoding: "utf8", stdio: "pipe" })
       .trim()
       .split(" ");
-    return { revision, buildDate };
+    // git's own short forms depend on its version and on the size of the clone.
+    const buildDate = new Date(Number(timeS) * 1000).toISOString().replace(".000", "");
+    return { revision: hash.slice(0, 8), buildDate };
   } catch (error) {
     // A source archive has no git history and must still build.
     if (error instanceof Error) return { revision: "", buildDate: "" };

@@ -1,6 +1,6 @@
 /**
  * Lifecycle of the .deb and .rpm packages: install, start, upgrade with data, remove and purge. Run with `npm run
- * test:packages`; needs root on Linux, dpkg, rpm, python3, iproute2, dig, Chromium, and nfpm or Go.
+ * test:packages`; needs root on Linux, dpkg, rpm, python3, iproute2, dig and Chromium.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { execFileSync, spawnSync } from "node:child_process";
@@ -22,9 +22,8 @@ import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/free-ports.ts";
 import { commitTimeS } from "../../tools/packages/content.ts";
-import { findNfpm, makePackage, type Packager } from "../../tools/packages/nfpm.ts";
+import { makePackage, type Packager } from "../../tools/packages/linux-packages.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
-import { toolCache } from "../support/tool-cache.ts";
 import { releaseContent } from "./built-content.ts";
 import { followProductionCluster } from "./production-cluster.ts";
 import { Service } from "./service.ts";
@@ -32,7 +31,7 @@ import { SystemRoot } from "./system-root.ts";
 
 const root = join(import.meta.dirname, "../..");
 const slowMs = 900_000;
-const arch = process.arch === "arm64" ? "arm64" : "amd64";
+const arch = process.arch === "arm64" ? ("arm64" as const) : ("amd64" as const);
 const versions = ["0.0.1", "0.0.2"] as const;
 
 let built = "";
@@ -51,7 +50,7 @@ beforeAll(async () => {
     const target = join(built, version);
     mkdirSync(target);
     const request = { root, content, version, arch, timeS: commitTimeS(root), target, isQuick: true };
-    for (const { packager } of managers) makePackage(findNfpm(toolCache), packager, request);
+    for (const { packager } of managers) makePackage(packager, request);
   }
 }, slowMs);
 
@@ -275,7 +274,7 @@ test("the same sources give the same bytes, whenever they are built", () => {
       utimesSync(join(content, name), time, time);
     }
     const request = { root, content, version: "1.2.3", arch, timeS: 1_000_000_000, target: folder };
-    for (const packager of ["deb", "rpm"] as const) makePackage(findNfpm(toolCache), packager, request);
+    for (const packager of ["deb", "rpm"] as const) makePackage(packager, request);
     return readdirSync(folder)
       .filter((name) => name !== "content")
       .map((name) => [

@@ -4,7 +4,14 @@
  */
 import { test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { quickGoEnv, quickGoFlags } from "../../tools/packages/go-build.ts";
+
+/**
+ * Omits inlining and debug information. The standard library keeps the defaults, so that it shares its cached build
+ * with every other use of Go.
+ */
+const quickGoFlags = ["-gcflags=all=-l -dwarf=false", "-gcflags=std=", "-ldflags=-s -w"];
+/** Lets the compiler collect garbage less often. */
+const quickGoEnv = { GOGC: "400" };
 
 const inCi = !["", "0", "false"].includes(process.env["CI"] ?? "");
 

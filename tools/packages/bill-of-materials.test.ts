@@ -6,7 +6,7 @@ test("the SBOM lists transitive runtime dependencies and no build tools", () => 
   const rootId = `proconsul@${description.version}`;
   const component = (name: string): { "bom-ref": string; name: string } => ({ "bom-ref": `${name}@1`, name });
   const bill = {
-    metadata: { component: { name: "some-folder" } },
+    metadata: { component: { name: "some-folder", properties: [{ name: "cdx:npm:package:path" }] } },
     components: ["used", "below", "tool", "of-tool"].map(component),
     dependencies: [
       { ref: rootId, dependsOn: ["used@1", "tool@1"] },
@@ -15,7 +15,7 @@ test("the SBOM lists transitive runtime dependencies and no build tools", () => 
     ],
   };
   expect(onlyUsed(bill, new Set(["used"]), "1.2.3")).toMatchObject({
-    metadata: { component: { name: "proconsul", version: "1.2.3" } },
+    metadata: { component: { name: "proconsul", version: "1.2.3", properties: [] } },
     components: [{ name: "used" }, { name: "below" }],
     dependencies: [
       { ref: rootId, dependsOn: ["used@1"] },

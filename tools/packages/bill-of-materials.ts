@@ -39,7 +39,14 @@ export function onlyUsed(bill: Bill, used: ReadonlySet<string>, version: string)
     specVersion: "1.5",
     version: 1,
     metadata: {
-      component: { ...bill.metadata.component, "bom-ref": rootId, name: description.name, version },
+      // `properties` differ between versions of npm.
+      component: {
+        ...bill.metadata.component,
+        "bom-ref": rootId,
+        name: description.name,
+        version,
+        properties: [],
+      },
     },
     components: bill.components
       .filter((one) => cached.has(one["bom-ref"]))

@@ -1,8 +1,9 @@
 /** Stages the content of archives and packages: the executable, its license and its man pages. */
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
 import { buildExecutable, commitOf } from "../build.ts";
+import { withoutInvalidSignature } from "./formats/mach-o.ts";
 import { helpPages } from "./help-pages.ts";
 import { writeLicenses } from "./licenses.ts";
 import { writeManPages } from "./man-pages.ts";
@@ -40,5 +41,6 @@ export async function writeExecutable(
   name: PlatformName,
 ): Promise<void> {
   const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
-  await buildExecutable(options, fetchPlatform(name, { root, folder: cached }));
+  const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cached }));
+  if (name.startsWith("macos-")) writeFileSync(path, withoutInvalidSignature(readFileSync(path)));
 }

@@ -1,7 +1,7 @@
 /** Generates man pages from the help texts: `proconsul(1)`, and one per command, such as `proconsul-kv-get(1)`. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { gzip } from "./formats/entry.ts";
 
 /** One command, as the help shows it. */
 export interface HelpPage {
@@ -56,7 +56,7 @@ export function writeManPages(folder: string, pages: readonly HelpPage[], editio
       edition,
       others.filter((name) => names.has(name)),
     );
-    writeFileSync(join(folder, `${fileName(page.name)}.1.gz`), gzipSync(text, { level: 9 }));
+    writeFileSync(join(folder, `${fileName(page.name)}.1.gz`), gzip(text));
   }
 }
 

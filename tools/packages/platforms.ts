@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Platform } from "../build.ts";
+import type { LinuxPackage } from "./formats/entry.ts";
 
 interface Source {
   readonly target: Platform["target"];
@@ -15,7 +16,7 @@ interface Source {
   readonly runtime: readonly [name: string, file: string];
   readonly lmdb: readonly [name: string, file: string];
   /** Architecture name for .deb and .rpm; absent for platforms without them. */
-  readonly packageArch?: string;
+  readonly packageArch?: LinuxPackage["arch"];
 }
 
 /** Keyed by the name used in release files. */
@@ -46,24 +47,33 @@ const platforms = {
 
 export type PlatformName = keyof typeof platforms;
 
-export function isPlatform(text: string): text is PlatformName {
+function isPlatform(text: string): text is PlatformName {
   return Object.hasOwn(platforms, text);
 }
 
-export const platformNames: readonly PlatformName[] = Object.keys(platforms).filter(isPlatform);
+const platformNames: readonly PlatformName[] = Object.keys(platforms).filter(isPlatform);
+
+/** Parses a comma-separated list, and returns all platforms without one. Throws for an unknown name. */
+export function parsePlatforms(list: string | undefined): readonly PlatformName[] {
+  return (list?.split(",") ?? platformNames).map((name) => {
+    if (!isPlatform(name))
+      throw new Error(`unknown platform "${name}"; there are ${platformNames.join(", ")}`);
+    return name;
+  });
+}
 
 /** Returns the architecture name for .deb and .rpm, or `undefined` for platforms without them. */
-export function packageArchOf(name: PlatformName): string | undefined {
+export function packageArchOf(name: PlatformName): Source["packageArch"] {
   const source: Source = platforms[name];
   return source.packageArch;
 }
 
 /** Downloads the runtime and addon for `name` into `folder`, unless cached. Throws if npm fails. */
-export function fetchPlatform(name: PlatformName, { root, folder }: Folders): Platform {
+export async function fetchPlatform(name: PlatformName, { root, folder }: Folders): Promise<Platform> {
   const { target, runtime, lmdb } = platforms[name];
-  const file = ([name, path]: readonly [string, string]): string =>
-    join(fetchPackage(name, { root, folder }), path);
-  return { target, runtime: file(runtime), lmdbAddon: file(lmdb) };
+  const file = async ([name, path]: readonly [string, string]): Promise<string> =>
+    join(await fetchPackage(name, { root, folder }), path);
+  return { target, runtime: await file(runtime), lmdbAddon: await file(lmdb) };
 }
 
 interface Folders {
@@ -77,7 +87,7 @@ interface Lockfile {
   readonly packages: Readonly<Record<string, { readonly version: string; readonly integrity: string }>>;
 }
 
-function fetchPackage(name: string, { root, folder }: Folders): string {
+async function fetchPackage(name: string, { root, folder }: Folders): Promise<string> {
   const lock = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")) as Lockfile;
   const locked = lock.packages[`node_modules/${name}`];
   if (locked === undefined) throw new Error(`package-lock.json does not hold ${name}`);
@@ -87,11 +97,12 @@ function fetchPackage(name: string, { root, folder }: Folders): string {
   const scratch = mkdtempSync(join(folder, ".fetch-"));
   try {
     const npm = ["pack", `${name}@${locked.version}`, "--silent", "--pack-destination", scratch];
-    const archive = join(scratch, execFileSync("npm", npm, { encoding: "utf8", cwd: scratch }).trim());
-    const found = `sha512-${createHash("sha512").update(readFileSync(archive)).digest("base64")}`;
+    const file = execFileSync("npm", npm, { encoding: "utf8", cwd: scratch }).trim();
+    const archive = readFileSync(join(scratch, file));
+    const found = `sha512-${createHash("sha512").update(archive).digest("base64")}`;
     if (found !== locked.integrity)
       throw new Error(`${name} is not the package that package-lock.json names`);
-    execFileSync("tar", ["-xzf", archive, "-C", scratch]);
+    await new Bun.Archive(archive).extract(scratch);
     renameSync(join(scratch, "package"), cached);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

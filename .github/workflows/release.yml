@@ -1,0 +1,92 @@
+# Builds and publishes a release when its tag is pushed. docs/internals/testing.md describes the procedure.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+# Only the job `build` runs the repository's code and its dependencies, and it can publish nothing.
+permissions: {}
+
+concurrency: release
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Build, if the tag names the version
+        run: npm run release -- --tag "$GITHUB_REF_NAME"
+      - name: Install the package, and store a key
+        timeout-minutes: 3
+        run: |
+          sudo apt-get install -y ./dist/release/proconsul_*_amd64.deb
+          proconsul agent -server -bootstrap-expect=1 -bind=127.0.0.1 -data-dir="$RUNNER_TEMP/data" &
+          until proconsul kv put app/color blue; do sleep 1; done
+          test "$(proconsul kv get app/color)" = blue
+          kill $!
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: dist/release
+          if-no-files-found: error
+          compression-level: 0
+          retention-days: 7
+
+  assets:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - name: Create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
+        run: |
+          sha256sum --check --strict SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" ./* --verify-tag --prerelease="$IS_PRERELEASE" \
+            --title "Proconsul ${GITHUB_REF_NAME#v}" --notes-file RELEASE-NOTES.md
+
+  # Runs last, because npm never accepts a version twice. Each package has its own job, which can be repeated.
+  npm:
+    needs: assets
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: npm
+    strategy:
+      fail-fast: false
+      matrix:
+        package: [proconsul, proconsul-client]
+    steps:
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - name: Publish
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          PACKAGE: ${{ matrix.package }}
+          DIST_TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
+        run: |
+          sha256sum --check --strict SHA256SUMS
+          registry=$(npm config get registry)
+          npm config set "${registry#*:}:_authToken" "$NPM_TOKEN"
+          npm publish "./$PACKAGE-${GITHUB_REF_NAME#v}.tgz" --tag "$DIST_TAG" --ignore-scripts

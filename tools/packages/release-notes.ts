@@ -1,0 +1,30 @@
+/** Checks the version of a release, and extracts its notes from the changelog. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** Throws unless the lockfile, the chart and the git tag, if given, have this version. */
+export function checkVersion(root: string, version: string, tag?: string): void {
+  if (tag !== undefined && tag !== `v${version}`)
+    throw new Error(`the tag is ${tag}, but the version in package.json needs the tag v${version}`);
+  const patterns = {
+    "package-lock.json": /"version": "(.*)"/u,
+    "deploy/helm/proconsul/Chart.yaml": /^version: (.*)$/mu,
+  };
+  for (const [path, pattern] of Object.entries(patterns)) {
+    const found = pattern.exec(readFileSync(join(root, path), "utf8"))?.[1] ?? "none";
+    if (found !== version)
+      throw new Error(`${path} has the version ${found}, but package.json has ${version}`);
+  }
+}
+
+/**
+ * Returns the version's section, and throws if it is missing or empty. Relative links become file names, because the
+ * notes are read outside the repository.
+ */
+export function releaseNotes(changelog: string, version: string): string {
+  const section = changelog.split(/^## /mu).find((one) => one.startsWith(`${version}\n`));
+  const text = section?.slice(version.length).trim() ?? "";
+  if (text === "") throw new Error(`CHANGELOG.md has no entries under "## ${version}"`);
+  const unlinked = text.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)]+)\)/gu, "$1 (`$2`)");
+  return `# Proconsul ${version}\n\n${unlinked}\n`;
+}

@@ -1,0 +1,53 @@
+/**
+ * Builds all files of a release into `dist/release`, and publishes nothing:
+ *
+ *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3]
+ *
+ * `--tag` fails the build unless it names the version.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import description from "../../package.json" with { type: "json" };
+import { buildClient } from "../build-client.ts";
+import { clearOutput, notesName, writeChecksums, writePlatformFiles, type Build } from "./artifacts.ts";
+import { commitTimeS } from "./content.ts";
+import { parsePlatforms } from "./platforms.ts";
+import { checkVersion, releaseNotes } from "./release-notes.ts";
+import { packChart, packNpmPackage } from "./tarballs.ts";
+
+async function buildRelease(build: Build): Promise<void> {
+  const { root, version, out } = build;
+  const notes = releaseNotes(readFileSync(join(root, "CHANGELOG.md"), "utf8"), version);
+  const timeS = commitTimeS(root);
+  if (timeS === 0) console.error("warning: git finds no commit, so the checksums will differ from a clone's");
+  clearOutput(out);
+  writeFileSync(join(out, notesName), notes);
+  // Helm's own name for the file is that of the npm package.
+  writeFileSync(join(out, `proconsul-chart-${version}.tgz`), packChart(root, timeS));
+
+  console.error("building the npm packages");
+  writeFileSync(join(out, `proconsul-${version}.tgz`), packNpmPackage(root, timeS));
+  const client = join(root, "dist/client");
+  await buildClient(client);
+  writeFileSync(join(out, `proconsul-client-${version}.tgz`), packNpmPackage(client, timeS));
+
+  await writePlatformFiles(build);
+  console.log(`${writeChecksums(out)}in ${out}`);
+}
+
+const root = join(import.meta.dirname, "../..");
+const { version } = description;
+const { values } = parseArgs({
+  options: { platforms: { type: "string" }, out: { type: "string" }, tag: { type: "string" } },
+});
+try {
+  checkVersion(root, version, values.tag);
+  const out = resolve(values.out ?? join(root, "dist/release"));
+  await buildRelease({ root, version, platforms: parsePlatforms(values.platforms), out });
+} catch (error) {
+  // Only the runtime's own report shows the bundler's errors.
+  if (!(error instanceof Error) || error instanceof AggregateError) throw error;
+  console.error(`release: ${error.message}`);
+  process.exitCode = 1;
+}
