@@ -86,18 +86,23 @@ export function mayBeFiltered(client: HttpClient, reply: Pick<ApiReply, "header"
   return reply.header("x-consul-results-filtered-by-acls") === "true" || isForbidden;
 }
 
+interface PageDecoding<T> {
+  readonly to: Reader<readonly T[]>;
+  readonly parse?: typeof readJson;
+}
+
 /** Reads one page of a list. */
 export async function readPage<T>(
   client: HttpClient,
   request: ReadTarget,
-  { to, limit, after, ...options }: PageOptions & { readonly to: Reader<readonly T[]> },
+  { to, limit, after, parse = readJson, ...options }: PageOptions & PageDecoding<T>,
 ): Promise<Page<T>> {
   const query = { ...request.query, limit: limit?.toString(), after };
   const reply = await get(client, { ...request, query }, options);
   const total = reply.header("x-proconsul-total-count");
   const next = reply.header("x-proconsul-next");
   return {
-    value: to(await readJson(reply.body)),
+    value: to(await parse(reply.body)),
     ...aboutReading(client, reply),
     total: total === undefined ? undefined : Number(total),
     next: next === undefined ? undefined : unescapeCursor(next),
