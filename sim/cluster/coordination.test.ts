@@ -4,6 +4,8 @@ import { judgeCoordination, type CoordinationRecord, type Hold } from "../histor
 import { frequentElections } from "./mutations.ts";
 import { runClusterSeed } from "./run.ts";
 
+const rareKinds = new Set(["deadLetters", "retries"]);
+
 test("locks, queues and counters keep their guarantees under leader changes", () => {
   const totals = new Map<string, number>();
   runSeedsUntil(["activity of every kind"], (seed) => {
@@ -12,7 +14,9 @@ test("locks, queues and counters keep their guarantees under leader changes", ()
     if (verdict.leaderCount < 2) return [];
     for (const [kind, count] of Object.entries(verdict.coordination))
       totals.set(kind, (totals.get(kind) ?? 0) + count);
-    return [[...totals.values()].filter((count) => count > 5).length === 4 && "activity of every kind"];
+    return [
+      [...totals].every(([kind, count]) => count > (rareKinds.has(kind) ? 0 : 5)) && "activity of every kind",
+    ];
   });
 }, 600_000);
 
@@ -40,6 +44,7 @@ const good: CoordinationRecord = {
   deliveries: [delivery],
   sums: [1, undefined],
   finalSum: 2,
+  jobs: { pushes: [], attempts: [], retries: [], unansweredClaims: 0, deadLetters: [] },
 };
 
 test.each<[string, Partial<CoordinationRecord>]>([
@@ -56,6 +61,7 @@ test.each<[string, Partial<CoordinationRecord>]>([
   ["counter", { sums: [1, 1] }],
   ["sum", { finalSum: 0 }],
   ["sum", { finalSum: 3 }],
+  ["neither", { jobs: { ...good.jobs, pushes: [{ value: "v", keys: ["j/1"] }] } }],
 ])("the checker reports %p", (kind, change) => {
   expect(
     judgeCoordination({ ...good, ...change })

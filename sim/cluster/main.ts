@@ -4,7 +4,7 @@
  * and `--leases` leases and external checks. Without `--seed`, the regression seeds in `../seeds.json` run first.
  * `--health` adds flapping checks, and judges their history and the minimum healthy share.
  *
- * `--coordination` adds fair locks, a work queue and a counter.
+ * `--coordination` adds fair locks, work queues and a counter.
  * `--backups` takes backups during the faults, and compares each with the state at its index.
  * `--storage` damages logs and snapshots, fails syncs and wipes servers.
  *

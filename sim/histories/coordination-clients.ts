@@ -1,11 +1,12 @@
 /**
- * HTTP clients of fair locks, a semaphore, a work queue and a counter, for the simulator and the torture run.
+ * HTTP clients of fair locks, a semaphore, two work queues and a counter, for the simulator and the torture run.
  *
  * Their sessions have no TTL and no checks, and end only when their client destroys them. Two clients that believe at
  * once that they hold a lock are therefore a violation, however long either was cut off.
  */
 import type { Rng } from "../../src/lib/rng.ts";
 import type { CoordinationRecord } from "./coordination.ts";
+import { JobClients } from "./job-clients.ts";
 
 export interface CoordinationReply {
   readonly body: string;
@@ -27,14 +28,7 @@ const slots = 2;
 const finishMs = 90_000;
 
 export class CoordinationClients {
-  readonly record: CoordinationRecord = {
-    holds: [],
-    arrivals: new Map(),
-    pushes: [],
-    deliveries: [],
-    sums: [],
-    finalSum: undefined,
-  };
+  readonly record: CoordinationRecord;
   readonly #transport: CoordinationTransport;
   readonly #rng: Rng;
   readonly #running: Promise<unknown>;
@@ -44,6 +38,23 @@ export class CoordinationClients {
   constructor(transport: CoordinationTransport, rng: Rng) {
     this.#transport = transport;
     this.#rng = rng;
+    const jobs = new JobClients({
+      rng: rng.fork("jobs"),
+      send: async (method, path, body) => (await transport.send(method, path, body))?.body,
+      retry: (path, body) => this.#retry(path, body),
+      think: (times) => this.#think(times),
+      createSession: () => this.#createSession(),
+      isStopped: () => this.#stoppedMs !== Infinity,
+    });
+    this.record = {
+      holds: [],
+      arrivals: new Map(),
+      pushes: [],
+      deliveries: [],
+      sums: [],
+      finalSum: undefined,
+      jobs: jobs.record,
+    };
     const steps = [
       ...[1, 1, 1, Infinity, Infinity].map((limit) => () => this.#lock("c/lock", limit)),
       ...Array.from({ length: slots + 2 }, () => () => this.#lock("c/semaphore", slots)),
@@ -52,11 +63,11 @@ export class CoordinationClients {
       () => this.#observe(),
     ];
     this.#running = this.#retry("catalog/register", JSON.stringify({ Node, Address: "127.0.0.1" })).then(() =>
-      Promise.all(steps.map((step) => this.#repeat(step))),
+      Promise.all([...steps.map((step) => this.#repeat(step)), jobs.run()]),
     );
   }
 
-  /** Lets every waiter get its lock, and drains the queue. Rejects if that takes too long. */
+  /** Lets every waiter get its lock, and drains the queues. Rejects if that takes too long. */
   async stop(): Promise<void> {
     this.#stoppedMs = this.#transport.nowMs();
     await this.#running;
@@ -72,10 +83,10 @@ export class CoordinationClients {
     }
   }
 
-  #think(): Promise<void> {
+  #think(times = 1): Promise<void> {
     if (this.#transport.nowMs() > this.#stoppedMs + finishMs)
       throw new Error("liveness: a coordination client did not finish");
-    return this.#transport.sleep(1 + this.#rng.below(thinkMs));
+    return this.#transport.sleep(1 + times * this.#rng.below(thinkMs));
   }
 
   async #retry(path: string, body?: string): Promise<string> {

@@ -1,4 +1,6 @@
 /** Checks what the clients of `coordination-clients.ts` have recorded. */
+import { groupBy } from "./group-by.ts";
+import { jobProblems, type JobRecord } from "./jobs.ts";
 
 /** One session's acquisition of a lock. */
 export interface Hold {
@@ -31,6 +33,7 @@ export interface CoordinationRecord {
   readonly sums: (number | undefined)[];
   /** Read after the faults, when the queue was drained. */
   finalSum: number | undefined;
+  readonly jobs: JobRecord;
 }
 
 export interface CoordinationVerdict {
@@ -40,6 +43,10 @@ export interface CoordinationVerdict {
     readonly ordered: number;
     readonly items: number;
     readonly additions: number;
+    readonly jobs: number;
+    readonly attempts: number;
+    readonly deadLetters: number;
+    readonly retries: number;
   };
 }
 
@@ -47,19 +54,24 @@ export interface CoordinationVerdict {
 const retainedMs = 20_000;
 
 export function judgeCoordination(record: CoordinationRecord): CoordinationVerdict {
-  const { holds, arrivals, pushes, sums } = record;
+  const { holds, arrivals, pushes, sums, jobs } = record;
   const byKey = [...groupBy(holds, ({ key }) => key).values()];
   return {
     violations: [
       ...byKey.flatMap((group) => [...exclusionProblems(group), ...orderProblems(group, arrivals)]),
       ...queueProblems(record),
       ...counterProblems(record),
+      ...jobProblems(jobs),
     ],
     counts: {
       acquisitions: holds.length,
       ordered: holds.filter(({ session }) => arrivals.has(session)).length,
       items: pushes.length,
       additions: sums.length,
+      jobs: jobs.pushes.length,
+      attempts: jobs.attempts.length,
+      deadLetters: jobs.deadLetters.length,
+      retries: jobs.retries.length,
     },
   };
 }
@@ -111,10 +123,4 @@ function* counterProblems({ sums, finalSum = NaN }: CoordinationRecord): Iterabl
   const isPossible =
     finalSum >= known.length && finalSum <= sums.length && known.every((sum) => sum <= finalSum);
   if (!isPossible) yield `sum: ${finalSum} after ${known.length} to ${sums.length} additions`;
-}
-
-function groupBy<T>(rows: readonly T[], keyOf: (row: T) => string): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map(rows.map((row) => [keyOf(row), [] as T[]]));
-  for (const row of rows) groups.get(keyOf(row))?.push(row);
-  return groups;
 }

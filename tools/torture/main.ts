@@ -9,7 +9,7 @@
  * then 6 servers. `--leases on` adds renewed and abandoned leases, and external checks that the servers share.
  *
  * `--health on` adds flapping checks, and judges their history and the minimum healthy share.
- * `--coordination on` adds fair locks, a work queue and a counter.
+ * `--coordination on` adds fair locks, work queues and a counter.
  * `--agent on` sends part of the KV workload through a client agent.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.

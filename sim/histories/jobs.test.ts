@@ -1,0 +1,51 @@
+import { expect, test } from "bun:test";
+import { jobProblems, type JobAttempt, type JobRecord } from "./jobs.ts";
+
+/** Builds one item's attempts, which all fail except perhaps the last. */
+const tried = (key: string, numbers: readonly number[], last: JobAttempt["outcome"]): JobAttempt[] =>
+  numbers.map((number, index) => ({
+    key,
+    value: key.toUpperCase(),
+    index,
+    number,
+    outcome: index === numbers.length - 1 ? last : "released",
+  }));
+const done = tried("a", [1, 2], "acknowledged");
+const failed = (...numbers: number[]): JobAttempt[] => [...done, ...tried("b", numbers, "crashed")];
+const letter = { key: "b", attempts: 3, reason: "failed" };
+const pushOfB = { value: "B", keys: ["b"] };
+const good: JobRecord = {
+  pushes: [{ value: "A", keys: ["a", "a"] }, pushOfB],
+  attempts: failed(1, 2, 3),
+  retries: [],
+  unansweredClaims: 0,
+  deadLetters: [letter],
+};
+const third: JobAttempt = { key: "a", value: "A", index: 9, number: 3, outcome: "acknowledged" };
+const retried = (isCertain: boolean): Partial<JobRecord> => ({ retries: [{ key: "b", isCertain }] });
+
+test.each<[string, Partial<JobRecord>]>([
+  ["", {}],
+  ["", { attempts: failed(1, 2, 3).toReversed() }],
+  ["", { attempts: failed(1, 3), unansweredClaims: 1 }],
+  ["", { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(true) }],
+  ["", { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(false) }],
+  ["", retried(false)],
+  ["repetition", { pushes: [{ value: "A", keys: ["a", "c"] }, pushOfB] }],
+  ["stranger", { attempts: [...good.attempts, { ...third, key: "c" }] }],
+  ["stranger", { deadLetters: [letter, { ...letter, key: "c" }] }],
+  ["redelivery", { attempts: [...good.attempts, third] }],
+  ["both", { attempts: [...done, ...tried("b", [1, 2, 3], "acknowledged")] }],
+  ["neither", { deadLetters: [] }],
+  ["neither", { pushes: [...good.pushes, { value: "C", keys: ["c"] }] }],
+  ["claim", { attempts: [...done, ...tried("b", [1, 2, 3], "refused")] }],
+  ["reason", { deadLetters: [{ ...letter, reason: "" }] }],
+  ["attempts", { attempts: failed(1, 2, 3, 4) }],
+  ["attempts", { attempts: failed(1, 2, 2, 3) }],
+  ["attempts", { attempts: failed(1, 2, 3, 1, 2, 3, 1, 2, 3), ...retried(true) }],
+  ["dead", { attempts: failed(1, 2), deadLetters: [{ ...letter, attempts: 2 }] }],
+  ["unused", { attempts: failed(1, 3) }],
+  ["unused", retried(true)],
+])("the checker of jobs reports %p", (kind, change) => {
+  expect([...jobProblems({ ...good, ...change })].map((text) => text.split(":")[0]).join()).toBe(kind);
+});
