@@ -153,6 +153,7 @@ test(
     const atStart = await (await fetch(`${server.httpUrl}/v1/agent/metrics?format=prometheus`)).text();
     expect(atStart).toContain("\nconsul_dns_limited 0\n");
     await put(server, "/v1/operator/backup", '{"MaxAge": "2h"}');
+    await put(server, "/v1/kv/jobs/?sequence");
     const mirror = { From: [server.httpUrl], Prefix: "origin/", TargetPrefix: "copy/" };
     await put(server, "/v1/mirror/copy", JSON.stringify(mirror));
     const self = (await (await fetch(`${server.httpUrl}/v1/agent/self`)).json()) as {

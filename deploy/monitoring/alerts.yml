@@ -184,6 +184,20 @@ groups:
         annotations:
           summary: "the mirror {{ $labels.mirror }} in {{ $labels.datacenter }} waits for a confirmation before it deletes keys"
 
+      - alert: ProconsulDeadLetters
+        # The total applies if no queue with dead letters has series of its own, as with `prefix_filter`.
+        expr: |
+          max by (datacenter, namespace, queue) (
+            consul_queue_dead_letters unless on (datacenter, instance) consul_server_isLeader == 0
+          ) > 0
+          or on (datacenter) max by (datacenter) (
+            consul_state_dead_letters unless on (datacenter, instance) consul_server_isLeader == 0
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.queue "a queue" }} in {{ $labels.datacenter }} has dead letters'
+
       - alert: ProconsulPeeringUnhealthy
         # Only the leader reports this gauge; a former leader may keep exporting it for a while.
         expr: max by (datacenter, peer_name) (consul_peering_healthy{peer_name!=""}) == 0

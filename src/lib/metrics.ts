@@ -11,6 +11,8 @@ export interface Metrics {
   /** Exports a counter as 0 before its first event. The series never expires. */
   declareCounter?(name: string, labels: readonly MetricLabel[]): void;
   gauge(name: string, value: number, labels?: readonly MetricLabel[]): void;
+  /** Stops exporting a gauge. Sinks, which keep the last value, receive 0. */
+  removeGauge?(name: string, labels: readonly MetricLabel[]): void;
   /** Records a duration in milliseconds. */
   timer(name: string, ms: number, labels?: readonly MetricLabel[]): void;
   /** Records each count and duration that `measure` reports as `times` equal events. */
@@ -36,6 +38,7 @@ export function labelledMetrics(metrics: Metrics, labels: readonly MetricLabel[]
     count: (name, by, extra) => metrics.count(name, by, all(extra)),
     declareCounter: (name, extra) => metrics.declareCounter?.(name, all(extra)),
     gauge: (name, value, extra) => metrics.gauge(name, value, all(extra)),
+    removeGauge: (name, extra) => metrics.removeGauge?.(name, all(extra)),
     timer: (name, ms, extra) => metrics.timer(name, ms, all(extra)),
   };
 }

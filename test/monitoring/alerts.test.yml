@@ -179,6 +179,27 @@ tests:
               { summary: "the mirror held in ams waits for a confirmation before it deletes keys" }
       - { eval_time: 15m, alertname: ProconsulMirrorStopped }
 
+  - name: dead letters until they are retried, at a former leader, and in a queue without series
+    interval: 1m
+    input_series:
+      - { series: 'consul_server_isLeader{datacenter="dc1", instance="b"}', values: "0x20" }
+      - series: 'consul_queue_dead_letters{datacenter="dc1", instance="a", namespace="shop", queue="mail/"}'
+        values: "2x10 0x10"
+      - { series: 'consul_queue_dead_letters{datacenter="dc1", instance="b", queue="old/"}', values: "1x20" }
+      - { series: 'consul_state_dead_letters{datacenter="dc1", instance="a"}', values: "2x10 0x10" }
+      - { series: 'consul_state_dead_letters{datacenter="dc1", instance="b"}', values: "1x20" }
+      - { series: 'consul_state_dead_letters{datacenter="dc2", instance="c"}', values: "1x10 0x10" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ProconsulDeadLetters }
+      - eval_time: 6m
+        alertname: ProconsulDeadLetters
+        exp_alerts:
+          - exp_labels: { severity: warning, datacenter: dc1, namespace: shop, queue: mail/ }
+            exp_annotations: { summary: "mail/ in dc1 has dead letters" }
+          - exp_labels: { severity: warning, datacenter: dc2 }
+            exp_annotations: { summary: "a queue in dc2 has dead letters" }
+      - { eval_time: 18m, alertname: ProconsulDeadLetters }
+
   - name: one unhealthy peering, and one that only a former leader reports as unhealthy
     interval: 1m
     input_series:

@@ -35,6 +35,19 @@ function shown(
   return JSON.parse(registry.json()) as ReturnType<typeof shown>;
 }
 
+test("a removed gauge leaves both formats, and sinks receive 0", async () => {
+  const clock = new ManualClock();
+  const registry = new MetricsRegistry(clock);
+  const values: number[] = [];
+  using _ = registry.addSink({ take: ({ value }) => void values.push(value) });
+  for (const value of ["a", "b"]) registry.gauge("depth", 7, [{ name: "queue", value }]);
+  registry.removeGauge("depth", [{ name: "queue", value: "a" }]);
+  await clock.pass(10_000);
+  expect(registry.prometheus().match(/queue="\w"/gu)).toEqual(['queue="b"']);
+  expect(shown(registry).Gauges).toHaveLength(1);
+  expect(values).toEqual([7, 7, 0]);
+});
+
 describe("names", () => {
   test("start with the prefix, gauges also with the host, and are filtered by full name", () => {
     const registry = new MetricsRegistry(new ManualClock(), {

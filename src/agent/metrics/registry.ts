@@ -128,6 +128,13 @@ export class MetricsRegistry implements Metrics {
     if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: fullName, value, labels });
   }
 
+  removeGauge(name: string, labels: readonly MetricLabel[]): void {
+    const fullName = this.#prefixed("gauge", name);
+    const wasSet = this.#at(this.#clock.wallMs()).gauges.delete(this.#keyOf(fullName, labels));
+    if (wasSet && this.#fullName("gauge", name) !== undefined)
+      this.#pass({ kind: "gauge", name: fullName, value: 0, labels });
+  }
+
   timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
     const series = this.#lastSeries(this.#lastSamples.get(name), labels, nowMs) ?? this.#sample(name, labels);

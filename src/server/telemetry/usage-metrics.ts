@@ -8,16 +8,19 @@ import { countUsage } from "../endpoints/operator.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { peerings } from "../../state/mesh/peerings.ts";
 import { reportNamespaces } from "../namespaces/metrics.ts";
+import { QueueMetrics } from "../queues/metrics.ts";
 
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
 /** Reports until disposed. `leases` counts the leader's active session TTL timers. */
 export function reportUsage(context: RootContext, leases: () => number): Disposable {
+  const queues = new QueueMetrics(context);
   return every(context.clock, reportMs, () => {
     report(context, leases());
     reportNamespaces(context);
     reportReplication(context);
+    queues.report();
   });
 }
 
