@@ -159,6 +159,10 @@ describeInBrowser("an agent with a past", () => {
     await root.json(`PUT queue/claim/mail/?session=${await sessionOf("mailer")}`);
     await root.json("PUT lease/register", { Node: "lambda", TTL: "1h", Service: { Name: "resize" } });
     const page = await open("sessions/queues");
+    await page.getByRole("row", { name: /jobs\/ 120 0 0 0 .* nobody unlimited attempts/u }).waitFor();
+    await page.getByRole("row", { name: /mail\/ 59 1 0 0 .* mailer/u }).waitFor();
+    await page.route("**/v1/queue/status/**", (route) => route.fulfill({ status: 404 }), { times: 1 });
+    await page.getByText("too old to report").waitFor();
     await page.getByRole("row", { name: "jobs/ 120 nobody" }).waitFor();
     await page.getByRole("row", { name: "mail/ 60 mailer" }).waitFor();
     await page.getByRole("link", { name: "Leases" }).click();
@@ -171,6 +175,30 @@ describeInBrowser("an agent with a past", () => {
     const shownMs = async (): Promise<number> =>
       Date.parse((await page.locator("main time").getAttribute("datetime")) ?? "");
     await until("the renewal shows", async () => (await shownMs()) > Date.parse(before ?? "") + 5);
+  });
+
+  test("dead letters show their reason, and a token that may write retries and deletes them", async () => {
+    const session = await sessionOf("resizer");
+    await root.json("PUT queue/settings/images/?max-attempts=1");
+    for (const reason of ["corrupt", markup, "huge"]) {
+      const key = await root.json<string>("PUT kv/images/?sequence");
+      await root.json(`PUT queue/claim/images/?session=${session}`);
+      await root.json(`PUT queue/release/${key}?session=${session}&reason=${encodeURIComponent(reason)}`);
+    }
+    const page = await open("sessions/queues?q=images");
+    await page.getByText("1 attempt, backoff 1s–5m").waitFor();
+    await page.getByRole("link", { name: "3 dead letters of images/" }).click();
+    await page.getByRole("row", { name: `${markup} 1` }).waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.getByRole("row", { name: "corrupt" }).getByRole("button", { name: "Retry" }).press("Enter");
+    await page.getByText("corrupt").waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Delete all…" }).click();
+    await page
+      .getByRole("dialog", { name: "Delete 2 dead letters?" })
+      .getByRole("button", { name: "Delete" })
+      .click();
+    await page.locator("h2:focus").waitFor();
+    expect(await root.json<unknown>("GET queue/status/images/")).toMatchObject([{ Ready: 1, Dead: 0 }]);
   });
 
   test("older events are a page away, and a kind's chip filters", async () => {

@@ -12,7 +12,7 @@ export interface Permission {
   /** `key`, `service`, `node`, `session`, `operator` … */
   readonly Resource: string;
   /** `read-any` ignores `Segment`, and holds if some name is readable. Consul refuses it. */
-  readonly Access: "read" | "read-any" | "list" | "write";
+  readonly Access: "read" | "read-any" | "list" | "write" | "write-prefix";
   /** Name of the key, service or node; absent for unsegmented resources such as `operator`. */
   readonly Segment?: string;
 }

@@ -18,12 +18,16 @@ interface Props<Row> extends Omit<DataTableProps<Row>, "rows"> {
   readonly arrange?: (rows: readonly Row[]) => readonly Row[];
 }
 
+/** Labels each cell but the first, since phones have no column headers. */
+export function withLabels<Row>(columns: readonly Column<Row>[]): readonly Column<Row>[] {
+  return columns.map((column, at) =>
+    at === 0 ? column : { ...column, cell: (row) => <div data-label={column.title}>{column.cell(row)}</div> },
+  );
+}
+
 export function ListingTable<Row>({ live, search, hint, arrange, ...table }: Props<Row>): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
-  // Phones have no column headers.
-  const labelled = (column: Column<Row>, at: number): Column<Row> =>
-    at === 0 ? column : { ...column, cell: (row) => <div data-label={column.title}>{column.cell(row)}</div> };
   return (
     <div class="listing">
       <div class="toolbar">
@@ -35,7 +39,7 @@ export function ListingTable<Row>({ live, search, hint, arrange, ...table }: Pro
             {isCutOff ? <p class="page-alert">{words.cutOff}</p> : null}
             <DataTable
               {...table}
-              columns={table.columns.map(labelled)}
+              columns={withLabels(table.columns)}
               rows={arrange?.(rows) ?? rows}
               empty={search.typed === "" ? table.empty : <NothingFound typed={search.typed} />}
             />

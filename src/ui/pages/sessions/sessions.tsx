@@ -21,7 +21,7 @@ const views = [
   },
   {
     tab: "queues",
-    path: `${apiHref("GET /v1/kv/{key}", { key: "" })}?keys&match=/000`,
+    path: `${apiHref("GET /v1/queue/status/{key}", { key: "" })}?recurse`,
     View: lazy(async () => (await import("./queues.tsx")).Queues),
   },
   {

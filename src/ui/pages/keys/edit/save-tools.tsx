@@ -7,7 +7,7 @@ import { reloadWhenServed } from "../../../parts/lazy.ts";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderMoment } from "../../../text/age.ts";
-import { useReadOnlyReason } from "../use-read-only-reason.ts";
+import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { ValueComparison } from "./comparison.tsx";
 import type { Editing, SaveTarget } from "./editing.ts";
 import { ReviewDialog, SyntaxNotice } from "./review.tsx";

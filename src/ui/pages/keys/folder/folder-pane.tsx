@@ -17,7 +17,7 @@ import { useTarget } from "../../../parts/hooks/use-target.ts";
 import { renderCount } from "../../../text/language.ts";
 import { ActionButtons, ActionMenu, usePathActions } from "../path-actions.tsx";
 import type { Selection } from "../selection.ts";
-import { useReadOnlyReason } from "../use-read-only-reason.ts";
+import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { FolderTable } from "./folder-table.tsx";
 import { text } from "./text.ts";
 

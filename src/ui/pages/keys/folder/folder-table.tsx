@@ -14,7 +14,7 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
 import { renderCount } from "../../../text/language.ts";
 import type { PathActions } from "../path-actions.tsx";
-import { useReadOnlyReasons } from "../use-read-only-reason.ts";
+import { useReadOnlyReasons } from "../../../parts/hooks/use-read-only-reason.ts";
 import { FolderRow, KeyRow } from "./rows.tsx";
 import { text } from "./text.ts";
 import { useInlineEdits, type InlineEditing } from "./use-inline-edits.ts";

@@ -8,7 +8,7 @@ import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
-import { useReadOnlyReason, useReadOnlyReasons } from "../use-read-only-reason.ts";
+import { useReadOnlyReason, useReadOnlyReasons } from "../../../parts/hooks/use-read-only-reason.ts";
 import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
 import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";

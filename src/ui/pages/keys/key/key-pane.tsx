@@ -24,7 +24,7 @@ import { useTarget } from "../../../parts/hooks/use-target.ts";
 import { renderAgo, renderSpan } from "../../../text/age.ts";
 import { renderSize } from "../../../text/size.ts";
 import { ActionButtons, usePathActions, type PathActions } from "../path-actions.tsx";
-import { useReadOnlyReason } from "../use-read-only-reason.ts";
+import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { DeleteKey } from "./delete-key.tsx";
 import { text } from "./text.ts";
 import { ValueView } from "./value-view.tsx";

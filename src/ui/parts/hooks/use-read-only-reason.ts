@@ -2,8 +2,8 @@
 import type { Permission } from "../../../client/acl/acl.ts";
 import { permissionsTo } from "../../data/sources/permissions.ts";
 import { messages } from "../../text/language.ts";
-import { useLive } from "../../parts/hooks/use-live.ts";
-import { useText, useUi } from "../../parts/ui.ts";
+import { useLive } from "./use-live.ts";
+import { useText, useUi } from "../ui.ts";
 
 const text = messages({
   en: {
@@ -16,19 +16,24 @@ const text = messages({
   },
 });
 
+type Access = "write" | "write-prefix";
+
 /** Returns the reason why `path` cannot be written; `undefined` if there is no known one. */
-export function useReadOnlyReason(path: string): string | undefined {
-  return useReadOnlyReasons([path])[0];
+export function useReadOnlyReason(path: string, access?: Access): string | undefined {
+  return useReadOnlyReasons([path], access)[0];
 }
 
 /** As `useReadOnlyReason`, for several paths at once. */
-export function useReadOnlyReasons(paths: readonly string[]): readonly (string | undefined)[] {
+export function useReadOnlyReasons(
+  paths: readonly string[],
+  access: Access = "write",
+): readonly (string | undefined)[] {
   const words = useText(text);
   const { live, config } = useUi();
   // Skips the permission check if ACLs are disabled.
   const requested = (config.aclsEnabled ? paths : []).map((path): Permission => ({
     Resource: "key",
-    Access: "write",
+    Access: access,
     Segment: path,
   }));
   const rights = useLive(permissionsTo(requested)).value.value;
