@@ -71,6 +71,13 @@ export interface ChildSpec {
   readonly isApart?: boolean;
   /** Promises that the command starts no other child meanwhile, which helps to find this one's descendants. */
   readonly isOnlyChild?: boolean;
+  /** Starts the child in a process group of its own, which the terminal's Ctrl-C does not reach. */
+  readonly hasOwnGroup?: boolean;
+  /**
+   * Receives the child's stderr, and must pass it on. Unused if a pipe would change the output: stderr is a terminal,
+   * or shares its file with stdout.
+   */
+  readonly relayStderr?: (chunk: Uint8Array) => Promise<unknown>;
 }
 
 /** Exit status of a child. `signal` is Go's name for it, such as "killed". */

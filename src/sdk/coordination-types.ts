@@ -1,7 +1,7 @@
 import type { HeldLock, LockOptions } from "./held.ts";
 import type { CallOptions } from "./options.ts";
 
-/** Options for `counter.add` and `queue.push`. */
+/** Options for `counter.add`. */
 export interface TtlOptions extends CallOptions {
   /** Deletes the key after this time. */
   readonly ttlMs?: number | undefined;
@@ -24,24 +24,139 @@ export interface Counter {
   get(options?: CallOptions): Promise<number>;
 }
 
-/** A work queue with JSON items, each of which is delivered until it is acknowledged. */
-export interface Queue<T> {
-  /** Appends an item and returns its key. To retry after a failure, pass an `idempotencyKey`. */
-  push(value: T, options?: TtlOptions): Promise<string>;
-  /** Waits for the oldest free item. */
-  claim(options?: ClaimOptions): Promise<QueueItem<T>>;
+/** Options for `queue.push`. */
+export interface PushOptions extends TtlOptions {
+  /** Keeps the item from workers for this time. */
+  readonly delayMs?: number | undefined;
 }
 
-/** A claimed item. Releasing or disposing it without `ack` returns it to the queue. */
-export interface QueueItem<T> extends Omit<HeldLock, "fence"> {
+/** A work queue with JSON items, each of which is delivered until it is acknowledged or becomes a dead letter. */
+export interface Queue<T> {
+  /** Appends an item and returns its key. To retry after a failure, pass an `idempotencyKey`. */
+  push(value: T, options?: PushOptions): Promise<string>;
+  /** Waits for the oldest ready item. */
+  claim(options?: ClaimOptions): Promise<QueueItem<T>>;
+  /**
+   * Calls `handler` for each item, through outages, until it is stopped. A failed or invalid item returns after the
+   * queue's backoff; without settings, after 1 s, which doubles up to 5 min.
+   */
+  work(handler: QueueHandler<T>, options?: WorkOptions): QueueWorker;
+  /** Counts the items by state. */
+  status(options?: CallOptions): Promise<QueueStats>;
+  /** Changes the given settings for all workers, and returns all settings. */
+  configure(settings: Partial<QueueConfig>, options?: CallOptions): Promise<QueueConfig>;
+  /** Deletes the settings. Returns false if there were none. */
+  resetSettings(options?: CallOptions): Promise<boolean>;
+  /** Lists the items that have failed their last attempt, oldest first. */
+  deadLetters(options?: CallOptions): Promise<QueueDeadLetter<T>[]>;
+  /** Returns one dead letter, by its key, or all to the queue, with no attempts. Returns their number. */
+  retry(target: string | { readonly all: true }, options?: CallOptions): Promise<number>;
+  /** Deletes one dead letter, by its key, or all. Returns their number. */
+  discard(target: string | { readonly all: true }, options?: CallOptions): Promise<number>;
+}
+
+/** One attempt at an item. */
+export interface QueueAttempt extends Pick<HeldLock, "fencingToken"> {
   /** The item's key. */
   readonly key: string;
+  /** Aborts when the claim ends. After a loss, the reason is a `LOCK_LOST` error, and another worker gets the item. */
+  readonly signal: AbortSignal;
+  /** Number of attempts, including this one. */
+  readonly attempts: number;
+  /** The queue's limit; `undefined` if it has none. */
+  readonly maxAttempts: number | undefined;
+  /** Cause of the last failed attempt. */
+  readonly reason: string | undefined;
+}
+
+/** Returning acknowledges the item. Throwing releases it, with the error's message as the reason. */
+export type QueueHandler<T> = (value: T, attempt: QueueAttempt) => unknown;
+
+/** Options for `queue.work`. */
+export interface WorkOptions extends Omit<ClaimOptions, "waitMs" | "signal" | "onError"> {
+  /** Items to handle at once, each with a session of its own. Defaults to 1. */
+  readonly concurrency?: number | undefined;
+  /** Stored as the queue's setting, for all workers, before the first claim. */
+  readonly maxAttempts?: number | undefined;
+  /** Stops the worker like `stop`. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called for each failed attempt and lost claim, with the item's key, and for each failure of a request. */
+  readonly onError?: ((error: Error, key: string | undefined) => void) | undefined;
+}
+
+/** A running worker. Disposing stops it. */
+export interface QueueWorker extends AsyncDisposable {
+  /** Resolves when the worker has stopped. Rejects if a permanent error, such as a denial, has stopped it. */
+  readonly done: Promise<void>;
+  /** Stops claiming, and returns `done`. That waits for the running handlers, so a handler must not await it. */
+  stop(this: void): Promise<void>;
+}
+
+/** Options for `QueueItem.release`. */
+export interface ReleaseOptions {
+  /** Lets later items pass for this time. Replaces the queue's backoff. */
+  readonly delayMs?: number | undefined;
+  /** Cause of the failure. The first 512 bytes are stored. */
+  readonly reason?: string | undefined;
+}
+
+/** A claimed item. Releasing or disposing it without `ack` is a failed attempt. */
+export interface QueueItem<T> extends QueueAttempt, AsyncDisposable {
   /** The parsed item. Reading it throws `INVALID_VALUE` if it is invalid; `ack` then discards it. */
   readonly value: T;
-  /** Number of deliveries, including this one. */
+  /** Same as `attempts`. */
   readonly deliveries: number;
   /** Deletes the item. Rejects with `LOCK_LOST` if the claim has ended, so that another worker may get the item. */
   ack(this: void): Promise<void>;
+  /**
+   * Returns the item to the queue, unless it was acknowledged. Idempotent. If the delay is refused, as with
+   * `NOT_SUPPORTED` by an older cluster, it rejects and the claim continues.
+   */
+  release(this: void, options?: ReleaseOptions): Promise<void>;
+}
+
+/** The settings of a queue. */
+export interface QueueConfig {
+  /** Failed attempts that make an item a dead letter. The default, 0, is no limit. */
+  readonly maxAttempts: number;
+  /** Delay after the first failed attempt. It doubles with each further one. Defaults to 1 s. */
+  readonly backoffMs: number;
+  /** Limit of the doubling. Defaults to 5 min. */
+  readonly maxBackoffMs: number;
+}
+
+/** The items of a queue, by state. */
+export interface QueueStats {
+  /** Items that wait for a worker. */
+  readonly ready: number;
+  /** Items that a worker has. */
+  readonly claimed: number;
+  /** Items that wait for the end of a delay or a backoff. */
+  readonly delayed: number;
+  /** Dead letters. */
+  readonly dead: number;
+  /** Time since which the first ready or claimed item has waited. */
+  readonly oldestAt: Date | undefined;
+  /** `undefined` if the queue has none. */
+  readonly settings: QueueConfig | undefined;
+}
+
+/** An item that has failed its last attempt. */
+export interface QueueDeadLetter<T> {
+  /** The item's key. */
+  readonly key: string;
+  /** The parsed item. Reading it throws `INVALID_VALUE` if it is invalid. Not enumerable. */
+  readonly value: T;
+  /** The item as it is stored. */
+  readonly bytes: Uint8Array;
+  /** Number of failed attempts. */
+  readonly attempts: number;
+  /** Cause of the last one. */
+  readonly reason: string;
+  /** Time of the last one. */
+  readonly failedAt: Date | undefined;
+  /** End of the item's TTL. */
+  readonly expiresAt: Date | undefined;
 }
 
 /** The key or prefix of an operation. */

@@ -112,7 +112,8 @@ copy of the log is damaged.`,
   },
   queue: {
     tail: withArgs,
-    about: `Appends items to a work queue in the KV store, and processes each until a worker succeeds.`,
+    about: `Appends items to a work queue in the KV store, and processes each until a worker succeeds or
+it becomes a dead letter.`,
   },
   services: {
     tail: withArgs,

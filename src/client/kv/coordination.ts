@@ -29,6 +29,18 @@ export async function requireCoordination(
     throw new UnsupportedError("this feature requires the agent and all servers to run a current Proconsul");
 }
 
+export const noDelaysText = "a delay requires the agent and all servers to run Proconsul 0.3 or newer";
+
+/** Must precede a delayed push, because an older agent would ignore the delay. */
+export async function requireDelays(client: HttpClient, prefix: string): Promise<void> {
+  const reply = await client.request({
+    ...apiRoute("GET /v1/queue/status/{key}", { key: prefix }),
+    accept: [200, 404, 501],
+  });
+  await readText(reply.body);
+  if (reply.status !== 200) throw new UnsupportedError(noDelaysText);
+}
+
 /** Renders a duration in whole milliseconds. */
 export function durationParameter(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : `${Math.max(0, Math.ceil(ms))}ms`;
@@ -56,10 +68,11 @@ export async function kvAdd(
 /** Creates the next key with the prefix `key`, and returns its name. */
 export async function kvSequence(
   client: HttpClient,
-  { key, ttlMs, idempotencyKey }: Target,
+  { key, ttlMs, idempotencyKey, delayMs }: Target & { readonly delayMs?: number | undefined },
   body: Uint8Array,
 ): Promise<string> {
-  const query = { sequence: "", ttl: durationParameter(ttlMs), "idempotency-key": idempotencyKey };
+  const delay = delayMs === 0 ? undefined : durationParameter(delayMs);
+  const query = { sequence: "", ttl: durationParameter(ttlMs), delay, "idempotency-key": idempotencyKey };
   return text(await client.json({ ...apiRoute("PUT /v1/kv/{key}", { key }), query, body }));
 }
 

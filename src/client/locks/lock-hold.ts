@@ -26,7 +26,9 @@ export class LockHold {
     this.acquisition = acquisition;
     this.#options = options;
     const { session } = acquisition;
-    session.gone.addEventListener("abort", () => this.#lose(`its session ${session.id} expired`));
+    const expire = (): void => this.#lose(`its session ${session.id} expired`);
+    session.gone.addEventListener("abort", expire);
+    this.lost.addEventListener("abort", () => session.gone.removeEventListener("abort", expire));
     this.#scheduleDeadline();
     this.#monitoring = this.#monitor(protocol);
   }
@@ -70,6 +72,7 @@ export class LockHold {
     const { clock, monitorRetryCount = Infinity } = this.#options;
     const { lost } = this;
     if (protocol.check === undefined) return;
+    if (protocol.firstCheckMs) await pause(clock, protocol.firstCheckMs, lost);
     let index = "0";
     for (let failureCount = 0; !lost.aborted;) {
       try {

@@ -1,14 +1,44 @@
 /** The claim of one item of a work queue, which is held like a lock. */
+import * as wireQueues from "../../wire/queues/structs.ts";
+import { limitReason } from "../../domain/queues.ts";
 import { must } from "../../lib/assert.ts";
 import { call } from "../http/api.ts";
-import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
-import { parseExactJson } from "../json/exact-json.ts";
-import { flag, listOf } from "../json/reader.ts";
+import { UnsupportedError } from "../http/errors.ts";
+import type { HttpClient, ReadOptions } from "../http/http-client.ts";
+import { RequestTimeout } from "../http/request-timeout.ts";
+import { pickOf } from "../json/derive.ts";
+import { flag, listOf, text, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
-import { durationParameter } from "../kv/coordination.ts";
-import { kvRead, toPair, type KvPair } from "../kv/kv.ts";
-import { sessionRenew } from "./session.ts";
+import { durationParameter, noDelaysText } from "../kv/coordination.ts";
+import { kvRead, toBytes } from "../kv/kv.ts";
+import { isOutage } from "./outage.ts";
+import { sessionRenew, type SessionDeps } from "./session.ts";
 import type { Attempt, AttemptOptions, HoldCheck, LockProtocol } from "./shared-lock.ts";
+
+const toItem = pickOf(wireQueues.ClaimedItem, {
+  Key: true,
+  Value: toBytes,
+  ModifyIndex: true,
+  LockIndex: true,
+  Session: true,
+  Attempts: true,
+  MaxAttempts: true,
+  Backoff: text,
+  Reason: true,
+});
+
+/** `Backoff` is "" if the queue has no settings. An older agent sends no `Attempts`, but `LockIndex` equals it. */
+export type ClaimedItem = Read<typeof toItem>;
+
+/** A failed attempt. */
+export interface Failure {
+  readonly reason?: string | undefined;
+  /** Replaces the queue's backoff. */
+  readonly delayMs?: number | undefined;
+}
+
+export const lostReason = "the worker lost its claim";
+const releaseTimeoutMs = 10_000;
 
 /** Returns the prefix of a queue's items. */
 export function queuePrefix(name: string): string {
@@ -16,21 +46,33 @@ export function queuePrefix(name: string): string {
   return key === "" || key.endsWith("/") ? key : `${key}/`;
 }
 
+/** Serves one claim at a time. */
 export class QueueClaim implements LockProtocol {
   readonly noun = "Lock";
   readonly hasLockDelay = false;
+  readonly firstCheckMs = 100;
   readonly #client: HttpClient;
+  readonly #clock: SessionDeps["clock"];
   readonly #prefix: string;
-  #item: KvPair | undefined;
+  #item: ClaimedItem | undefined;
   #ack: "none" | "wanted" | "sent" | "done" = "none";
+  #failure: Failure = {};
+  #earlyRelease: "none" | "sent" | "done" = "none";
+  #isPending = false;
 
-  constructor(client: HttpClient, prefix: string) {
+  constructor({ client, clock }: SessionDeps, prefix: string) {
     this.#client = client;
+    this.#clock = clock;
     this.#prefix = prefix;
   }
 
-  get item(): KvPair {
+  get item(): ClaimedItem {
     return must(this.#item, "an item was claimed");
+  }
+
+  /** True if the last claim got no response, so that the session may have an item. */
+  get isPending(): boolean {
+    return this.#isPending;
   }
 
   /** Runs the lock's `release`, which then deletes the item. Returns false if the claim had ended. */
@@ -40,32 +82,67 @@ export class QueueClaim implements LockProtocol {
     return this.#ack === "done";
   }
 
+  /**
+   * Sets the reason and the delay for the lock's `release`, which must follow. Sends a delay at once, and rejects if it
+   * is refused. The claim then continues: a failed `release` would end the session, and so return the item too early.
+   */
+  async fail({ reason, delayMs }: Failure): Promise<void> {
+    if (this.#ack !== "none" || this.#earlyRelease !== "none") return;
+    const { Attempts, Backoff, Session } = this.item;
+    this.#failure = { reason };
+    if (delayMs === undefined || (delayMs <= 0 && Backoff === "")) return;
+    if (Attempts === 0) throw new UnsupportedError(noDelaysText);
+    this.#failure = { reason, delayMs };
+    this.#earlyRelease = "sent";
+    try {
+      using timeout = new RequestTimeout(this.#clock, new AbortController().signal, releaseTimeoutMs);
+      await this.release(Session, timeout.signal);
+      this.#earlyRelease = "done";
+    } catch (error) {
+      // The lock's `release` retries.
+      if (isOutage(error)) return;
+      this.#failure = { reason };
+      this.#earlyRelease = "none";
+      throw error;
+    }
+  }
+
   async attempt(session: string, { waitMs, signal }: AttemptOptions): Promise<Attempt> {
-    const query = { session, wait: durationParameter(waitMs) };
-    const reply = await this.#client.request({
+    this.#item = undefined;
+    this.#ack = "none";
+    this.#failure = {};
+    this.#earlyRelease = "none";
+    this.#isPending = true;
+    const reply = await this.#client.exactJson({
       ...apiRoute("PUT /v1/queue/claim/{key}", { key: this.#prefix }),
-      query,
+      query: { session, wait: durationParameter(waitMs) },
       signal,
     });
-    [this.#item] = listOf(toPair)(parseExactJson(await readText(reply.body)));
-    return this.#item === undefined
+    const [item] = listOf(toItem)(reply);
+    this.#item = item;
+    this.#isPending = false;
+    return item === undefined
       ? { kind: "refused", retry: "at-once" }
-      : { kind: "held", token: this.#item.ModifyIndex };
+      : { kind: "held", token: item.ModifyIndex };
   }
 
   async check(session: string, reading: ReadOptions): Promise<HoldCheck> {
     const { found, index } = await kvRead(this.#client, this.item.Key, reading);
     return {
-      holds: found?.Session === session,
+      holds: found?.Session === session || this.#earlyRelease !== "none",
       index,
       reason: "its session was invalidated, or the item was deleted",
     };
   }
 
   async release(session: string, signal: AbortSignal): Promise<void> {
-    if (this.#item === undefined) return;
+    if (this.#item === undefined || this.#earlyRelease === "done") return;
     const request = { key: this.#item.Key, query: { session }, signal, to: flag };
-    if (this.#ack === "none") return void (await call(this.#client, "PUT /v1/queue/release/{key}", request));
+    if (this.#ack === "none") {
+      const { reason, delayMs } = this.#failure;
+      const query = { session, reason: reason && limitReason(reason), delay: durationParameter(delayMs) };
+      return void (await call(this.#client, "PUT /v1/queue/release/{key}", { ...request, query }));
+    }
     const isRepeated = this.#ack === "sent";
     this.#ack = "sent";
     const isDeleted = await call(this.#client, "PUT /v1/queue/ack/{key}", request);

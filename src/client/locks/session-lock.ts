@@ -35,6 +35,7 @@ const renewalsPerSafeTime = 4;
 /** State of one call of `acquire`. */
 interface Contention {
   readonly stop: AbortSignal;
+  readonly tryMs: number;
   session: RenewedSession | undefined;
   index: string;
   refusalCount: number;
@@ -44,6 +45,8 @@ export class SessionLock implements SharedLock {
   readonly #protocol: LockProtocol;
   readonly #options: LockOptions;
   #hold: LockHold | undefined;
+  /** The session between two acquisitions, with `keepsSession`. */
+  #idle: RenewedSession | undefined;
 
   constructor(protocol: LockProtocol, options: LockOptions) {
     this.#protocol = protocol;
@@ -58,11 +61,15 @@ export class SessionLock implements SharedLock {
     this.#hold?.checkDeadline();
   }
 
-  async acquire(stop: AbortSignal): Promise<AbortSignal | undefined> {
+  async acquire(
+    stop: AbortSignal,
+    tryMs: number = this.#options.tryMs ?? Infinity,
+  ): Promise<AbortSignal | undefined> {
     this.#checkFree();
     // A failure of the first request is not retried: a wrong address must not look like a taken lock.
-    const session = await this.#openSession();
-    const contention: Contention = { stop, session, index: "0", refusalCount: 0 };
+    const session = this.#idle ?? (await this.#openSession());
+    this.#idle = undefined;
+    const contention: Contention = { stop, tryMs, session, index: "0", refusalCount: 0 };
     let acquisition: Acquisition | undefined;
     try {
       acquisition = await this.#contend(contention);
@@ -78,13 +85,23 @@ export class SessionLock implements SharedLock {
     const hold = this.#hold;
     if (hold === undefined) throw new LockError(`${this.#protocol.noun} not held`);
     this.#hold = undefined;
+    // A lost hold has stopped renewing its session.
+    const keepsSession = this.#options.keepsSession === true && !hold.lost.aborted;
     await hold.stop();
     const { session } = hold.acquisition;
     try {
       await this.#release(session, this.#options.outages?.releaseMs ?? 0);
+      if (keepsSession) this.#idle = session;
     } finally {
-      await session.end();
+      if (this.#idle !== session) await session.end();
     }
+  }
+
+  /** Ends the session that `keepsSession` has left, and with it any grant whose response was lost. */
+  async close(): Promise<void> {
+    const session = this.#idle;
+    this.#idle = undefined;
+    await session?.end();
   }
 
   async destroy(): Promise<"removed" | "in-use"> {
@@ -123,8 +140,8 @@ export class SessionLock implements SharedLock {
 
   /** Repeats attempts until one succeeds; `undefined` on cancellation or timeout. */
   async #contend(contention: Contention): Promise<Acquisition | undefined> {
-    const { clock, tryMs = Infinity, outages } = this.#options;
-    const { stop } = contention;
+    const { clock, outages } = this.#options;
+    const { stop, tryMs } = contention;
     const endMs = clock.monotonicMs() + tryMs;
     const leftMs = (): number => endMs - clock.monotonicMs();
     for (let failureCount = 0; !stop.aborted;) {
@@ -174,6 +191,7 @@ export class SessionLock implements SharedLock {
   }
 
   async #dropSession(contention: Contention): Promise<void> {
+    if (contention.session !== undefined) this.#options.outages?.onSessionEnd?.(contention.session.id);
     await contention.session?.end();
     contention.session = undefined;
     contention.index = "0";
@@ -181,7 +199,8 @@ export class SessionLock implements SharedLock {
 
   /** Releases first, since destroying a session that was just granted the lock would start a lock delay. */
   async #withdraw({ session }: Contention): Promise<void> {
-    if (session === undefined) return;
+    if (this.#options.keepsSession === true) this.#idle = session;
+    if (session === undefined || session === this.#idle) return;
     await unlessItFails(this.#release(session, 0));
     await session.end();
   }

@@ -38,6 +38,8 @@ export interface LockOptions {
   readonly ttl?: string;
   /** See `NewSession`. */
   readonly lockDelay?: string;
+  /** Reuses the session for the next acquisition, until `SessionLock.close`. */
+  readonly keepsSession?: boolean;
 }
 
 /** Makes a lock outlast outages of the agent, and give up before others can acquire it. See `safe-time.ts`. */
@@ -52,6 +54,8 @@ export interface OutagePolicy {
   retryMs(retry: number): number;
   /** Called for each failure that a waiter retries. */
   onRetry?(error: ProconsulError): void;
+  /** Called when a waiter replaces a session that has ended. */
+  onSessionEnd?(id: string): void;
 }
 
 /** A lock operation failed. Messages match Consul's. */
@@ -111,6 +115,8 @@ export interface LockProtocol {
   attempt(session: string, reading: AttemptOptions): Promise<Attempt>;
   /** Reads whether the session holds the lock. Absent if there is nothing to lose. */
   check?(session: string, reading: ReadOptions): Promise<HoldCheck>;
+  /** Time before the first `check`, which spares a brief holder that request. */
+  readonly firstCheckMs?: number;
   /** Releases the lock or leaves its queue. Does nothing if the session neither holds nor waits. */
   release(session: string, signal: AbortSignal): Promise<void>;
   /** Absent if the protocol leaves no key of its own. */

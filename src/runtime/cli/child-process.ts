@@ -1,4 +1,7 @@
 /** Child processes of the CLI, such as those of `watch` and `lock`. They inherit its output. */
+import { fstatSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isatty } from "node:tty";
 import type { ChildEnd, ChildSpec, RunningChild } from "../../cli/host.ts";
 import { ignoresHangup, onSignals } from "../host/signals.ts";
 import { readOutput } from "../process/read-output.ts";
@@ -6,6 +9,8 @@ import { findProgram, notFoundError, startError } from "../process/start-error.t
 import { startProcess, type ProcessExit } from "../process/start-process.ts";
 
 const outputBytesMax = 1024 * 1024;
+/** Wait for the end of a relayed stderr after the child's exit. A descendant may hold it open. */
+const drainMs = 500;
 
 /** Go's signal names. Other signals keep the system's name. */
 const goSignals: Readonly<Record<string, string>> = {
@@ -28,15 +33,16 @@ const goSignals: Readonly<Record<string, string>> = {
 
 /** Starts a child. Rejects with `ChildError`. */
 export async function spawnChild(spec: ChildSpec): Promise<RunningChild> {
-  const { argv, env, stdin, isApart = false, isOnlyChild = false } = spec;
-  const { child, tree, exited, inputWritten } = await startProcess({
+  const { argv, env, stdin, isApart = false, isOnlyChild = false, hasOwnGroup = false } = spec;
+  const relay = spec.relayStderr !== undefined && canRelayStderr() ? spec.relayStderr : undefined;
+  const { child, tree, exited, inputWritten, output } = await startProcess({
     argv,
     env: { ...process.env, ...env },
     stdin: stdin.kind === "bytes" ? stdin.bytes : stdin.kind === "none" ? "ignore" : "inherit",
-    output: isApart ? "ignore" : "inherit",
+    output: isApart ? "ignore" : relay === undefined ? "inherit" : "stderr",
     // In our process group, a child keeps the terminal and job control. Under `nohup` it must miss the group's SIGHUP,
     // since the runtimes reset ignored signals in a child.
-    isDetached: isApart || ignoresHangup(),
+    isDetached: isApart || hasOwnGroup || ignoresHangup(),
     isOnlyChild,
   });
   if (isApart) {
@@ -44,7 +50,29 @@ export async function spawnChild(spec: ChildSpec): Promise<RunningChild> {
     await Promise.race([inputWritten, exited]);
     child.unref();
   }
-  return { pid: child.pid ?? 0, ended: exited.then(toEnd), tree };
+  const ended = relay === undefined ? exited : relayUntil(exited, output, relay);
+  return { pid: child.pid ?? 0, ended: ended.then(toEnd), tree };
+}
+
+function canRelayStderr(): boolean {
+  const [stdout, stderr] = [fstatSync(1), fstatSync(2)];
+  return !isatty(2) && (stdout.dev !== stderr.dev || stdout.ino !== stderr.ino);
+}
+
+/** Passes `output` on to its end. Resolves like `exited`, once the output so far is passed on. */
+async function relayUntil(
+  exited: Promise<ProcessExit>,
+  output: AsyncIterable<Uint8Array>,
+  relay: NonNullable<ChildSpec["relayStderr"]>,
+): Promise<ProcessExit> {
+  const relayAll = async (): Promise<void> => {
+    for await (const chunk of output) await relay(chunk);
+  };
+  // A broken pipe loses output, but must not end the command.
+  const relayed = Promise.allSettled([relayAll()]);
+  const exit = await exited;
+  await Promise.race([relayed, sleep(drainMs, undefined, { ref: false })]);
+  return exit;
 }
 
 /** Returns a program's standard output. Rejects with `ChildError` if it cannot be started or fails. */

@@ -18,8 +18,8 @@ export interface ProcessSpec {
   /** The whole environment; by default this process's. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   readonly stdin: "ignore" | "inherit" | Uint8Array;
-  /** "merged" captures stdout and stderr in the order of writing; "stdout" discards stderr. */
-  readonly output: "ignore" | "inherit" | "merged" | "stdout";
+  /** "merged" captures both streams in the order of writing; "stdout" discards stderr; "stderr" inherits stdout. */
+  readonly output: "ignore" | "inherit" | "merged" | "stdout" | "stderr";
   /** Starts it in a session and process group of its own. */
   readonly isDetached?: boolean;
   /** Promises that this process starts no other child meanwhile, so every orphan below it belongs to this one. */
@@ -51,7 +51,7 @@ interface Pipes {
 /** Resolves once the program runs. Rejects with a `ChildError` that names the cause. */
 export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
   const path = executablePath(spec);
-  const isCaptured = spec.output === "merged" || spec.output === "stdout";
+  const isCaptured = spec.output !== "ignore" && spec.output !== "inherit";
   const pipes: Pipes = {
     input: typeof spec.stdin === "string" ? undefined : await openPipe(),
     output: isCaptured ? await openPipe() : undefined,
@@ -111,6 +111,7 @@ function stdioOf({ stdin, output }: ProcessSpec, pipes: Pipes): (number | "ignor
   const input = typeof stdin === "string" ? stdin : (pipes.input?.readFd ?? "pipe");
   if (output === "ignore" || output === "inherit") return [input, output, output];
   const captured = pipes.output?.writeFd ?? "pipe";
+  if (output === "stderr") return [input, "inherit", captured];
   return [input, captured, output === "merged" ? captured : "ignore"];
 }
 

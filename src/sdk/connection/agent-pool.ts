@@ -11,6 +11,7 @@ import { UnsupportedError } from "../../client/http/errors.ts";
 import { readAll, readText } from "../../client/http/http-client.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
+import { noDelaysText } from "../../client/kv/coordination.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
@@ -20,7 +21,7 @@ import type { ConnectionEvents } from "../options.ts";
 import { notify } from "../runtime.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { endingWith, replay } from "./bodies.ts";
-import { isNodeBound, isRepeatable, isUnsent, needsCoordination } from "./request-kinds.ts";
+import { delayProbeOf, isNodeBound, isRepeatable, isUnsent, needsCoordination } from "./request-kinds.ts";
 
 interface Agent {
   readonly link: AgentLink;
@@ -32,6 +33,8 @@ interface Agent {
   isPinging: boolean;
   /** Time at which the agent last showed that it knows the coordination parameters. */
   probedMs: number;
+  /** The same for the delays of queues. */
+  delaysProbedMs: number;
 }
 
 type Listeners = { readonly [Name in keyof ConnectionEvents]: Set<(event: ConnectionEvents[Name]) => void> };
@@ -58,6 +61,7 @@ export class AgentPool {
       pending: new Map(),
       isPinging: false,
       probedMs: -Infinity,
+      delaysProbedMs: -Infinity,
     }));
     this.#clock = deps.clock;
     this.#pingTimeoutMs = deps.pingTimeoutMs ?? pingTimeoutMsDefault;
@@ -85,11 +89,16 @@ export class AgentPool {
     const { signal } = request;
     const isBound = isNodeBound(request.target);
     const first = isBound ? 0 : this.#current;
+    const delayProbe = delayProbeOf(request);
     for (let tried = 1; ; tried += 1) {
       const agent = this.#at(first + tried - 1);
       let isSent = false;
       try {
-        const refusal = needsCoordination(request) ? await this.#probe(agent, request) : undefined;
+        const refusal =
+          (needsCoordination(request) ? await this.#probe(agent, request) : undefined) ??
+          (delayProbe === undefined
+            ? undefined
+            : await this.#probeDelays(agent, { ...request, target: delayProbe }));
         isSent = true;
         return refusal ?? (await this.#exchange(agent, request));
       } catch (error) {
@@ -118,6 +127,18 @@ export class AgentPool {
         `the agent at ${agent.link.address.host} lacks this feature: it requires a current Proconsul`,
       );
     agent.probedMs = nowMs;
+    return undefined;
+  }
+
+  /** Like `#probe`, for the target of `delayProbeOf`. */
+  async #probeDelays(agent: Agent, probe: HttpRequest): Promise<HttpReply | undefined> {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - agent.delaysProbedMs < probeCacheMs) return undefined;
+    const reply = await this.#exchange(agent, { ...probe, method: "GET", body: undefined });
+    if (reply.status !== 200 && reply.status !== 404) return reply;
+    await readAll(reply.body);
+    if (reply.status === 404) throw new UnsupportedError(noDelaysText);
+    agent.delaysProbedMs = nowMs;
     return undefined;
   }
 
@@ -201,6 +222,7 @@ export class AgentPool {
     }
     agent.isUp = false;
     agent.probedMs = -Infinity;
+    agent.delaysProbedMs = -Infinity;
     this.#leave(agent);
   }
 

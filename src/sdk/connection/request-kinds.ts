@@ -22,6 +22,14 @@ export function needsCoordination({ method, target }: HttpRequest): boolean {
   return method === "PUT" && /^\/v1\/kv\/.*[?&](?:add|sequence|renew|queue|shared|limit)=/u.test(target);
 }
 
+/** For a push or a release with a delay, returns a read whose route is missing in the agents that ignore delays. */
+export function delayProbeOf({ method, target }: HttpRequest): string | undefined {
+  const [, key, query = ""] = /^\/v1\/(?:kv|queue\/release)\/([^?]*)\?((?:.*&)?delay=.*)/u.exec(target) ?? [];
+  if (method !== "PUT" || key === undefined) return undefined;
+  const scope = query.split("&").filter((pair) => /^(?:dc|ns|partition)=/u.test(pair));
+  return `${"/v1/queue/status/" satisfies RoutePrefix}${key}?${scope.join("&")}`;
+}
+
 /** Reports whether a failure happened before the agent could have received anything. */
 export function isUnsent(error: unknown): boolean {
   const code = systemErrorOf(error);

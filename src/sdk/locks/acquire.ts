@@ -3,6 +3,7 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import {
   LockError,
   type LockOptions as SharedOptions,
+  type OutagePolicy,
   type SharedLock,
 } from "../../client/locks/shared-lock.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -65,7 +66,12 @@ export function checkedOnRead(signal: AbortSignal, check: () => void): AbortSign
   });
 }
 
-function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot {
+/** Returns a signal that follows `lost`, with `LOCK_LOST` as the reason of a loss. */
+export function holderSignal(
+  lock: Pick<SharedLock, "checkDeadline">,
+  lost: AbortSignal,
+  call: Call,
+): AbortSignal {
   const ended = new AbortController();
   const end = (): void => {
     const cause: unknown = lost.reason;
@@ -75,9 +81,13 @@ function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot 
   };
   if (lost.aborted) end();
   lost.addEventListener("abort", end);
+  return checkedOnRead(ended.signal, () => lock.checkDeadline());
+}
+
+function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot {
   let released: Promise<void> | undefined;
   const release = (): Promise<void> => (released ??= releaseLock(lock, lost, call));
-  const signal = checkedOnRead(ended.signal, () => lock.checkDeadline());
+  const signal = holderSignal(lock, lost, call);
   return { signal, fencingToken: lock.token, release, [Symbol.asyncDispose]: release };
 }
 
@@ -112,7 +122,11 @@ async function releaseLock(lock: SharedLock, lost: AbortSignal, call: Call): Pro
   }
 }
 
-function sharedOptions(exchange: Exchange, call: Call, options: LockOptions): SharedOptions {
+export function sharedOptions(
+  exchange: Exchange,
+  call: Call,
+  options: LockOptions,
+): SharedOptions & { readonly outages: OutagePolicy } {
   const { name = "proconsul/client", waitMs, value, ttlMs, lockDelayMs, onError } = options;
   return {
     client: exchange.client({ ...options, idempotencyKey: undefined }),

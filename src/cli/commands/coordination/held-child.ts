@@ -4,7 +4,7 @@ import { ProconsulError } from "../../../lib/errors.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { childArgv, exitError, unlessAborted, type Interrupts } from "../../child.ts";
 import type { CommandContext } from "../../command.ts";
-import type { RunningChild } from "../../host.ts";
+import type { ChildSpec, RunningChild } from "../../host.ts";
 
 export const childFlags = {
   shell: boolFlag("Run the child through a shell, the one in SHELL or /bin/sh.", true),
@@ -13,60 +13,69 @@ export const childFlags = {
 
 type Context = CommandContext<typeof childFlags>;
 
-interface Held extends Required<Pick<Parameters<Context["host"]["spawn"]>[0], "env" | "stdin">> {
+interface Held extends Omit<ChildSpec, "argv" | "isApart"> {
   readonly words: readonly string[];
   readonly lost: AbortSignal;
 }
+
+/** The outcome of `holdAndRun`. */
+export type HeldEnd =
+  | { readonly kind: "succeeded" | "stopped" }
+  | {
+      readonly kind: "failed";
+      readonly problem: string;
+      /** "unstarted" if there was no process. */
+      readonly status: number | "signal" | "unstarted";
+    };
 
 export function logVerbose(context: Context, text: string): void {
   if (context.flags.verbose) context.out(text);
 }
 
-async function startChild(context: Context, { words, env, stdin }: Held): Promise<RunningChild | undefined> {
+async function startChild(
+  context: Context,
+  { words, ...spec }: Omit<Held, "lost">,
+): Promise<RunningChild | ProconsulError> {
   const { host, flags: given } = context;
   logVerbose(context, "Starting handler");
-  if (stdin.kind === "inherit") logVerbose(context, "Stdin passed to handler process");
+  if (spec.stdin.kind === "inherit") logVerbose(context, "Stdin passed to handler process");
   await host.flush();
   try {
-    return await host.spawn({
-      argv: childArgv(host, words, given.shell),
-      env,
-      stdin,
-      isOnlyChild: true,
-    });
+    return await host.spawn({ argv: childArgv(host, words, given.shell), isOnlyChild: true, ...spec });
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
     context.err(`Error starting handler: ${error.message}`);
-    return undefined;
+    return error;
   }
 }
 
 /** Runs the child until it exits, the lock is lost or a signal arrives. */
 export async function holdAndRun(
   context: Context,
-  held: Held,
-  interrupts: Interrupts,
-): Promise<"succeeded" | "failed" | "stopped"> {
+  { lost, ...held }: Held,
+  interrupts: Pick<Interrupts, "stop" | "terminate">,
+): Promise<HeldEnd> {
   const child = await startChild(context, held);
-  if (child === undefined) return "failed";
+  if (child instanceof ProconsulError) return { kind: "failed", problem: child.message, status: "unstarted" };
   const ended = child.ended.then((end) => {
     const problem = exitError(end);
     if (problem !== undefined) context.err(`Error running handler: ${problem}`);
-    return { failed: problem !== undefined, isSignalled: end.kind === "signal" };
+    return { problem, status: end.kind === "exit" ? end.code : end.kind };
   });
-  const first = await unlessAborted(ended, [interrupts.stop, held.lost]);
+  const first = await unlessAborted(ended, [interrupts.stop, lost]);
   if (first !== undefined && !interrupts.stop.aborted) {
     // Ctrl-C or the OOM killer can end the shell first. Its job must not outlast the lock.
-    if (first.isSignalled) await interrupts.terminate(child);
+    if (first.status === "signal") await interrupts.terminate(child);
     logVerbose(context, "Child terminated, releasing lock");
-    return first.failed ? "failed" : "succeeded";
+    const { problem, status } = first;
+    return problem === undefined ? { kind: "succeeded" } : { kind: "failed", problem, status };
   }
-  logVerbose(context, held.lost.aborted ? "Lock lost, killing child" : "Shutdown triggered, killing child");
+  logVerbose(context, lost.aborted ? "Lock lost, killing child" : "Shutdown triggered, killing child");
   logVerbose(context, `Terminating child pid ${child.pid}`);
   const isGraceful = await interrupts.terminate(child, () => {
     logVerbose(context, `Child did not exit after grace period of ${graceMs / 1_000}s`);
     logVerbose(context, `Killing child pid ${child.pid}`);
   });
   if (isGraceful) logVerbose(context, "Child terminated");
-  return "stopped";
+  return { kind: "stopped" };
 }

@@ -146,7 +146,8 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
     else
       hasFailed =
-        (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)) !== "succeeded";
+        (await holdAndRun(context, { words: request.words, lost, env, stdin }, interrupts)).kind !==
+        "succeeded";
     await releaseLock(context, lock);
     return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
   },

@@ -1,14 +1,21 @@
-/** Appends to a work queue, and runs a child process for its oldest item. */
-import { kvSequence } from "../../../client/kv/coordination.ts";
-import { QueueClaim, queuePrefix } from "../../../client/locks/queue-claim.ts";
+/** Appends to a work queue, and runs a child process for its items. */
+import { kvSequence, requireDelays } from "../../../client/kv/coordination.ts";
+import { configureQueue } from "../../../client/kv/queues.ts";
+import { lostReason, QueueClaim, queuePrefix } from "../../../client/locks/queue-claim.ts";
 import { SessionLock } from "../../../client/locks/session-lock.ts";
+import type { LockOptions } from "../../../client/locks/shared-lock.ts";
+import { durationFlag } from "../../../lib/go/flag-table.ts";
 import { Interrupts } from "../../child.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadDataSource } from "../../data-source.ts";
 import { withProgress } from "../../output/progress.ts";
-import { childFlags, holdAndRun } from "./held-child.ts";
+import { holdAndRun } from "./held-child.ts";
 import { idempotencyFlags, idempotencyKeyOf } from "./idempotency.ts";
-import { connectForCoordination, keyFlags, waitFlags, waitOptions } from "./options.ts";
+import { connectForCoordination, keyFlags, optionalMs, waitOptions } from "./options.ts";
+import { followQueue, interruptedReason, itemInput, runFlags, type RunContext } from "./queue-follow.ts";
+
+/** A slot needs up to two connections, and an agent allows 200 per address by default. */
+const concurrencyMax = 100;
 
 export const queuePushCommand = defineCommand({
   usage: "queue push [options] PREFIX DATA",
@@ -17,58 +24,99 @@ export const queuePushCommand = defineCommand({
     $ {program} queue push images a.png
 
 DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul servers.`,
-  flags: { ...keyFlags, ...idempotencyFlags },
+  flags: {
+    ...keyFlags,
+    ...idempotencyFlags,
+    delay: durationFlag("Keep the item from workers for this time.", 0n),
+  },
   run: async (context) => {
     const [name = "", data = ""] = context.args;
     if (context.args.length !== 2) throw new CommandFailure("Expected the arguments PREFIX and DATA");
+    const { delay } = context.flags;
+    if (delay < 0n) throw new CommandFailure("-delay must not be negative");
     const value = await loadDataSource(context.host, data, "Error! ");
     const client = await connectForCoordination(context);
-    context.out(
-      await orFail(
-        kvSequence(client, { key: queuePrefix(name), idempotencyKey: idempotencyKeyOf(context) }, value),
-        (reason) => `Error appending the item: ${reason}`,
-      ),
-    );
+    const target = {
+      key: queuePrefix(name),
+      idempotencyKey: idempotencyKeyOf(context),
+      delayMs: optionalMs(delay),
+    };
+    const explain = (reason: string): string => `Error appending the item: ${reason}`;
+    if (delay > 0n) await orFail(requireDelays(client, target.key), explain);
+    context.out(await orFail(kvSequence(client, target, value), explain));
     return 0;
   },
 });
 
 export const queueRunCommand = defineCommand({
   usage: "queue run [options] PREFIX child...",
-  about: `Waits for the oldest free item of a work queue, and runs a child process with the item on its standard input.
+  about: `Waits for the oldest ready item of a work queue, and runs a child process with the item on its standard input.
 
     $ {program} queue run images ./resize.sh
+    $ {program} queue run -follow -concurrency=4 -max-attempts=5 images ./resize.sh
 
-The item is deleted if the child succeeds, and otherwise returns to the queue. The child finds its key in
-PROCONSUL_QUEUE_KEY, and the number of its deliveries in PROCONSUL_QUEUE_DELIVERIES. If the claim is lost, the
-child is terminated as under a lock. Requires Proconsul servers.`,
-  exitCodes: { 0: "the item was acknowledged", 1: "error, timeout or interrupt", 2: "the child failed" },
-  flags: { ...waitFlags, ...childFlags },
+The item is deleted if the child succeeds. Otherwise it returns to the queue, or becomes a dead letter, with the
+exit status as the reason. The child finds its key in PROCONSUL_QUEUE_KEY, and the number of its attempts in
+PROCONSUL_QUEUE_DELIVERIES. If the claim is lost, the child is terminated as under a lock. Requires Proconsul
+servers.
+
+With -follow, the command keeps claiming, also through outages. The first SIGINT or SIGTERM lets the running
+children finish, and a second one terminates them. A failed item waits for the queue's backoff, or without
+settings for 1s, which doubles up to 5m. Its reason includes the last line of the child's standard error, unless
+that goes to a terminal or to the same file as standard output. The command ends on a permanent error, such as a
+denial, and if the child cannot be started, which includes status 126 or 127 before any other.`,
+  exitCodes: {
+    0: "the item was acknowledged; with -follow, all children have finished",
+    1: "error, timeout or interrupt",
+    2: "the child failed",
+  },
+  flags: runFlags,
   run: async (context) => {
     const [name = "", ...words] = context.args;
     if (words.length === 0) throw new CommandFailure("Key prefix and child command must be specified");
+    const { follow, concurrency, "max-attempts": maxAttempts } = context.flags;
+    if (concurrency < 1 || concurrency > concurrencyMax)
+      throw new CommandFailure(`-concurrency must be between 1 and ${concurrencyMax}`);
+    if (concurrency > 1 && !follow) throw new CommandFailure("-concurrency requires -follow");
     const options = await waitOptions(context, `Worker of the queue '${name}'`);
-    const claim = new QueueClaim(options.client, queuePrefix(name));
-    const lock = new SessionLock(claim, options);
-    using interrupts = new Interrupts(context.host);
-    const lost = await orFail(
-      withProgress(context.host, "Waiting for an item", () => lock.acquire(interrupts.stop)),
-      (reason) => `Error claiming an item: ${reason}`,
-    );
-    if (lost === undefined) {
-      const cause = interrupts.stop.aborted ? "Interrupted" : "Timed out";
-      throw new CommandFailure(`${cause} before an item was free`);
-    }
-    const { Key, Value: bytes, LockIndex } = claim.item;
-    const env = { PROCONSUL_QUEUE_KEY: Key, PROCONSUL_QUEUE_DELIVERIES: String(LockIndex) };
-    const end = await holdAndRun(context, { words, lost, env, stdin: { kind: "bytes", bytes } }, interrupts);
-    const release = (): Promise<void> =>
-      orFail(lock.release(), (reason) => `Error finishing ${Key}: ${reason}`);
-    if (end !== "succeeded") await release();
-    else if (await claim.acknowledge(release)) return 0;
-    if (end === "failed") return 2;
-    if (end === "stopped" && interrupts.stop.aborted)
-      throw new CommandFailure(`Interrupted: ${Key} returns to the queue`);
-    throw new CommandFailure(`The claim of ${Key} ended before its acknowledgement`);
+    const prefix = queuePrefix(name);
+    if (maxAttempts !== undefined)
+      await orFail(
+        configureQueue(options.client, prefix, { maxAttempts }),
+        (reason) => `Error configuring the queue: ${reason}`,
+      );
+    return (follow ? followQueue : runOnce)(context, options, { prefix, words });
   },
 });
+
+async function runOnce(
+  context: RunContext,
+  options: LockOptions,
+  { prefix, words }: { readonly prefix: string; readonly words: readonly string[] },
+): Promise<number> {
+  const claim = new QueueClaim(options, prefix);
+  const lock = new SessionLock(claim, options);
+  using interrupts = new Interrupts(context.host);
+  const lost = await orFail(
+    withProgress(context.host, "Waiting for an item", () => lock.acquire(interrupts.stop)),
+    (reason) => `Error claiming an item: ${reason}`,
+  );
+  if (lost === undefined) {
+    const cause = interrupts.stop.aborted ? "Interrupted" : "Timed out";
+    throw new CommandFailure(`${cause} before an item was free`);
+  }
+  const { Key } = claim.item;
+  const end = await holdAndRun(context, { words, lost, ...itemInput(claim.item) }, interrupts);
+  const release = (): Promise<void> =>
+    orFail(lock.release(), (reason) => `Error finishing ${Key}: ${reason}`);
+  if (end.kind !== "succeeded") {
+    await claim.fail({
+      reason: end.kind === "failed" ? end.problem : lost.aborted ? lostReason : interruptedReason,
+    });
+    await release();
+  } else if (await claim.acknowledge(release)) return 0;
+  if (end.kind === "failed") return 2;
+  if (end.kind === "stopped" && interrupts.stop.aborted)
+    throw new CommandFailure(`Interrupted: ${Key} returns to the queue`);
+  throw new CommandFailure(`The claim of ${Key} ended before its acknowledgement`);
+}

@@ -1,0 +1,81 @@
+/** Gives the worker loop the library's values, signals and errors. */
+import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import type { ClaimedItem } from "../../client/locks/queue-claim.ts";
+import { runWorker, type Job } from "../../client/locks/queue-worker.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { QueueAttempt, QueueHandler, QueueWorker, WorkOptions } from "../coordination-types.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import { toConsulError } from "../failures.ts";
+import { decodeValue } from "../kv-codecs.ts";
+import type { KvCodec } from "../kv-types.ts";
+import { holderSignal, sharedOptions } from "../locks/acquire.ts";
+import { callerSignal, clock, notify } from "../runtime.ts";
+
+export interface QueueDeps<T> {
+  readonly exchange: Exchange;
+  readonly prefix: string;
+  readonly codec: KvCodec<T>;
+}
+
+export function describeAttempt(item: ClaimedItem): Omit<QueueAttempt, "signal"> {
+  return {
+    key: item.Key,
+    fencingToken: item.ModifyIndex,
+    attempts: item.LockIndex,
+    maxAttempts: item.MaxAttempts || undefined,
+    reason: item.Reason || undefined,
+  };
+}
+
+export function startWorker<T>(
+  { exchange, prefix, codec }: QueueDeps<T>,
+  handler: QueueHandler<T>,
+  options: WorkOptions,
+): QueueWorker {
+  const { concurrency = 1, maxAttempts, onError } = options;
+  if (!Number.isSafeInteger(concurrency) || concurrency < 1)
+    throw new TypeError("queue.work: concurrency must be a positive integer");
+  const call = exchange.call(`queue.work ${prefix}`);
+  const report = (error: unknown, key?: string): void =>
+    notify(
+      (one) => onError?.(one, key),
+      error instanceof Error ? error : new Error(messageOf(error), { cause: error }),
+    );
+  const handle = async ({ item, lost, lock }: Job): Promise<string | undefined> => {
+    const signal = holderSignal(lock, lost, exchange.call(`the claim of ${item.Key}`));
+    try {
+      await handler(decodeValue(codec, item), { ...describeAttempt(item), signal });
+      return undefined;
+    } catch (error) {
+      // `onLost` reports a lost claim.
+      if (!signal.aborted) report(error, item.Key);
+      return messageOf(error);
+    }
+  };
+  const stopping = new RequestTimeout(clock, callerSignal(options));
+  const done = runWorker({
+    prefix,
+    concurrency,
+    maxAttempts,
+    lock: sharedOptions(exchange, call, { ...options, onError: report }),
+    stop: stopping.signal,
+    handle,
+    onLost: ({ Key }) =>
+      report(
+        new ConsulError(`${call.name}: the claim of ${Key} was lost`, { code: "LOCK_LOST", retryable: true }),
+        Key,
+      ),
+  })
+    .finally(stopping.end)
+    .catch((error: unknown) => {
+      throw toConsulError(error, call);
+    });
+  // Without a listener, the rejection stays unhandled: a dead worker must not go unnoticed.
+  if (onError !== undefined) done.catch(report);
+  const stop = (): Promise<void> => {
+    stopping.end();
+    return done;
+  };
+  return { done, stop, [Symbol.asyncDispose]: stop };
+}

@@ -1,0 +1,177 @@
+/** The `queue` commands, against a real agent. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { runFake } from "../../src/cli/testing/fake-host.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Consul } from "../../src/sdk/client.ts";
+import { runCommand } from "../support/cluster.ts";
+import { program } from "../support/program.ts";
+import { sharedAgent } from "../support/shared-agent.ts";
+import { startTestProxy } from "../support/test-proxy.ts";
+
+const slowMs = 120_000;
+const folder = mkdtempSync(join(tmpdir(), "queue-cli-"));
+let address = "";
+let consul: Consul;
+
+beforeAll(async () => {
+  address = (await sharedAgent()).httpUrl;
+  consul = new Consul(address);
+}, slowMs);
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const run = (line: string) =>
+  runCommand(program, ["queue", ...line.split(" ")], { CONSUL_HTTP_ADDR: address });
+
+/** Starts a worker in its own process group, as a terminal does. */
+function follow(args: readonly string[], url = address) {
+  const child = spawn(program, ["queue", "run", "-follow", ...args], {
+    cwd: folder,
+    env: { ...process.env, SHELL: "/bin/sh", CONSUL_HTTP_ADDR: url },
+    detached: true,
+  });
+  let output = "";
+  for (const stream of [child.stdout, child.stderr])
+    stream.on("data", (piece: Buffer) => (output += piece.toString()));
+  return {
+    prints: (text: string) => until(text, () => output.includes(text), { explain: () => output }),
+    signal: (name: NodeJS.Signals) => process.kill(-Number(child.pid), name),
+    code: once(child, "close").then(([code]): unknown => code),
+    [Symbol.dispose]: () => void child.kill("SIGHUP"),
+  };
+}
+
+test(
+  "a failing item becomes a dead letter, which is listed, retried and discarded",
+  async () => {
+    const queue = consul.queue("cli-dead");
+    const bad = await queue.push(0);
+    await queue.push(1);
+    expect((await run("configure -backoff=0s cli-dead")).stdout).toBe(
+      "Configured cli-dead/: max-attempts=unlimited backoff=0s max-backoff=5m0s\n",
+    );
+    const script =
+      'test "$(cat)" = 1 || { printf "first\\ntry $PROCONSUL_QUEUE_DELIVERIES\\n\\n" >&2; exit 3; }';
+    using worker = follow(["-concurrency=2", "-max-attempts=2", "cli-dead", script]);
+    await worker.prints(`first\ntry 2\n\n${bad}: Error running handler: exit status 3`);
+    await until("the other is done", async () => (await consul.kv.keys("cli-dead/")).length === 1);
+    worker.signal("SIGTERM");
+    expect(await worker.code).toBe(0);
+    expect((await run("status cli-dead")).stdout).toMatch(/^cli-dead\/ +0 +0 +0 +1 +- +max-attempts=2 /mu);
+    expect((await run("dead cli-dead")).stdout).toMatch(
+      new RegExp(`^${bad} +2 +\\S+Z +exit status 3: try 2$`, "mu"),
+    );
+    expect((await run("retry -all cli-dead")).stdout).toBe("Retried 1 dead letter\n");
+    expect(await run(`discard ${bad}`)).toMatchObject({ code: 1, stderr: `${bad} is not a dead letter\n` });
+    expect(await run("run -max-attempts=1 cli-dead false")).toMatchObject({ code: 2 });
+    expect((await run(`discard ${bad}`)).stdout).toBe("Discarded 1 dead letter\n");
+    expect((await run("configure -reset cli-dead")).stdout).toBe("Deleted the settings of cli-dead/\n");
+  },
+  slowMs,
+);
+
+describe("queue run -follow", () => {
+  test(
+    "lets its children finish after Ctrl-C, and terminates them after another",
+    async () => {
+      const queue = consul.queue("cli-stop");
+      for (const value of [1, 2, 3]) await queue.push(value);
+      const script = "n=$(cat); echo started $n; until test -e go-$n; do sleep 0.1; done";
+      using worker = follow(["-concurrency=2", "cli-stop", script]);
+      for (const value of [1, 2]) await worker.prints(`started ${value}`);
+      worker.signal("SIGINT");
+      await worker.prints("Waiting for the running children");
+      writeFileSync(join(folder, "go-1"), "");
+      await until("one is acknowledged", async () => (await consul.kv.keys("cli-stop/")).length === 2);
+      worker.signal("SIGINT");
+      expect(await worker.code).toBe(1);
+      expect(await queue.status()).toMatchObject({ claimed: 0 });
+      await using first = await queue.claim();
+      await using second = await queue.claim();
+      expect(
+        Object.fromEntries([first, second].map((one) => [one.value, [one.attempts, one.reason]])),
+      ).toEqual({
+        2: [2, "the worker was interrupted"],
+        3: [1, undefined],
+      });
+    },
+    slowMs,
+  );
+
+  test(
+    "outlasts an outage and a lost session, and ends on a denial",
+    async () => {
+      await using proxy = startTestProxy(address);
+      const queue = consul.queue("cli-outage");
+      await queue.push("one");
+      using worker = follow(["cli-outage", "cat"], proxy.url);
+      await until("the item is gone", async () => (await consul.kv.keys("cli-outage/")).length === 0);
+      await proxy.shut();
+      await worker.prints("Error reaching the queue, retrying");
+      for (const { ID, Name } of await consul.get("/v1/session/list"))
+        if (Name.includes("cli-outage")) await consul.put("/v1/session/destroy/{id}", { id: ID });
+      proxy.answer = (url) =>
+        url.pathname.includes("/ack/") ? new Response("Permission denied", { status: 403 }) : undefined;
+      proxy.open();
+      await queue.push("two");
+      for (const text of ["creating another", '"two"', "Permission denied"]) await worker.prints(text);
+      expect(await worker.code).toBe(1);
+    },
+    slowMs,
+  );
+
+  test(
+    "spends no attempt on a missing program, and one on a program that cannot start",
+    async () => {
+      const queue = consul.queue("cli-missing");
+      await queue.configure({ maxAttempts: 1 });
+      for (const value of [1, 2]) await queue.push(value);
+      for (const line of ["cli-missing no-such-program x", "-shell=false cli-missing ./no-such-file"]) {
+        const { code, stderr } = await run(`run -follow ${line}`);
+        expect([code, stderr]).toEqual([1, expect.stringContaining("is missing or not executable")]);
+      }
+      writeFileSync(join(folder, "broken"), "#!/no/such/interpreter\n", { mode: 0o755 });
+      using worker = follow(["cli-missing", "./broken"]);
+      await worker.prints("the child cannot be started");
+      expect([await worker.code, await queue.status()]).toMatchObject([1, { ready: 1, dead: 1 }]);
+    },
+    slowMs,
+  );
+
+  test(
+    "stops when it has been idle for -timeout",
+    async () => {
+      expect(await run("run -follow -timeout=50ms cli-idle true")).toEqual({
+        code: 0,
+        stdout: "",
+        stderr: "",
+      });
+    },
+    slowMs,
+  );
+});
+
+test("a delayed push sends nothing to an agent that would ignore the delay", async () => {
+  const { sent, stderr } = await runFake("queue push -delay=1m q x".split(" "), {
+    respond: ({ target }) => (target.startsWith("/v1/status/") ? { body: "true" } : { status: 404 }),
+  });
+  expect(stderr).toContain("a delay requires the agent and all servers to run Proconsul 0.3");
+  expect(sent.filter(({ target }) => target.startsWith("/v1/kv/"))).toEqual([]);
+});
+
+test.each([
+  ["push -delay=-1s q x", "must not be negative"],
+  ["run -concurrency=2 q true", "requires -follow"],
+  ["run -follow -concurrency=0 q true", "between 1 and"],
+  ["configure q", "Expected either -reset"],
+  ["configure -reset -backoff=1s q", "Expected either -reset"],
+  ["configure -backoff=-1s q", "must not be negative"],
+  ["discard q", "use -all"],
+])("queue %s is refused", async (line, message) => {
+  const { sent, stderr } = await runFake(["queue", ...line.split(" ")]);
+  expect([sent, stderr]).toEqual([[], expect.stringContaining(message)]);
+});

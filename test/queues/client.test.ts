@@ -1,0 +1,212 @@
+/** The client library's queues, against a real agent behind a proxy that plays outages and older releases. */
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import { once } from "node:events";
+import { rejection } from "../../src/lib/testing/rejection.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { Consul } from "../../src/sdk/client.ts";
+import { sharedAgent } from "../support/shared-agent.ts";
+import { startTestProxy, type TestProxy } from "../support/test-proxy.ts";
+
+let proxy: TestProxy;
+let consul: Consul;
+
+beforeAll(async () => {
+  const { httpUrl } = await sharedAgent();
+  proxy = startTestProxy(httpUrl);
+  consul = new Consul(httpUrl);
+}, 120_000);
+beforeEach(() => void (proxy.answer = () => undefined));
+afterAll(() => proxy[Symbol.asyncDispose]());
+
+const proxied = (name: string) =>
+  new Consul({ address: proxy.url, backoff: { initialMs: 5 } }).queue<number>(name);
+const forward = (url: URL, { method }: Request) =>
+  fetch(proxy.target + url.pathname + url.search, { method });
+const sessionsOf = async (name: string) =>
+  (await consul.get("/v1/session/list")).filter((one) => one.Name === name);
+const codeOf = (error: unknown): unknown => (error as { code?: string }).code;
+const fail = (): never => {
+  throw new Error("broken");
+};
+
+test("four workers finish 999 items behind one that always fails, each with one session", async () => {
+  const queue = consul.queue<number>("client-proof");
+  await queue.configure({ backoffMs: 10 });
+  const bad = await queue.push(0);
+  const items = Array.from({ length: 999 }, (_, at) => ({
+    verb: "sequence" as const,
+    key: "client-proof/",
+    value: `${at + 1}`,
+  }));
+  for (let at = 0; at < items.length; at += 100) await consul.txn(items.slice(at, at + 100));
+  const finished: number[] = [];
+  const attempts: unknown[] = [];
+  await using worker = queue.work(
+    (value, { attempts: count, maxAttempts, reason }) => {
+      if (value > 0) return finished.push(value);
+      attempts.push([count, maxAttempts, reason]);
+      return fail();
+    },
+    { concurrency: 4, maxAttempts: 3, name: "proof" },
+  );
+  await until("the workers start", async () => (await sessionsOf("proof")).length === 4);
+  const sessions = await sessionsOf("proof");
+  await until("only a dead letter is left", async () => {
+    const { ready, claimed, delayed, dead } = await queue.status();
+    return ready + claimed + delayed === 0 && dead === 1;
+  });
+  expect(await sessionsOf("proof")).toEqual(sessions);
+  await worker.stop();
+  expect([finished.length, new Set(finished).size, await sessionsOf("proof")]).toEqual([999, 999, []]);
+  expect(attempts).toEqual([
+    [1, 3, undefined],
+    [2, 3, "broken"],
+    [3, 3, "broken"],
+  ]);
+  expect(await queue.deadLetters()).toMatchObject([{ key: bad, attempts: 3, reason: "broken" }]);
+}, 120_000);
+
+test("an invalid item becomes a dead letter, which can be retried and discarded", async () => {
+  const queue = consul.queue("client-dead");
+  const key = await consul.kv.sequence("client-dead/", "{");
+  const errors: unknown[] = [];
+  const worker = queue.work(fail, {
+    maxAttempts: 1,
+    onError: (error, at) => errors.push([codeOf(error), at]),
+  });
+  await until("it is dead", async () => (await queue.status()).dead === 1);
+  await worker.stop();
+  expect(errors).toEqual([["INVALID_VALUE", key]]);
+  const letters = await queue.deadLetters();
+  expect(JSON.stringify(letters)).toContain(`invalid value of ${key}`);
+  expect(() => letters[0]?.value).toThrow("invalid value");
+  expect(await rejection(queue.discard(undefined as never))).toThrow(TypeError);
+  expect([await queue.retry(key), await queue.retry(key)]).toEqual([1, 0]);
+  await (await queue.claim()).release({ reason: "again" });
+  expect(await queue.deadLetters()).toMatchObject([{ attempts: 1, reason: "again" }]);
+  expect([await queue.discard({ all: true }), await queue.resetSettings()]).toEqual([1, true]);
+  expect(await queue.status()).toMatchObject({ dead: 0, settings: undefined });
+});
+
+test("a push and a release take a delay", async () => {
+  const queue = consul.queue("client-delay");
+  await queue.push(1, { delayMs: 3_600_000 });
+  await queue.push(2);
+  const item = await queue.claim();
+  expect(await item.release({ delayMs: 1e12 }).catch(codeOf)).toBe("BAD_REQUEST");
+  expect(await queue.status()).toMatchObject({ ready: 0, claimed: 1, delayed: 1 });
+  await item.release({ delayMs: 3_600_000 });
+  expect(await queue.status()).toMatchObject({ ready: 0, claimed: 0, delayed: 2 });
+  expect(codeOf(item.signal.reason)).not.toBe("LOCK_LOST");
+});
+
+describe("a worker", () => {
+  test("delays a failed item of a queue without settings", async () => {
+    const queue = proxied("client-unset");
+    const delays: unknown[] = [];
+    proxy.answer = (url) =>
+      void (url.pathname.includes("/release/") && delays.push(url.searchParams.get("delay")));
+    await queue.push(1);
+    await using _ = queue.work(fail);
+    await until("two attempts have failed", () => delays.length >= 2);
+    expect(delays.slice(0, 2)).toEqual(["1000ms", "2000ms"]);
+  });
+
+  test("finishes its item at a stop, and claims no other", async () => {
+    const queue = consul.queue("client-stop");
+    for (const value of [1, 2]) await queue.push(value);
+    const stop = new AbortController();
+    const handle = async (_: unknown, { signal }: { signal: AbortSignal }) => {
+      stop.abort();
+      await queue.status();
+      signal.throwIfAborted();
+    };
+    await queue.work(handle, { signal: stop.signal }).done;
+    await using left = await queue.claim();
+    expect([left.value, left.attempts]).toEqual([2, 1]);
+  });
+
+  test("handles an item whose claim was under way at the stop", async () => {
+    const queue = proxied("client-race");
+    await queue.push(1);
+    const seen: number[] = [];
+    proxy.answer = (url, request) => {
+      if (!url.pathname.includes("/claim/")) return undefined;
+      proxy.answer = () => undefined;
+      return forward(url, request).finally(() => void worker.stop());
+    };
+    const worker = queue.work((_, { attempts }) => seen.push(attempts));
+    await worker.done;
+    expect([seen, await consul.kv.keys("client-race/")]).toEqual([[1], []]);
+  });
+
+  test("does not acknowledge after a lost claim, and goes on with a new session", async () => {
+    const queue = proxied("client-lost");
+    await queue.push(1);
+    const events: unknown[] = [];
+    proxy.answer = (url) => void (url.pathname.includes("/ack/") && events.push("ack"));
+    await using _ = queue.work(
+      async (_value, { attempts, signal }) => {
+        events.push(attempts);
+        if (attempts > 1) return;
+        const aborted = once(signal, "abort");
+        for (const { ID } of await sessionsOf("lost"))
+          await consul.put("/v1/session/destroy/{id}", { id: ID });
+        await aborted;
+        events.push(codeOf(signal.reason));
+      },
+      { name: "lost", onError: (error) => events.push(codeOf(error)) },
+    );
+    await until("the item is acknowledged", () => events.includes("ack"));
+    expect(events).toEqual([1, "LOCK_LOST", "LOCK_LOST", 2, "ack"]);
+  });
+
+  test("outlasts an outage, also at its start, and ends on a denial", async () => {
+    const queue = proxied("client-outage");
+    const errors = new Set<unknown>();
+    proxy.answer = () => new Response("No cluster leader", { status: 500 });
+    const worker = queue.work(
+      () => void (proxy.answer = () => new Response("Permission denied", { status: 403 })),
+      {
+        maxAttempts: 2,
+        onError: (error) => errors.add(codeOf(error)),
+      },
+    );
+    await until("it reports the outage", () => errors.has("NO_LEADER"));
+    proxy.answer = () => undefined;
+    await queue.push(1);
+    expect(await worker.done.catch(codeOf)).toBe("PERMISSION_DENIED");
+    expect((await consul.queue("client-outage").status()).settings?.maxAttempts).toBe(2);
+  });
+
+  test("ends on an invalid TTL, although the agent responds with status 500", async () => {
+    expect(await consul.queue("client-ttl").work(fail, { ttlMs: 1 }).done.catch(codeOf)).toBe("BAD_REQUEST");
+  });
+});
+
+describe.each([
+  ["agent", (url: URL) => (url.pathname.includes("/queue/status/") ? 404 : undefined)],
+  ["server", (url: URL) => (url.searchParams.has("delay") ? 501 : undefined)],
+])("with an older %s", (name, statusOf) => {
+  test("a delay fails and changes nothing, and a worker pauses instead", async () => {
+    proxy.answer = (url) =>
+      statusOf(url) ? new Response("unknown", { status: statusOf(url) ?? 0 }) : undefined;
+    const queue = proxied(`client-older-${name}`);
+    expect(await queue.push(1, { delayMs: 60_000 }).catch(codeOf)).toBe("NOT_SUPPORTED");
+    await queue.push(2);
+    const item = await queue.claim();
+    expect(await item.release({ delayMs: 60_000 }).catch(codeOf)).toBe("NOT_SUPPORTED");
+    expect(await consul.queue(`client-older-${name}`).status()).toMatchObject({
+      ready: 0,
+      claimed: 1,
+      delayed: 0,
+    });
+    await item.release();
+    const times: number[] = [];
+    await using _ = queue.work(
+      (_value, { reason }) => (times.push(performance.now()) && reason === "broken") || fail(),
+    );
+    const [first = 0, second = 0] = await until("a second attempt", () => times.length === 2 && times);
+    expect(second - first).toBeGreaterThan(1900);
+  }, 120_000);
+});
