@@ -8,6 +8,7 @@ import { configTools } from "./main/config-tools.ts";
 import { openCliHost } from "./runtime/cli/host.ts";
 import { unsetRuntimeSettings } from "./runtime/host/runtime-settings.ts";
 import { ignoreUnusedSignals } from "./runtime/host/signals.ts";
+import { requireServerSupport } from "./runtime/windows/system.ts";
 
 ignoreUnusedSignals();
 unsetRuntimeSettings(process.env);
@@ -18,9 +19,14 @@ const host = openCliHost({
     run: async (argv, cli) => (await import("./main/agent-command.ts")).runAgent(argv, cli),
   },
   config: configTools,
-  planSalvage: async (path) => (await import("./main/server/salvage.ts")).planSalvage(path),
-  openStoppedServer: async (path) =>
-    (await import("./main/server/stopped-server.ts")).openStoppedServer(path),
+  planSalvage: async (path) => {
+    requireServerSupport();
+    return (await import("./main/server/salvage.ts")).planSalvage(path);
+  },
+  openStoppedServer: async (path) => {
+    requireServerSupport();
+    return (await import("./main/server/stopped-server.ts")).openStoppedServer(path);
+  },
   loadSnapshotTools: async () => (await import("./main/snapshot-tools.ts")).snapshotTools,
 });
 

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { parseArgs } from "node:util";
 import type { BunPlugin } from "bun";
 import { buildApp } from "./build-app.ts";
@@ -58,12 +58,14 @@ export interface Platform {
   readonly target: Bun.Build.CompileTarget;
   /** Local paths of the target's Bun runtime and LMDB addon. */
   readonly runtime: string;
-  readonly lmdbAddon: string;
+  /** `null` for Windows, which runs no server. */
+  readonly lmdbAddon: string | null;
 }
 
-/** Writes the executable `proconsul`, by default for this platform, and returns its path. */
+/** Writes the executable `proconsul` or `proconsul.exe`, by default for this platform, and returns its path. */
 export async function buildExecutable(options: BuildOptions, platform?: Platform): Promise<string> {
-  return replaceFile(join(options.outFolder, "proconsul"), async (path) => {
+  const name = platform?.target.includes("windows") === true ? "proconsul.exe" : "proconsul";
+  return replaceFile(join(options.outFolder, name), async (path) => {
     await Bun.build({
       entrypoints: [options.entry],
       target: "bun",
@@ -120,7 +122,8 @@ async function replaceFile(path: string, write: (aside: string) => Promise<void>
   mkdirSync(folder, { recursive: true });
   const scratch = mkdtempSync(join(folder, ".build-"));
   try {
-    const aside = join(scratch, "result");
+    // Bun appends `.exe` to a Windows executable that lacks it.
+    const aside = join(scratch, `result${extname(path)}`);
     await write(aside);
     renameSync(aside, path);
   } finally {

@@ -9,9 +9,9 @@ import type { BunPlugin, PluginBuilder } from "bun";
  *
  * lmdb looks for its addon in `node_modules` at run time, which such a build lacks. The plugin replaces that
  * lookup with `loadEmbeddedAddon`. An `executable` embeds the prebuilt file, and a `script` inlines it as base64.
- * `addon` selects another platform's file for cross-compilation.
+ * `addon` selects another platform's file for cross-compilation, and `null` embeds none.
  */
-export function lmdbPlugin(form: "executable" | "script", addon: string = lmdbAddonPath()): BunPlugin {
+export function lmdbPlugin(form: "executable" | "script", addon: string | null = lmdbAddonPath()): BunPlugin {
   return {
     name: "lmdb-native",
     setup(build) {
@@ -21,12 +21,12 @@ export function lmdbPlugin(form: "executable" | "script", addon: string = lmdbAd
       }));
       omitDefaultEncoder(build);
       build.onLoad({ filter: /^lmdb$/, namespace: "native-addon" }, () => ({
-        contents: form === "script" ? addonOfScript(addon) : addonOfExecutable(),
+        contents: form === "script" && addon !== null ? addonOfScript(addon) : addonOfExecutable(),
         loader: "js",
       }));
       build.onResolve({ filter: /^lmdb-addon$/ }, ({ path }) => ({ path, namespace: "native-addon" }));
       build.onLoad({ filter: /^lmdb-addon$/, namespace: "native-addon" }, () => ({
-        contents: readFileSync(addon),
+        contents: addon === null ? "" : readFileSync(addon),
         loader: "file",
       }));
     },

@@ -3,12 +3,12 @@ import { unreachable } from "../lib/assert.ts";
 import { terminate } from "../lib/async/terminate.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { ChildEnd, CliHost, InterruptSignal, RunningChild } from "./host.ts";
+import { userShell } from "../lib/shell.ts";
 
 /** Returns the argv for `words`: unchanged, or joined into one line for the user's shell. */
 export function childArgv(host: CliHost, words: readonly string[], shell: boolean): readonly string[] {
   if (!shell) return words;
-  const userShell = host.env["SHELL"] ?? "";
-  return [userShell === "" ? "/bin/sh" : userShell, "-c", words.join(" ")];
+  return [...userShell(host.env, host.defaultShell), words.join(" ")];
 }
 
 /** Describes a failed exit in Go's wording; `undefined` on success. */

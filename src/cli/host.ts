@@ -246,6 +246,8 @@ export interface CliHost {
   readonly programPath: string;
   readonly build: CliBuild;
   readonly env: Environment;
+  /** Program and arguments that precede a command line if `SHELL` is unset. */
+  readonly defaultShell: readonly string[];
   readonly stdout: OutputSink;
   readonly stderr: OutputSink;
   /**

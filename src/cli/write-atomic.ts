@@ -1,4 +1,5 @@
 /** Atomic file writes: write a temporary file, fsync, then rename. */
+import { parse } from "node:path";
 import type { CliHost, WriteOptions } from "./host.ts";
 
 const suffixBytes = 8;
@@ -13,8 +14,8 @@ export async function writeAtomic(
     .map((byte) => byte.toString(16).padStart(2, "0"))
     .join("");
   const aside = `${path}-${suffix}.tmp`;
-  const slash = path.lastIndexOf("/");
-  if (slash > 0) await host.files.makeDirectory(path.slice(0, slash));
+  const { dir, root } = parse(path);
+  if (dir !== root) await host.files.makeDirectory(dir);
   try {
     await host.files.write(aside, once(text), { mode });
     await host.files.rename(aside, path);

@@ -39,6 +39,7 @@ import { agentBanner } from "./agent-banner.ts";
 import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.ts";
 import { contentsOf, secretFilesOf, watchContents } from "./auto-reload.ts";
 import { configHost } from "./config-host.ts";
+import { requireServerSupport } from "../runtime/windows/system.ts";
 
 export { agentHelp } from "../config/agent-flags.ts";
 
@@ -50,10 +51,12 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
   try {
     args = parseAgentArgs(argv);
     if (args.devClusterServers > 0) {
+      requireServerSupport();
       const { runTrialCluster } = await import("./dev-cluster.ts");
       return await runTrialCluster(args.devClusterServers, { argv, host, run: runAgent });
     }
     loaded = loadAgentConfig({ ...configHost(), args });
+    if (loaded.config.server) requireServerSupport();
   } catch (error) {
     if (error instanceof UnknownFlagError && error.meant !== undefined) {
       host.stderr.write(`${error.message}\n`);

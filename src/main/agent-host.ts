@@ -1,5 +1,5 @@
 /** Implements `AgentHost`, the HTTP API's access to the agent's process. */
-import { arch, cpus, platform } from "node:os";
+import { arch, cpus } from "node:os";
 import type { AgentHost, AgentMember } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
 import type { GossipNode } from "../gossip/node/gossip-node.ts";
@@ -18,6 +18,7 @@ import { processUsage } from "../runtime/host/system-facts.ts";
 import type { QuorumService } from "../server/quorum/server-quorum.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import { forceLeave } from "./gossip/force-leave.ts";
+import { systemName } from "../runtime/windows/system.ts";
 
 /** An agent's gossip pools. */
 export interface AgentPools {
@@ -150,7 +151,7 @@ function runtimeSection(): StatsSection {
     // Same value as the `runtime.num_goroutines` metric.
     goroutines: String(processUsage().openResources),
     max_procs: cpuCount,
-    os: platform(),
+    os: systemName,
     version: runtimeVersion(),
   };
 }

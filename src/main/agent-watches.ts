@@ -16,6 +16,8 @@ import type { Log } from "../lib/log.ts";
 import type { Watch } from "../domain/watches/watch-spec.ts";
 import { orAborted } from "../lib/async/or-aborted.ts";
 import { systemCheckIo } from "../runtime/checks/io.ts";
+import { userShell } from "../lib/shell.ts";
+import { defaultShell } from "../runtime/windows/system.ts";
 
 export interface AgentWatchOptions {
   readonly app: App;
@@ -27,12 +29,11 @@ export interface AgentWatchOptions {
 /** Creates the watches without starting them. */
 export function createAgentWatches({ app, config, log, clock }: AgentWatchOptions): AgentWatches {
   const transport = localTransport(app);
-  const shell = process.env["SHELL"] ?? "";
   return new AgentWatches({
     clock,
     log,
     io: systemCheckIo(),
-    shell: shell === "" ? "/bin/sh" : shell,
+    shell: userShell(process.env, defaultShell),
     hasHttp: config.addresses.http.length + config.addresses.https.length > 0,
     open: (watch) => watchSource(new HttpClient(transport, localSettings(watch)), watch.spec),
   });

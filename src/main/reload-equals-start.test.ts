@@ -150,7 +150,7 @@ class World {
       clock,
       io,
       log: silentLog,
-      shell: "sh",
+      shell: ["sh", "-c"],
       hasHttp: true,
       open: (one) => ({
         read: (_, signal) => this.#servers.hold(signal, [one.spec, one.token || agent.tokens.user]),

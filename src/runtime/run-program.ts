@@ -8,6 +8,8 @@ import { errnoOf } from "../lib/errors.ts";
 import { ChildError } from "../lib/errors/child-error.ts";
 import { systemClock } from "./clock.ts";
 import { startProcess } from "./process/start-process.ts";
+import { userShell } from "../lib/shell.ts";
+import { defaultShell, isWindows } from "./windows/system.ts";
 
 const scriptMode = 0o700;
 
@@ -67,19 +69,18 @@ async function run(argv: readonly string[], job: Job): Promise<number> {
 
 /** Command lines and scripts run in the user's shell. */
 async function runProgram(program: Parameters<RunProgram>[0], job: Job): Promise<number> {
-  const userShell = process.env["SHELL"] ?? "";
-  const shell = userShell === "" ? "/bin/sh" : userShell;
+  const shell = userShell(process.env, defaultShell);
   switch (program.kind) {
     case "program":
       return run(program.argv, job);
     case "shell":
-      return run([shell, "-c", program.line], job);
+      return run([...shell, program.line], job);
     case "script": {
       const folder = await mkdtemp(join(tmpdir(), "rexec-"));
       try {
-        const path = join(folder, "script");
+        const path = join(folder, isWindows ? "script.cmd" : "script");
         await writeFile(path, program.bytes, { mode: scriptMode });
-        return await run([shell, "-c", path], job);
+        return await run(isWindows ? [path] : [...shell, path], job);
       } finally {
         await rm(folder, { recursive: true, force: true });
       }

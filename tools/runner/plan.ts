@@ -5,13 +5,14 @@ import { codeFolders, filesBelow, isTestFile } from "../source-files.ts";
 import type { ImportGraph } from "./import-graph.ts";
 import type { TestGroup } from "./process.ts";
 
-/** The npm packages, the web UI in a browser, the manual's commands, the built distributions, and etcd. */
+/** The npm packages, the web UI in a browser, the manual's commands, the built distributions, etcd and Wine. */
 const slowPrefixes: readonly string[] = [
   "test/package",
   "test/ui/",
   "test/manual",
   "test/portability",
   "test/etcd/",
+  "test/windows/",
 ];
 
 /** These start no process, but each runs seeded inputs for many seconds. */

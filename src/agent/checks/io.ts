@@ -111,4 +111,6 @@ export interface CheckIo {
   /** Sends a request to the Docker daemon. */
   docker(request: DockerRequest, signal: AbortSignal): Promise<DockerReply>;
   run(probe: CommandProbe, signal: AbortSignal): Promise<CommandResult>;
+  /** Returns a service's state, such as "running", "stopped" or "paused", or throws. Absent where systemd is asked. */
+  readonly serviceState?: (name: string) => string;
 }

@@ -1,5 +1,5 @@
 /**
- * OS service checks, using `systemctl is-active`.
+ * OS service checks, using `systemctl is-active` or the system's own service manager.
  *
  * Consul supports these only on Windows. Statuses and messages match its behavior there.
  */
@@ -19,6 +19,7 @@ const downStates: ReadonlySet<string> = new Set(["inactive", "failed"]);
 /** Running passes, stopped or failed is critical, and anything else, such as unknown or starting, warns. */
 export function osServicePoll(io: CheckIo, check: CheckType): Poll {
   const name = check.OSService;
+  if (io.serviceState !== undefined) return serviceStatePoll(io.serviceState, name);
   const timeoutMs = check.Timeout > 0 ? check.Timeout / millisecondNs : timeoutDefaultMs;
   // `--` keeps the name from being parsed as an option. No shell is involved.
   const probe = { argv: ["systemctl", "is-active", "--", name], timeoutMs, outputBytesMax };
@@ -41,5 +42,19 @@ export function osServicePoll(io: CheckIo, check: CheckType): Poll {
     }
     if (result.exitCode === 3) return { status: "warning", output: `service status: ${state}` };
     return { status: "warning", output: `error accessing service: ${state}` };
+  };
+}
+
+function serviceStatePoll(stateOf: (name: string) => string, name: string): Poll {
+  return async () => {
+    try {
+      const state = stateOf(name);
+      if (state === "running") return { status: "passing", output: `Service "${name}" is healthy` };
+      return state === "stopped" || state === "paused"
+        ? { status: "critical", output: `service status: ${state} - OS Service unhealthy` }
+        : { status: "warning", output: `service status: ${state}` };
+    } catch (error) {
+      return { status: "warning", output: `error accessing service: ${messageOf(error)}` };
+    }
   };
 }

@@ -89,7 +89,7 @@ class World {
     return {
       clock: this.clock,
       log: this.#log(""),
-      shell: "/bin/sh",
+      shell: ["/bin/sh", "-c"],
       hasHttp: true,
       io: {
         run: async (probe) => {

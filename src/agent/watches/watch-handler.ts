@@ -11,8 +11,8 @@ import type { WatchHandler } from "./watch-stanza.ts";
 export interface HandlerDeps {
   readonly io: Pick<CheckIo, "http" | "run">;
   readonly log: Log;
-  /** Shell for script handlers, such as "/bin/sh". */
-  readonly shell: string;
+  /** Program and arguments that precede the line of a script handler, such as `/bin/sh -c`. */
+  readonly shell: readonly string[];
   /** Kills the running commands. */
   readonly stopped: AbortSignal;
 }
@@ -27,7 +27,7 @@ export async function callHandler(deps: HandlerDeps, handler: WatchHandler, view
     case "args":
       return runCommand(deps, { argv: handler.argv, shown: handler.argv.join(" ") }, view);
     case "script":
-      return runCommand(deps, { argv: [deps.shell, "-c", handler.line], shown: handler.line }, view);
+      return runCommand(deps, { argv: [...deps.shell, handler.line], shown: handler.line }, view);
     case "http":
       return post(deps, handler.config, view);
     default:

@@ -4,6 +4,7 @@
  * Files are written to a directory as they arrive, so an interrupt loses nothing. The directory is archived at the end.
  * Names and contents match Consul's, so its tools can read them.
  */
+import { basename } from "node:path";
 import { agentSelf } from "../../client/agent/agent.ts";
 import { servesProfiles } from "../../client/agent/debug.ts";
 import { tarGz } from "../../client/operator/archive-tools.ts";
@@ -151,7 +152,7 @@ async function collect(context: Context, capture: Capture, stop: AbortSignal): P
 
 async function pack(context: Context, folder: string, names: readonly string[]): Promise<void> {
   const { files, clock } = context.host;
-  const base = folder.replace(/\/+$/u, "").split("/").at(-1) ?? folder;
+  const base = basename(folder);
   const contents = names.map(async (name) => ({
     name: `${base}/${name}`,
     bytes: await files.read(`${folder}/${name}`),

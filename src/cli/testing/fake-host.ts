@@ -250,8 +250,12 @@ const noMesh: MeshNet = {
 function fakeMachine(
   world: FakeWorld,
   became: (readonly string[])[],
-): Pick<CliHost, "makeFifo" | "outputOf" | "become" | "resolve" | "network" | "mesh" | "loadSitesPage"> {
+): Pick<
+  CliHost,
+  "defaultShell" | "makeFifo" | "outputOf" | "become" | "resolve" | "network" | "mesh" | "loadSitesPage"
+> {
   return {
+    defaultShell: ["/bin/sh", "-c"],
     loadSitesPage: async () => new Map(),
     makeFifo: () => Promise.resolve(),
     outputOf: async (argv) => {

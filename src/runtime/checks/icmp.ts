@@ -8,6 +8,8 @@ import { pause } from "../../lib/async/pause.ts";
 import { packIp } from "../../lib/ip.ts";
 import { systemClock } from "../clock.ts";
 import { cFunctions } from "../host/c-library.ts";
+import { pingProgram } from "../windows/ping.ts";
+import { isWindows } from "../windows/system.ts";
 
 const isMac = process.platform === "darwin";
 const ipv4 = { family: 2, protocol: 1, request: 8, reply: 0, addressBytes: 16, ipOffset: 4 };
@@ -47,6 +49,7 @@ export async function icmpEcho(
   signal: AbortSignal,
 ): Promise<boolean | undefined> {
   const [calls, ip] = [library(), packIp(address)];
+  if (isWindows && ip !== undefined) return pingProgram(address, timeoutMs, signal);
   if (calls === undefined || ip === undefined) return undefined;
   const version = ip.length === 4 ? ipv4 : ipv6;
   const socket = calls.socket(version.family, socketDatagram, version.protocol);

@@ -7,6 +7,8 @@ import type { CheckIo } from "../../agent/checks/io.ts";
 import { runCommand } from "./command.ts";
 import { probeTcp, probeUdp } from "./sockets.ts";
 import type { TlsMaterial } from "./tls.ts";
+import { serviceState } from "../windows/services.ts";
+import { isWindows } from "../windows/system.ts";
 
 export interface CheckIoOptions {
   /** Client certificate and CAs for TLS checks. Default: the system roots and no certificate. */
@@ -30,5 +32,6 @@ export function systemCheckIo(options: CheckIoOptions = {}): CheckIo {
     docker: async (request, signal) =>
       (await import("./docker.ts")).requestDocker(request, dockerHost, signal),
     run: runCommand,
+    ...(isWindows ? { serviceState } : {}),
   };
 }

@@ -7,6 +7,7 @@ import { ignoresHangup, onSignals } from "../host/signals.ts";
 import { readOutput } from "../process/read-output.ts";
 import { findProgram, notFoundError, startError } from "../process/start-error.ts";
 import { startProcess, type ProcessExit } from "../process/start-process.ts";
+import { isWindows } from "../windows/system.ts";
 
 const outputBytesMax = 1024 * 1024;
 /** Wait for the end of a relayed stderr after the child's exit. A descendant may hold it open. */
@@ -55,6 +56,8 @@ export async function spawnChild(spec: ChildSpec): Promise<RunningChild> {
 }
 
 function canRelayStderr(): boolean {
+  // Windows gives pipes no identity, and may reject the query.
+  if (isWindows) return !isatty(2);
   const [stdout, stderr] = [fstatSync(1), fstatSync(2)];
   return !isatty(2) && (stdout.dev !== stderr.dev || stdout.ino !== stderr.ino);
 }
@@ -83,10 +86,10 @@ export function outputOf(argv: readonly string[]): Promise<string> {
 /** See `CliHost.become`. */
 export async function become(argv: readonly string[]): Promise<number> {
   const [program = "", ...args] = argv;
-  const path = findProgram(program, process.env["PATH"]);
+  const path = findProgram(program, process.env);
   if (path === undefined) throw notFoundError(program);
   try {
-    process.execve?.(path, [program, ...args], process.env);
+    if (!isWindows) process.execve?.(path, [program, ...args], process.env);
   } catch (error) {
     throw startError(path, error);
   }

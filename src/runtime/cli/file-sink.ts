@@ -1,7 +1,7 @@
 /**
  * Writes standard output asynchronously when it is redirected to a file, so a hung disk cannot block the event loop.
  */
-import { fstatSync, write, writeSync } from "node:fs";
+import { fstatSync, write, writeSync, type Stats } from "node:fs";
 import type { OutputSink } from "../../cli/host.ts";
 
 /** A slower write means that the disk has hung. */
@@ -17,10 +17,20 @@ export function openFileSinks(
   stdout: number,
   stderr: number,
 ): { readonly stdout: FileSink | undefined; readonly stderr: FileSink | undefined } {
-  const [out, err] = [fstatSync(stdout), fstatSync(stderr)];
-  const outSink = out.isFile() ? new FileSink(stdout) : undefined;
-  if (out.dev === err.dev && out.ino === err.ino) return { stdout: outSink, stderr: outSink };
-  return { stdout: outSink, stderr: err.isFile() ? new FileSink(stderr) : undefined };
+  const [out, err] = [regularFile(stdout), regularFile(stderr)];
+  const outSink = out === undefined ? undefined : new FileSink(stdout);
+  if (out?.dev === err?.dev && out?.ino === err?.ino) return { stdout: outSink, stderr: outSink };
+  return { stdout: outSink, stderr: err === undefined ? undefined : new FileSink(stderr) };
+}
+
+function regularFile(descriptor: number): Stats | undefined {
+  try {
+    const found = fstatSync(descriptor);
+    return found.isFile() ? found : undefined;
+  } catch {
+    // On Windows, a standard handle may be absent or reject the query.
+    return undefined;
+  }
 }
 
 /** `write` never blocks. `flush` waits for queued output. */

@@ -48,6 +48,7 @@ import { StandardOutput } from "./standard-output.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { isSpecialFile } from "../data/special-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
+import { defaultShell, isWindows, withSlashes } from "../windows/system.ts";
 
 /** Dependencies supplied by the composition root. */
 export interface CliDeps {
@@ -114,13 +115,16 @@ const files: CliFiles = {
   listTree: async (path) =>
     (await named("lstat", path, readdir(path, { recursive: true, withFileTypes: true })))
       .filter((entry) => !entry.isDirectory())
-      .map((entry) => join(entry.parentPath, entry.name))
+      .map((entry) => withSlashes(join(entry.parentPath, entry.name)))
       .sort(),
   listDirectory: async (path) => (await named("open", path, readdir(path))).sort(),
   resolve: async (path) => {
     const found = await named("stat", path, stat(path));
     if (!found.isFile() && !found.isDirectory()) return { path, kind: "other" };
-    return { path: await named("stat", path, realpath(path)), kind: found.isFile() ? "file" : "directory" };
+    return {
+      path: withSlashes(await named("stat", path, realpath(path))),
+      kind: found.isFile() ? "file" : "directory",
+    };
   },
   stream: openStream,
   write: writeStream,
@@ -165,8 +169,10 @@ function onInterrupt(fn: (signal: InterruptSignal) => void): Disposable {
 const signalMs = 200;
 
 async function endBy(signal: InterruptSignal): Promise<number> {
-  process.kill(process.pid, signal);
-  await pause(systemClock, signalMs);
+  if (!isWindows) {
+    process.kill(process.pid, signal);
+    await pause(systemClock, signalMs);
+  }
   return 128 + constants.signals[signal];
 }
 
@@ -246,6 +252,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     programPath: programPath(),
     build: buildInfo(),
     env: process.env,
+    defaultShell,
     stdout: output.stdout,
     stderr: output.stderr,
     flush: () => output.flush(),

@@ -21,6 +21,7 @@ import { isDiskFull } from "./disk-full.ts";
 import { isSpecialFile } from "./special-file.ts";
 import { isRunning, liveOwnerPid, ownerText } from "./lock-owner.ts";
 import { syncPathNow } from "./sync.ts";
+import { denyWriters } from "../windows/file-lock.ts";
 
 /** The data directory cannot be used; the message says why and what to do. */
 export class DataDirError extends ProconsulError {
@@ -38,10 +39,17 @@ export function claimDataDir(path: string): Disposable {
     throw new DataDirError(`the data directory ${path} cannot be written: ${reason(cause)}`, { cause });
   }
   const lock = join(path, "proconsul.lock");
-  const claim = { [Symbol.dispose]: () => tryRemove(lock) };
+  let held: Disposable | undefined;
+  const claim = {
+    [Symbol.dispose]: () => {
+      held?.[Symbol.dispose]();
+      tryRemove(lock);
+    },
+  };
   for (let attempt = 0; ; attempt += 1) {
     try {
       writeFileSync(lock, ownerText(), { flag: "wx", mode: 0o600 });
+      held = denyWriters(lock);
       return claim;
     } catch (cause) {
       // The agent must start even with a full disk. A server's Raft log has its own lock.
@@ -128,7 +136,7 @@ export function writeSmallFile(file: string, text: string, canWait: boolean): vo
     writeFileSync(aside, text, { mode: 0o600 });
     syncPathNow(aside);
     renameSync(aside, file);
-    if (process.platform !== "win32") syncPathNow(dirname(file));
+    syncPathNow(dirname(file));
   } catch (cause) {
     if (canWait && isDiskFull(cause)) return;
     throw new DataDirError(`${file} cannot be written: ${reason(cause)}`, { cause });

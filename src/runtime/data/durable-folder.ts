@@ -13,6 +13,7 @@ import { lstat, mkdir, open, rename, unlink, type FileHandle } from "node:fs/pro
 import { dirname, join } from "node:path";
 import { ignoreMissing, isMissing } from "./missing-file.ts";
 import { finishWrite, syncAll, syncDirectory, writeThroughFlag } from "./sync.ts";
+import { isWindows } from "../windows/system.ts";
 
 /** Content up to this size is padded with spaces to one page. */
 export const pageBytes = 4096;
@@ -137,7 +138,8 @@ export function padded(text: string): Buffer {
 /** Creates a directory and its parents durably. */
 export async function makeFolder(folder: string): Promise<void> {
   const first = await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (first === undefined) return;
+  // Windows syncs no directory, and spells `first` in another form, which the loop would never reach.
+  if (first === undefined || isWindows) return;
   for (let above = folder; above !== dirname(first);) {
     above = dirname(above);
     await syncDirectory(above);
@@ -146,5 +148,5 @@ export async function makeFolder(folder: string): Promise<void> {
 
 async function openDirectory(folder: string): Promise<FileHandle | undefined> {
   // Windows cannot open directories, and does not need them synced.
-  return process.platform === "win32" ? undefined : open(folder, "r").catch(ignoreMissing);
+  return isWindows ? undefined : open(folder, "r").catch(ignoreMissing);
 }

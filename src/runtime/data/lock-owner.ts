@@ -4,6 +4,7 @@
  */
 import { readFileSync, statSync } from "node:fs";
 import { errnoOf } from "../../lib/errors.ts";
+import { deniesWriters } from "../windows/file-lock.ts";
 
 /** Linux's USER_HZ. */
 const ticksPerSecond = 100;
@@ -19,6 +20,8 @@ export function ownerText(): string {
 export function liveOwnerPid(lock: string): number | undefined {
   const [first = "", beginning = ""] = readFileSync(lock, "utf8").split("\n");
   const pid = Number(first.trim());
+  const isLocked = deniesWriters(lock);
+  if (isLocked !== undefined) return isLocked ? pid : undefined;
   if (!Number.isInteger(pid) || pid <= 0 || pid === process.pid || !isRunning(pid)) return undefined;
   const isOwner = beginning === "" ? mayOwn(pid, lock) : processStartId(pid) === beginning;
   return isOwner ? pid : undefined;

@@ -5,13 +5,23 @@
  * Bun's do not, so there a call through the C library follows each sync, and blocks the thread.
  */
 import type * as Ffi from "bun:ffi";
-import { closeSync, constants, fdatasync, fdatasyncSync, fsync, fsyncSync, openSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  fdatasync,
+  fdatasyncSync,
+  fsync,
+  fsyncSync,
+  openSync,
+  statSync,
+} from "node:fs";
 import { open } from "node:fs/promises";
 import { constants as osConstants } from "node:os";
 import { promisify } from "node:util";
 import { must } from "../../lib/assert.ts";
 import { cFunctions } from "../host/c-library.ts";
 import { ignoreMissing } from "./missing-file.ts";
+import { isWindows } from "../windows/system.ts";
 
 const fullSyncCommand = 51; // F_FULLFSYNC
 const library = cFunctions({
@@ -62,7 +72,7 @@ export async function syncAll(fd: number): Promise<void> {
 /** Syncs a directory's entries. Ignores a missing directory. */
 export async function syncDirectory(path: string): Promise<void> {
   // Windows cannot open directories, and does not need them synced.
-  if (process.platform === "win32") return;
+  if (isWindows) return;
   const handle = await open(path, "r").catch(ignoreMissing);
   if (handle === undefined) return;
   try {
@@ -74,7 +84,9 @@ export async function syncDirectory(path: string): Promise<void> {
 
 /** Syncs the file or directory at `path`, and blocks meanwhile. */
 export function syncPathNow(path: string): void {
-  const fd = openSync(path, "r");
+  if (isWindows && statSync(path).isDirectory()) return;
+  // Windows syncs only a file that is open for writing.
+  const fd = openSync(path, isWindows ? "r+" : "r");
   try {
     fsyncSync(fd);
     flushDriveCache(fd);

@@ -1,8 +1,9 @@
 /** Calls into the C library, for system calls that neither runtime offers. */
 import type * as Ffi from "bun:ffi";
 import { once } from "../../lib/once.ts";
+import { isWindows } from "../windows/system.ts";
 
-const names = [
+const cLibraries = [
   "libc.so.6",
   "libc.musl-x86_64.so.1",
   "libc.musl-aarch64.so.1",
@@ -15,13 +16,24 @@ type Bound<Functions extends Signatures> = Ffi.Library<Functions>["symbols"] | u
 
 /**
  * Returns a getter that binds the functions on first use, since binding compiles code. It yields `undefined` under
- * Node, which has no FFI, and if the library lacks one of the functions.
+ * Node, which has no FFI, on Windows, and if the library lacks one of the functions.
  */
 export function cFunctions<const Functions extends Signatures>(functions: Functions): () => Bound<Functions> {
-  return once(() => bind(functions));
+  return once(() => (isWindows ? undefined : bind(cLibraries, functions)));
 }
 
-function bind<Functions extends Signatures>(functions: Functions): Bound<Functions> {
+/** Like `cFunctions`, for a system library of Windows. Yields `undefined` elsewhere. */
+export function windowsFunctions<const Functions extends Signatures>(
+  library: "kernel32.dll" | "advapi32.dll",
+  functions: Functions,
+): () => Bound<Functions> {
+  return once(() => (isWindows ? bind([library], functions) : undefined));
+}
+
+function bind<Functions extends Signatures>(
+  names: readonly string[],
+  functions: Functions,
+): Bound<Functions> {
   if (process.versions["bun"] === undefined) return undefined;
   const { dlopen } = process.getBuiltinModule("bun:ffi") as typeof Ffi;
   for (const name of names) {

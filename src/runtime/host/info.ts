@@ -1,9 +1,10 @@
 /** Builds the `/v1/agent/host` response. Platforms other than Linux report a subset. */
 import { readdirSync, statfsSync } from "node:fs";
-import { cpus, freemem, hostname, machine, platform, release, totalmem, uptime } from "node:os";
+import { cpus, freemem, hostname, machine, release, totalmem, uptime } from "node:os";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { distribution, memoryInfo, processors } from "./proc-files.ts";
 import { readTextOrEmpty } from "./read-text.ts";
+import { systemName } from "../windows/system.ts";
 
 /** As in Consul, only the root file system is reported. */
 const diskPath = "/";
@@ -45,7 +46,7 @@ function cpuList(): readonly JsonObject[] {
 }
 
 function system(): JsonObject {
-  const os = platform();
+  const os = systemName;
   const seconds = Math.floor(uptime());
   const known = distribution(readTextOrEmpty("/etc/os-release"));
   const exact = readTextOrEmpty("/etc/debian_version").trim();

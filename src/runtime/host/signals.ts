@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { cFunctions } from "./c-library.ts";
+import { isWindows } from "../windows/system.ts";
 
 /** Fatal by default. Both runtimes already ignore SIGPIPE and SIGXFSZ, and Bun suspends its threads with SIGPWR. */
 const unusedSignals = ["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGVTALRM", "SIGPROF", "SIGIO", "SIGXCPU"] as const;
@@ -25,10 +26,17 @@ function ignoreRealTimeSignals(): void {
     library()?.signal(number, ignore);
 }
 
+type Listeners = Readonly<Partial<Record<NodeJS.Signals, () => void>>>;
+
+/** Maps console events as Go does: Ctrl+Break interrupts, and a closed console (SIGHUP) terminates. */
+function consoleListeners({ SIGINT, SIGTERM }: Listeners): Listeners {
+  return { ...(SIGINT && { SIGINT, SIGBREAK: SIGINT }), ...(SIGTERM && { SIGHUP: SIGTERM }) };
+}
+
 /** Installs the listeners until disposed. */
-export function onSignals(listeners: Readonly<Partial<Record<NodeJS.Signals, () => void>>>): Disposable {
+export function onSignals(listeners: Listeners): Disposable {
   ignoreRealTimeSignals();
-  const entries = Object.entries(listeners);
+  const entries = Object.entries(isWindows ? consoleListeners(listeners) : listeners);
   for (const [name, listener] of entries) process.on(name, listener);
   return {
     [Symbol.dispose]: () => {

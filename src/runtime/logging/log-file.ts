@@ -13,6 +13,7 @@ import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { isSpecialFile } from "../data/special-file.ts";
 import { RotatedFiles } from "./rotated-files.ts";
+import { withSlashes } from "../windows/system.ts";
 
 export interface LogFileOptions {
   /** A file, or a directory if it ends in "/". */
@@ -69,7 +70,7 @@ class LogWriter {
   readonly #reportedErrors = new Set<string>();
 
   constructor(options: LogFileOptions) {
-    const file = options.path.endsWith("/") ? join(options.path, "consul.log") : options.path;
+    const file = withSlashes(options.path).endsWith("/") ? join(options.path, "consul.log") : options.path;
     const withExtension = extname(file) === "" ? `${file}.log` : file;
     // An existing `NAME.log` is continued, and a directory cannot be the log.
     const isNamedFile = existsSync(file) ? !statSync(file).isDirectory() : !existsSync(withExtension);

@@ -4,6 +4,8 @@ import { accessSync, closeSync, constants, existsSync, openSync, readSync, statS
 import { delimiter, join } from "node:path";
 import { ChildError } from "../../lib/errors/child-error.ts";
 import { messageOf, errnoOf } from "../../lib/errors.ts";
+import { programCandidates } from "../windows/command-line.ts";
+import { isWindows } from "../windows/system.ts";
 
 /** Linux reads this much of a file to find its format. */
 const headBytes = 256;
@@ -26,10 +28,11 @@ const errnoTexts: Readonly<Record<string, string>> = {
   ETXTBSY: "text file busy",
 };
 
-/** Returns the file that `program` names, searching `searchPath` for a name without a slash. */
-export function findProgram(program: string, searchPath = ""): string | undefined {
+/** Returns the file that `program` names, searching the `PATH` of `env` for a name without a slash. */
+export function findProgram(program: string, env: Readonly<NodeJS.ProcessEnv>): string | undefined {
+  if (isWindows) return programCandidates(program, env).find((path) => isExecutableFile(path));
   if (program.includes("/")) return program;
-  const folders = searchPath.split(delimiter).filter((folder) => folder !== "");
+  const folders = (env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
   return folders.map((folder) => join(folder, program)).find((path) => isExecutableFile(path));
 }
 
@@ -44,15 +47,18 @@ function isExecutableFile(path: string): boolean {
 
 export function notFoundError(program: string): ChildError {
   const cause = { code: "ENOENT" };
-  return new ChildError(`exec: ${JSON.stringify(program)}: ${codes.programNotFound.text} in $PATH`, {
-    cause,
-  });
+  return new ChildError(
+    `exec: ${JSON.stringify(program)}: ${codes.programNotFound.text} in ${isWindows ? "%PATH%" : "$PATH"}`,
+    {
+      cause,
+    },
+  );
 }
 
 /** Translates the runtime's failure to execute the file at `path`. */
 export function startError(path: string, cause: unknown): ChildError {
   const code = errnoOf(cause);
-  const hint = diagnose(path, code);
+  const hint = isWindows ? undefined : diagnose(path, code);
   const reason = errnoTexts[code] ?? messageOf(cause);
   return new ChildError(`fork/exec ${path}: ${reason}${hint === undefined ? "" : ` (${hint})`}`, { cause });
 }

@@ -1,5 +1,5 @@
 /** Starts child processes: check scripts, watch handlers, remote exec, and the children of commands. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess, type SpawnOptions } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { closeSync } from "node:fs";
@@ -11,6 +11,10 @@ import { openPipe, readPipe, writePipe, type Pipe } from "./pipe.ts";
 import { SystemProcessTree, treeVariable } from "./process-tree.ts";
 import { findProgram, lacksInterpreterLine, notFoundError, startError } from "./start-error.ts";
 import { adoptOrphans } from "./subreaper.ts";
+import { commandLine } from "../windows/command-line.ts";
+import { JobTree } from "../windows/job-tree.ts";
+import { kernel } from "../windows/kernel.ts";
+import { isWindows } from "../windows/system.ts";
 
 export interface ProcessSpec {
   /** Program and arguments; no shell. */
@@ -52,6 +56,7 @@ interface Pipes {
 export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
   const path = executablePath(spec);
   const isCaptured = spec.output !== "ignore" && spec.output !== "inherit";
+  const { file, args, options } = invocationOf(path, spec);
   const pipes: Pipes = {
     input: typeof spec.stdin === "string" ? undefined : await openPipe(),
     output: isCaptured ? await openPipe() : undefined,
@@ -62,11 +67,10 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
   let pid: number | undefined;
   const adopting = spec.isOnlyChild === true ? adoptOrphans(() => pid) : undefined;
   try {
-    const child = spawn(path, spec.argv.slice(1), {
-      argv0: spec.argv[0],
+    const child = spawn(file, args, {
+      ...options,
       env: { ...env, [treeVariable]: outerIds === undefined ? id : `${outerIds},${id}` },
       stdio: stdioOf(spec, pipes),
-      detached: isDetached,
     });
     pid = child.pid;
     child.once("exit", () => adopting?.[Symbol.dispose]());
@@ -77,11 +81,13 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     if (child.pid === undefined) await once(child, "spawn");
     return {
       child,
-      tree: new SystemProcessTree(child, {
-        id,
-        hasOwnGroup: isDetached,
-        adoptsOrphans: adopting !== undefined,
-      }),
+      tree: isWindows
+        ? new JobTree(child)
+        : new SystemProcessTree(child, {
+            id,
+            hasOwnGroup: isDetached,
+            adoptsOrphans: adopting !== undefined,
+          }),
       exited,
       // A child may exit without reading its input.
       inputWritten: writeInput(spec.stdin, child, pipes.input).catch(() => undefined),
@@ -99,12 +105,30 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
 function executablePath({ argv: [program], env = process.env }: ProcessSpec): string {
   if (program === undefined) throw new ChildError("need an executable to run");
   if (program === "") throw new ChildError("exec: no command");
-  const path = findProgram(program, env["PATH"] ?? "/usr/bin:/bin");
+  const path = findProgram(program, isWindows ? env : { PATH: env["PATH"] ?? "/usr/bin:/bin" });
   if (path === undefined) throw notFoundError(program);
   // Node would pass such a file to /bin/sh, whatever its language. Bun and Consul report the kernel's error.
-  if (process.versions["bun"] === undefined && lacksInterpreterLine(path))
+  if (!isWindows && process.versions["bun"] === undefined && lacksInterpreterLine(path))
     throw startError(path, { code: "ENOEXEC" });
   return path;
+}
+
+interface Invocation {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly options: SpawnOptions;
+}
+
+function invocationOf(path: string, spec: ProcessSpec): Invocation {
+  const { argv, env = process.env, isDetached = false, output } = spec;
+  if (!isWindows)
+    return { file: path, args: argv.slice(1), options: { argv0: argv[0], detached: isDetached } };
+  const { file, args, isVerbatim } = commandLine(path, argv, env);
+  // Binds now, so that the child joins its job without delay.
+  kernel();
+  // A detached child has no console, and each of its children would open a window. A hidden console also stops Ctrl+C.
+  const options = { windowsHide: isDetached, detached: isDetached && output === "ignore" };
+  return { file, args, options: { ...options, windowsVerbatimArguments: isVerbatim } };
 }
 
 function stdioOf({ stdin, output }: ProcessSpec, pipes: Pipes): (number | "ignore" | "inherit" | "pipe")[] {

@@ -9,6 +9,7 @@ import { messageOf, errnoOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { isWindows } from "../windows/system.ts";
 
 /** Larger files are streamed. */
 const readBytesMax = 16 * 1024 * 1024;
@@ -47,6 +48,8 @@ export function folderFiles(folder: string, log: Log, retention: Retention): UiF
 
 /** Guards against path traversal. */
 function isInside(name: string): boolean {
+  // On Windows, a backslash separates too, and a colon names a drive or an alternate data stream.
+  if (isWindows && /[\\:]/u.test(name)) return false;
   return (
     !name.includes("\0") && name.split("/").every((part) => part !== "" && part !== "." && part !== "..")
   );

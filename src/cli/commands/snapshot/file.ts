@@ -1,4 +1,5 @@
 /** Reads a snapshot from an archive, or from a server's own `state.bin`. */
+import { basename } from "node:path";
 import {
   parseSnapshotMeta,
   readSnapshotArchive,
@@ -30,7 +31,7 @@ export async function readSnapshotFile(
   if (listener.isQuiet !== true) progress.begin("Reading the snapshot", "bytes", await host.files.size(file));
   const source = progress.through(chunks);
   let meta: SnapshotSummary;
-  if (/(?:^|\/)state\.bin$/iu.test(file)) {
+  if (basename(file).toLowerCase() === "state.bin") {
     meta = await readRawMeta(host, file, listener);
     const feed = async (): Promise<void> => {
       for await (const chunk of source) await listener.onState(chunk);
@@ -49,7 +50,7 @@ export async function readSnapshotFile(
 
 /** A raw Raft snapshot is `state.bin` next to `meta.json`, uncompressed and without checksums. */
 async function readRawMeta(host: CliHost, file: string, listener: ArchiveListener): Promise<SnapshotSummary> {
-  const folder = file.slice(0, file.lastIndexOf("/") + 1);
+  const folder = file.slice(0, -basename(file).length);
   const metaBytes = await orFail(
     host.files.read(`${folder}meta.json`),
     (reason) => `Error reading meta.json from internal snapshot dir: ${reason}`,

@@ -1,4 +1,5 @@
 /** Saves a snapshot to a temporary file, verifies it, then renames it. */
+import { sep } from "node:path";
 import { agentIdentity } from "../../../client/agent/agent.ts";
 import type { HttpClient, ReadOptions } from "../../../client/http/http-client.ts";
 import { leaderVersion } from "../../../client/operator/operator.ts";
@@ -29,7 +30,7 @@ async function appendToName(client: HttpClient, file: string, parts: string): Pr
     appended += `-${datacenter}`;
   }
   const dot = file.lastIndexOf(".");
-  const hasExtension = dot > file.lastIndexOf("/");
+  const hasExtension = dot > Math.max(file.lastIndexOf("/"), file.lastIndexOf(sep));
   if (!hasExtension) return file + appended;
   return file.slice(0, dot) + appended + file.slice(dot);
 }
