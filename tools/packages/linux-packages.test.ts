@@ -1,7 +1,16 @@
 /** Checks the package writers with dpkg and rpm, on small content. `test/packages/lifecycle.ts` runs the real one. */
 import { afterAll, describe, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { haveProgram } from "../../test/support/needs.ts";
@@ -78,6 +87,33 @@ describe.skipIf(!haveTools)("Proconsul's packages", () => {
     );
   });
 
+  test("the .rpm requires its scripts' shell, and a prerelease an rpm that sorts it", () => {
+    const required = (file: string): string =>
+      run("rpm", "-qp", "--queryformat", "[%{REQUIRENAME} %{REQUIREFLAGS:deptype}\n]", file);
+    const stable = required(smallPackage("rpm", "amd64"));
+    for (const name of ["post", "preun", "postun"]) expect(stable).toContain(`/bin/sh ${name},interp\n`);
+    expect(stable).not.toContain("Tilde");
+    expect(required(samplePackage("rpm", "1.0.0-rc.1"))).toContain("rpmlib(TildeInVersions) rpmlib\n");
+  });
+
+  test.skipIf(process.getuid?.() !== 0)(
+    "rpm keeps the licenses without documentation, accepts the configuration's group, and erases its directories",
+    () => {
+      const system = mkdtempSync(join(scratch, "system-"));
+      const rpm = (...argv: readonly string[]): string =>
+        run("rpm", "--root", system, "--dbpath", "/var/lib/rpm", "--nodeps", "--noscripts", ...argv);
+      const exists = (path: string): boolean => existsSync(join(system, "usr/share", path));
+      rpm("--install", "--ignorearch", "--excludedocs", smallPackage("rpm", "amd64"));
+      expect(["man/man1/proconsul.1.gz", "doc/proconsul/NOTICE"].map(exists)).toEqual([false, true]);
+      // As after-install.sh does.
+      for (const path of ["etc/proconsul.d", "etc/proconsul.d/agent.hcl"])
+        chownSync(join(system, path), 0, 1);
+      expect(rpm("--verify", "proconsul")).toBe("");
+      rpm("--erase", "proconsul");
+      expect(["doc/proconsul", "proconsul"].map(exists)).toEqual([false, false]);
+    },
+  );
+
   test("rpm verifies the digests, and notices a damaged payload", () => {
     const file = smallPackage("rpm", "amd64");
     const report = run("rpm", "-Kv", file);
@@ -111,6 +147,8 @@ function samplePackage(packager: Packager, version: string): string {
         data: Buffer.alloc(size, version),
       })),
       { path: `opt/only-${version}`, mode: 0o755, data: Buffer.from(version) },
+      // Satisfies the .rpm's own requirement.
+      { path: "bin/sh", mode: 0o755, data: Buffer.from("") },
       { path: "etc/sample.conf", mode: 0o640, data: Buffer.from(version), isConfig: true },
     ],
     timeS: 1e9,

@@ -28,6 +28,8 @@ const debFields = {
 const rpmRequires = [
   { name: "glibc", minVersion: "2.28" },
   { name: "libstdc++.so.6()(64bit)" },
+  // Stands for coreutils, which the installation script needs.
+  { name: "/usr/bin/install" },
   { name: "/usr/sbin/groupadd" },
   { name: "/usr/sbin/useradd" },
 ];
@@ -42,7 +44,7 @@ export function makePackage(packager: Packager, request: PackageRequest): string
     license: "Apache-2.0",
     summary: "Service discovery, health checks, a replicated key/value store, locks and DNS",
     description: [
-      "Proconsul is an open, drop-in replacement for HashiCorp Consul 1.16 in one program.",
+      "Proconsul is an open, drop-in replacement for HashiCorp Consul 1.16.",
       "On x86-64, it needs a processor with x86-64-v2 (SSE4.2).",
     ],
     scripts: {
@@ -71,21 +73,33 @@ function entriesOf(packager: Packager, { root, content }: PackageRequest): reado
   const filesIn = (path: string, source: string): readonly Entry[] =>
     readdirSync(source).map((name) => file(`${path}/${name}`, join(source, name)));
   const completion = (name: string): string => join(root, "deploy/packages/completion", name);
+  const license = (name: string, source: string): Entry => ({
+    ...file(`usr/share/doc/proconsul/${name}`, source),
+    kind: "license",
+  });
   const zshFolder = packager === "deb" ? "vendor-completions" : "site-functions";
   return [
     file("usr/bin/proconsul", join(content, "proconsul"), 0o755),
     ...filesIn("usr/lib/systemd/system", join(root, "deploy/systemd")),
-    { path: "etc/proconsul.d", mode: 0o750 },
-    { ...file("etc/proconsul.d/agent.hcl", join(root, "deploy/packages/agent.hcl"), 0o640), isConfig: true },
-    ...filesIn("usr/share/man/man1", join(content, "man")),
+    { path: "etc/proconsul.d", mode: 0o750, isGroupAssigned: true },
+    {
+      ...file("etc/proconsul.d/agent.hcl", join(root, "deploy/packages/agent.hcl"), 0o640),
+      isConfig: true,
+      isGroupAssigned: true,
+    },
+    ...filesIn("usr/share/man/man1", join(content, "man")).map((page): Entry => ({
+      ...page,
+      kind: "documentation",
+    })),
     file("usr/share/bash-completion/completions/proconsul", completion("proconsul.bash")),
     file(`usr/share/zsh/${zshFolder}/_proconsul`, completion("_proconsul")),
     file("usr/share/fish/vendor_completions.d/proconsul.fish", completion("proconsul.fish")),
     { path: "usr/share/proconsul", mode: 0o755 },
     { path: "usr/share/proconsul/monitoring", mode: 0o755 },
     ...filesIn("usr/share/proconsul/monitoring", join(root, "deploy/monitoring")),
-    file("usr/share/doc/proconsul/copyright", join(root, "LICENSE")),
-    file("usr/share/doc/proconsul/NOTICE", join(root, "NOTICE")),
-    file(`usr/share/doc/proconsul/${licensesName}`, join(content, licensesName)),
+    { path: "usr/share/doc/proconsul", mode: 0o755 },
+    license("copyright", join(root, "LICENSE")),
+    license("NOTICE", join(root, "NOTICE")),
+    license(licensesName, join(content, licensesName)),
   ];
 }

@@ -11,6 +11,10 @@ export interface Entry {
   readonly data?: Uint8Array;
   /** Makes an upgrade keep the operator's changes. */
   readonly isConfig?: boolean;
+  /** Makes `rpm --verify` accept the group that the installation script assigns. */
+  readonly isGroupAssigned?: boolean;
+  /** `rpm --excludedocs` omits documentation, but never a license. */
+  readonly kind?: "documentation" | "license";
 }
 
 /** The content and metadata that .deb and .rpm have in common. */

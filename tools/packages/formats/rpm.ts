@@ -46,6 +46,7 @@ const tag = {
   vendor: 1011,
   license: 1014,
   packager: 1015,
+  group: 1016,
   os: 1021,
   arch: 1022,
   postIn: 1024,
@@ -87,12 +88,24 @@ const tag = {
 } as const;
 
 /** Flags of a dependency. */
-const sense = { less: 2, greater: 4, equal: 8, rpmlib: 1 << 24 } as const;
-const fileFlag = { config: 1, noReplace: 16 } as const;
+const sense = {
+  less: 2,
+  greater: 4,
+  equal: 8,
+  interpreter: 1 << 8,
+  postIn: 1 << 10,
+  preUn: 1 << 11,
+  postUn: 1 << 12,
+  rpmlib: 1 << 24,
+} as const;
+const fileFlag = { config: 1, documentation: 2, noReplace: 16, license: 128 } as const;
+const verifyFlag = { all: -1, group: 16 } as const;
+const shellPath = "/bin/sh";
 /** OpenPGP's number for SHA-256. */
 const sha256Algorithm = 8;
 /** Format features in use, and the rpm versions that introduced them. */
 const features = { CompressedFileNames: "3.0.4-1", FileDigests: "4.6.0-1", PayloadFilesHavePrefix: "4.0-1" };
+const prereleaseFeatures = { ...features, TildeInVersions: "4.10.0-1" };
 
 export function rpmFileName({ name, version, arch }: LinuxPackage): string {
   return `${name}-${version}-${release}.${architectures[arch].name}.rpm`;
@@ -137,7 +150,7 @@ function encodeLead(rpm: RpmPackage): Buffer {
 }
 
 function packageTags(rpm: RpmPackage): readonly Tag[] {
-  const shell = string("/bin/sh");
+  const shell = string(shellPath);
   return [
     [tag.locales, strings("C")],
     [tag.name, string(rpm.name)],
@@ -152,6 +165,7 @@ function packageTags(rpm: RpmPackage): readonly Tag[] {
     [tag.vendor, string(rpm.maintainer)],
     [tag.license, string(rpm.license)],
     [tag.packager, string(rpm.maintainer)],
+    [tag.group, translated("System/Daemons")],
     [tag.os, string("linux")],
     [tag.arch, string(architectures[rpm.arch].name)],
     // Without this tag, rpm assumes a source package.
@@ -174,11 +188,18 @@ function dependencyTags(rpm: RpmPackage): readonly Tag[] {
       version: minVersion,
       flags: minVersion === "" ? 0 : sense.greater | sense.equal,
     })),
-    ...Object.entries(features).map(([name, version]) => ({
-      name: `rpmlib(${name})`,
-      version,
-      flags: sense.rpmlib | sense.less | sense.equal,
+    ...[sense.postIn, sense.preUn, sense.postUn].map((script) => ({
+      name: shellPath,
+      version: "",
+      flags: sense.interpreter | script,
     })),
+    ...Object.entries(fullVersion(rpm).includes("~") ? prereleaseFeatures : features).map(
+      ([name, version]) => ({
+        name: `rpmlib(${name})`,
+        version,
+        flags: sense.rpmlib | sense.less | sense.equal,
+      }),
+    ),
   ];
   return [
     [tag.requireName, strings(...required.map(({ name }) => name))],
@@ -194,7 +215,6 @@ function fileTags({ entries, timeS }: RpmPackage): readonly Tag[] {
   const all = <T>(value: T): readonly T[] => entries.map(() => value);
   const parents = entries.map(({ path }) => posix.join("/", posix.dirname(path), "/"));
   const folders = [...new Set(parents)];
-  const configFlags = fileFlag.config | fileFlag.noReplace;
   return [
     [tag.dirNames, strings(...folders)],
     [tag.dirIndexes, int32(...parents.map((parent) => folders.indexOf(parent)))],
@@ -206,7 +226,7 @@ function fileTags({ entries, timeS }: RpmPackage): readonly Tag[] {
       strings(...entries.map(({ data }) => (data === undefined ? "" : digest("sha256", data)))),
     ],
     [tag.fileDigestAlgo, int32(sha256Algorithm)],
-    [tag.fileFlags, int32(...entries.map(({ isConfig }) => (isConfig === true ? configFlags : 0)))],
+    [tag.fileFlags, int32(...entries.map(fileFlagsOf))],
     // Equal numbers would mean hard links.
     [tag.fileInodes, int32(...entries.map((_, index) => index + 1))],
     [tag.fileDevices, int32(...all(1))],
@@ -216,9 +236,18 @@ function fileTags({ entries, timeS }: RpmPackage): readonly Tag[] {
     [tag.fileLangs, strings(...all(""))],
     [tag.fileUserName, strings(...all("root"))],
     [tag.fileGroupName, strings(...all("root"))],
-    // Makes `rpm --verify` check every attribute.
-    [tag.fileVerifyFlags, int32(...all(-1))],
+    [tag.fileVerifyFlags, int32(...entries.map(verifyFlagsOf))],
   ];
+}
+
+function fileFlagsOf({ isConfig, kind }: Entry): number {
+  if (isConfig === true) return fileFlag.config | fileFlag.noReplace;
+  return kind === undefined ? 0 : fileFlag[kind];
+}
+
+/** Returns the attributes that `rpm --verify` checks. */
+function verifyFlagsOf({ isGroupAssigned }: Entry): number {
+  return isGroupAssigned === true ? verifyFlag.all & ~verifyFlag.group : verifyFlag.all;
 }
 
 function modeWithType({ mode, data }: Entry): number {
