@@ -98,7 +98,8 @@ test("npm's settings and the lock of a killed installation do not get in the way
 }, 120_000);
 
 test("a dry run of npm pack installs, and its output stays JSON", async () => {
-  expect(JSON.parse((await npm("pack --dry-run --json")).stdout)).toMatchObject([{ name: "app" }]);
+  const report = JSON.parse((await npm("pack --dry-run --json")).stdout) as object;
+  expect(Object.values(report)).toMatchObject([{ name: "app" }]);
   expect(existsSync(join(tree, "node_modules/tool"))).toBe(true);
 }, 120_000);
 

@@ -3,7 +3,7 @@
  * `dist/proconsul`. Also builds the launcher's bundle, see `build-app.ts`.
  */
 import { execFileSync } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
 import { extname, join } from "node:path";
 import { parseArgs } from "node:util";
 import type { BunPlugin } from "bun";
@@ -92,8 +92,10 @@ export async function buildExecutable(options: BuildOptions, platform?: Platform
   });
 }
 
-/** The last commit of `root` and its date; empty without git or outside a repository. */
+/** The last commit of `root` and its date; empty without git, or unless `root` is the top of a clone. */
 export function commitOf(root: string): Pick<BuildOptions, "revision" | "buildDate"> {
+  // git would report the commit of an enclosing repository, such as one with packaging recipes.
+  if (!existsSync(join(root, ".git"))) return { revision: "", buildDate: "" };
   try {
     const git = ["-C", root, "log", "-1", "--no-show-signature", "--format=%H %ct"];
     const [hash = "", timeS = ""] = execFileSync("git", git, { encoding: "utf8", stdio: "pipe" })
@@ -103,7 +105,7 @@ export function commitOf(root: string): Pick<BuildOptions, "revision" | "buildDa
     const buildDate = new Date(Number(timeS) * 1000).toISOString().replace(".000", "");
     return { revision: hash.slice(0, 8), buildDate };
   } catch (error) {
-    // A source archive has no git history and must still build.
+    // The build must work without the git program.
     if (error instanceof Error) return { revision: "", buildDate: "" };
     throw error;
   }

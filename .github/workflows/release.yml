@@ -8,7 +8,8 @@ on:
 # Only the job `build` runs the repository's code and its dependencies, and it can publish nothing.
 permissions: {}
 
-concurrency: release
+# One group per tag, because a newer run cancels the one that waits in its group.
+concurrency: release-${{ github.ref_name }}
 
 jobs:
   build:
@@ -34,13 +35,14 @@ jobs:
           until proconsul kv put app/color blue; do sleep 1; done
           test "$(proconsul kv get app/color)" = blue
           kill $!
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist/release
           if-no-files-found: error
           compression-level: 0
-          retention-days: 7
+          # As long as a failed job can be rerun.
+          retention-days: 30
 
   assets:
     needs: build
@@ -49,7 +51,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - name: Create the release
@@ -68,6 +70,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: npm
+    permissions:
+      # For npm's trusted publishing, which needs no stored token.
+      id-token: write
     strategy:
       fail-fast: false
       matrix:
@@ -77,16 +82,18 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
       - name: Publish
         env:
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
           PACKAGE: ${{ matrix.package }}
-          DIST_TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
         run: |
           sha256sum --check --strict SHA256SUMS
-          registry=$(npm config get registry)
-          npm config set "${registry#*:}:_authToken" "$NPM_TOKEN"
-          npm publish "./$PACKAGE-${GITHUB_REF_NAME#v}.tgz" --tag "$DIST_TAG" --ignore-scripts
+          # Trusted publishing refuses a package that does not name this repository.
+          tar -xzf "$PACKAGE-${GITHUB_REF_NAME#v}.tgz"
+          (cd package && npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git")
+          find package -type f | sort | tar -czf package.tgz --files-from=-
+          # Without --tag, npm refuses to move `latest` back to an older version.
+          if [[ $GITHUB_REF_NAME == *-* ]]; then tag=(--tag next); else tag=(); fi
+          npm publish ./package.tgz "${tag[@]}" --ignore-scripts

@@ -20,10 +20,13 @@ export interface Sources {
   readonly ui: BunPlugin;
 }
 
+/** Time of all files without a commit. tar warns about each file with the time 0. */
+const fallbackDate = "2000-01-01T00:00:00Z";
+
 /** Returns the last commit's Unix time. It is used for all files, which makes builds reproducible. */
 export function commitTimeS(root: string): number {
   const { buildDate } = commitOf(root);
-  return buildDate === "" ? 0 : Math.floor(Date.parse(buildDate) / 1000);
+  return Math.floor(Date.parse(buildDate === "" ? fallbackDate : buildDate) / 1000);
 }
 
 /** Writes the files that all platforms share. */

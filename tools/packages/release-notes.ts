@@ -1,6 +1,8 @@
-/** Checks the version of a release, and extracts its notes from the changelog. */
+/** Checks the version and the sources of a release, and extracts its notes from the changelog. */
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { commitOf } from "../build.ts";
 
 /** Throws unless the lockfile, the chart and the git tag, if given, have this version. */
 export function checkVersion(root: string, version: string, tag?: string): void {
@@ -15,6 +17,15 @@ export function checkVersion(root: string, version: string, tag?: string): void 
     if (found !== version)
       throw new Error(`${path} has the version ${found}, but package.json has ${version}`);
   }
+}
+
+/** Returns the reason why a build of `root` will differ from that of a clean clone, or `undefined` if there is none. */
+export function differenceFromCommit(root: string): string | undefined {
+  if (commitOf(root).revision === "") return "git finds no commit";
+  // Untracked files count: the chart and the npm package take whole directories.
+  const argv = ["-C", root, "status", "--porcelain", "--untracked-files=normal"];
+  const [first = ""] = execFileSync("git", argv, { encoding: "utf8" }).split("\n");
+  return first === "" ? undefined : `${first.slice(3)} is not committed`;
 }
 
 /**

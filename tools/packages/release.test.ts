@@ -1,6 +1,6 @@
 /** Checks the steps of a release that need no executable, and its workflow. */
 import { afterAll, expect, test } from "bun:test";
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import {
   mkdirSync,
   mkdtempSync,
@@ -12,12 +12,16 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { parse } from "yaml";
 import description from "../../package.json" with { type: "json" };
 import { haveProgram } from "../../test/support/needs.ts";
+import { commitOf } from "../build.ts";
 import { clearOutput, writeChecksums } from "./artifacts.ts";
+import { commitTimeS } from "./content.ts";
 import { encodeTar } from "./formats/tar.ts";
-import { checkVersion, releaseNotes } from "./release-notes.ts";
-import { packChart, packFiles, packNpmPackage } from "./tarballs.ts";
+import { checkVersion, differenceFromCommit, releaseNotes } from "./release-notes.ts";
+import { packChart, packFiles, packNpmPackage, parsePackedPaths } from "./tarballs.ts";
 
 const root = join(import.meta.dirname, "../..");
 const { version } = description;
@@ -65,6 +69,35 @@ test("an npm tarball holds the files that npm selects after `prepack`", () => {
   };
   const packed = packNpmPackage(folderWith({ "package.json": JSON.stringify(manifest), source: "" }), 0);
   expect(tar(packed, "-tzf")).toBe("package/built\npackage/package.json\n");
+});
+
+test("the list of packed files is read from npm 11 and from npm 12", () => {
+  const sample = { name: "sample", files: [{ path: "a" }, { path: "b/c" }] };
+  for (const report of [[sample], { sample }])
+    expect(parsePackedPaths(JSON.stringify(report))).toEqual(["a", "b/c"]);
+});
+
+test("a build notices uncommitted files, and ignores an enclosing repository", () => {
+  const clone = folderWith({ ".gitignore": "dist/\n", "dist/built": "", "unpacked/source": "" });
+  const git = (...argv: readonly string[]): unknown =>
+    execFileSync("git", ["-C", clone, "-c", "user.name=a", "-c", "user.email=a@example.com", ...argv], {
+      stdio: "pipe",
+    });
+  git("init");
+  git("add", ".");
+  git("commit", "--no-gpg-sign", "-m", "first");
+  expect(differenceFromCommit(clone)).toBeUndefined();
+  writeFileSync(join(clone, "values.local.yaml"), "");
+  expect(differenceFromCommit(clone)).toBe("values.local.yaml is not committed");
+
+  const unpacked = join(clone, "unpacked");
+  expect(commitOf(unpacked)).toEqual({ revision: "", buildDate: "" });
+  expect(differenceFromCommit(unpacked)).toBe("git finds no commit");
+  const input = packFiles({ folder: unpacked, paths: ["source"], timeS: commitTimeS(unpacked) });
+  expect(spawnSync("tar", ["-xzf", "-"], { cwd: unpacked, input, encoding: "utf8" })).toMatchObject({
+    status: 0,
+    stderr: "",
+  });
 });
 
 test.skipIf(!haveProgram("helm", ["version"]))("helm renders the chart's tarball like its directory", () => {
@@ -116,7 +149,57 @@ test("a build replaces an earlier one, but deletes nothing in a directory with o
   expect(readdirSync(out)).toEqual([]);
 });
 
+const workflow = join(root, ".github/workflows/release.yml");
+
+interface Job {
+  readonly permissions: object;
+  readonly steps: readonly { readonly run?: string }[];
+}
+
+test.skipIf(process.platform !== "linux").each([
+  ["1.0.0", "latest"],
+  ["1.0.0-rc.1", "next"],
+])("the workflow publishes %s as %s, and names its repository", async (released, distTag) => {
+  const job = (parse(readFileSync(workflow, "utf8")) as { jobs: { npm: Job } }).jobs.npm;
+  expect(job.permissions).toEqual({ "id-token": "write" });
+  const published: { readonly _attachments: Record<string, { readonly data: string }> }[] = [];
+  using registry = Bun.serve({
+    hostname: "127.0.0.1",
+    port: 0,
+    async fetch(request) {
+      if (request.method !== "PUT") return Response.json({}, { status: 404 });
+      published.push((await request.json()) as (typeof published)[number]);
+      return Response.json({});
+    },
+  });
+  const files = { "package.json": JSON.stringify({ name: "sample", version: released }), "bin/run": "" };
+  const home = folderWith({
+    ".npmrc": `registry=${registry.url.href}\n//${registry.url.host}/:_authToken=test\nupdate-notifier=false\n`,
+  });
+  const cwd = folderWith({});
+  writeFileSync(
+    join(cwd, `sample-${released}.tgz`),
+    packFiles({ folder: folderWith(files), paths: Object.keys(files), prefix: "package", timeS: 1e9 }),
+  );
+  writeChecksums(cwd);
+  // Inherits no npm setting, so that only the mock can receive the package.
+  const env = {
+    PATH: process.env["PATH"],
+    HOME: home,
+    PACKAGE: "sample",
+    GITHUB_REF_NAME: `v${released}`,
+    GITHUB_SERVER_URL: "https://example.com",
+    GITHUB_REPOSITORY: "owner/name",
+  };
+  await promisify(execFile)("bash", ["-e", "-c", job.steps.at(-1)?.run ?? ""], { cwd, env });
+  const repository = { url: "git+https://example.com/owner/name.git" };
+  expect(published).toMatchObject([
+    { "dist-tags": { [distTag]: released }, versions: { [released]: { repository } } },
+  ]);
+  const tarball = Buffer.from(published[0]?._attachments[`sample-${released}.tgz`]?.data ?? "", "base64");
+  expect(tar(tarball, "-tvzf")).toMatch(/^-rwx.* package\/bin\/run\n-rw-.* package\/package\.json\n$/u);
+});
+
 test.skipIf(!haveProgram("actionlint", ["-version"]))("actionlint accepts the workflow", () => {
-  const workflow = join(root, ".github/workflows/release.yml");
   expect(spawnSync("actionlint", [workflow], { encoding: "utf8" })).toMatchObject({ status: 0, stdout: "" });
 });

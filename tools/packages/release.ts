@@ -3,7 +3,7 @@
  *
  *     npm run release -- [--platforms linux-x64,linux-arm64] [--out FOLDER] [--tag v1.2.3]
  *
- * `--tag` fails the build unless it names the version.
+ * `--tag` fails the build unless it names the version, and all sources are committed.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -13,14 +13,13 @@ import { buildClient } from "../build-client.ts";
 import { clearOutput, notesName, writeChecksums, writePlatformFiles, type Build } from "./artifacts.ts";
 import { commitTimeS } from "./content.ts";
 import { parsePlatforms } from "./platforms.ts";
-import { checkVersion, releaseNotes } from "./release-notes.ts";
+import { checkVersion, differenceFromCommit, releaseNotes } from "./release-notes.ts";
 import { packChart, packNpmPackage } from "./tarballs.ts";
 
 async function buildRelease(build: Build): Promise<void> {
   const { root, version, out } = build;
   const notes = releaseNotes(readFileSync(join(root, "CHANGELOG.md"), "utf8"), version);
   const timeS = commitTimeS(root);
-  if (timeS === 0) console.error("warning: git finds no commit, so the checksums will differ from a clone's");
   clearOutput(out);
   writeFileSync(join(out, notesName), notes);
   // Helm's own name for the file is that of the npm package.
@@ -43,6 +42,12 @@ const { values } = parseArgs({
 });
 try {
   checkVersion(root, version, values.tag);
+  const difference = differenceFromCommit(root);
+  if (difference !== undefined) {
+    const message = `${difference}, so the checksums may differ from a clean clone's`;
+    if (values.tag !== undefined) throw new Error(message);
+    console.error(`warning: ${message}`);
+  }
   const out = resolve(values.out ?? join(root, "dist/release"));
   await buildRelease({ root, version, platforms: parsePlatforms(values.platforms), out });
 } catch (error) {

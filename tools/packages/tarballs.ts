@@ -28,11 +28,14 @@ export function packFiles({ folder, paths, prefix = "", timeS }: TarballRequest)
 /** Returns the tarball of an npm package. npm runs the package's `prepack` script, and selects the files. */
 export function packNpmPackage(folder: string, timeS: number): Uint8Array {
   const argv = ["pack", "--dry-run", "--json", "--ignore-scripts=false", "--loglevel=error"];
-  const report = JSON.parse(execFileSync("npm", argv, { cwd: folder, encoding: "utf8" })) as readonly {
-    readonly files: readonly { readonly path: string }[];
-  }[];
-  const paths = report.flatMap(({ files }) => files.map(({ path }) => path));
+  const paths = parsePackedPaths(execFileSync("npm", argv, { cwd: folder, encoding: "utf8" }));
   return packFiles({ folder, paths, prefix: "package", timeS });
+}
+
+/** Parses the output of `npm pack --json`: an array up to npm 11, and an object keyed by package name since npm 12. */
+export function parsePackedPaths(json: string): readonly string[] {
+  const report = JSON.parse(json) as Record<string, { readonly files: readonly { readonly path: string }[] }>;
+  return Object.values(report).flatMap(({ files }) => files.map(({ path }) => path));
 }
 
 /** Returns the Helm chart, laid out as by `helm package`. */
