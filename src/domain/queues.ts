@@ -10,6 +10,8 @@ export const attemptsCeiling = 1_000_000;
 const reasonBytesMax = 512;
 /** Items that one command wakes, retries or deletes. A command is applied without a break. */
 export const itemsPerCommandMax = 1024;
+/** A command also ends with the item at which its keys or its values reach this size. */
+export const commandBytesMax = { keys: 256 * 1024, values: 4 * 1024 * 1024 } as const;
 /** Queues or dead letters in one page of a listing. */
 export const queueRowsMax = 1000;
 

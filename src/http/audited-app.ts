@@ -39,7 +39,7 @@ function describe(request: HttpRequest): AuditedRequest {
     type: "HTTPEvent",
     operation: request.method,
     endpoint: path.replace(tokenPath, "$1<hidden>"),
-    ...(search === "" ? {} : { query: redactedQuery(search) }),
+    ...(search === "" ? {} : { query: redactedQuery(request) }),
     remoteAddress: remoteOf(request),
     userAgent: request.header("user-agent") ?? "",
     host: request.header("host") ?? "",

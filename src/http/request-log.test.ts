@@ -10,6 +10,8 @@ test.each([
   ["/v1/kv/a?TOKEN=x&%74oken=secret%2B1", "/v1/kv/a?TOKEN=<hidden>&%74oken=<hidden>"],
   ["/v1/kv/token=a?mytoken=b", "/v1/kv/token=a?mytoken=b"],
   ["/v1/acl/clone/secret-1?token=secret-2", "/v1/acl/clone/<hidden>?token=<hidden>"],
+  ["/v1/queue/release/q/1?reason=secret-1&delay=1s", "/v1/queue/release/q/1?reason=<hidden>&delay=1s"],
+  ["/v1/agent/maintenance?reason=disk", "/v1/agent/maintenance?reason=disk"],
   ["/v1/acl/token/secret-1", "/v1/acl/token/<hidden>"],
   ["/v1/acl/token/self", "/v1/acl/token/self"],
   ["/v1/acl/tokens", "/v1/acl/tokens"],

@@ -13,6 +13,9 @@ const hidden = "<hidden>";
 const aclPath = /^(\/v1\/acl\/(?:create|update|destroy|info|clone|list|token)\/)(?!self$)(.+)$/u;
 /** Matches `token` in any case and percent-encoding. */
 const tokenParam = /(^|&)((?:t|%74)(?:o|%6f)(?:k|%6b)(?:e|%65)(?:n|%6e)=)([^&]*)/giu;
+/** The reason of a failed attempt is a worker's output. It needs `key:read`, and the log only `agent:read`. */
+const queuePath = /^\/v1\/queue\//u;
+const reasonParam = /((?:^|&)reason=)[^&]*/gu;
 /** Shorter secrets are not redacted: they would match parts of ordinary words. */
 const secretMin = 6;
 /** Longest URL and error message in a log line. Any caller chooses them, and escaping multiplies their size. */
@@ -26,11 +29,12 @@ function clipped(text: string): string {
 
 export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search">): string {
   const shown = path.replace(aclPath, `$1${hidden}`);
-  return search === "" ? shown : `${shown}?${redactedQuery(search)}`;
+  return search === "" ? shown : `${shown}?${redactedQuery({ path, search })}`;
 }
 
-export function redactedQuery(search: string): string {
-  return search.replace(tokenParam, `$1$2${hidden}`);
+export function redactedQuery({ path, search }: Pick<HttpRequest, "path" | "search">): string {
+  const shown = search.replace(tokenParam, `$1$2${hidden}`);
+  return queuePath.test(path) ? shown.replace(reasonParam, `$1${hidden}`) : shown;
 }
 
 /** The address of a client with its port, if it has one. */

@@ -18,6 +18,7 @@ import { NamespaceCommand, type Namespace } from "../../wire/namespaces/structs.
 import { type Command, notUnderstood } from "../command.ts";
 import { sessions } from "../../state/sessions/table.ts";
 import { servicesIndex, checksIndex } from "../../state/catalog/tables.ts";
+import { queueSettings } from "../../state/queues/settings.ts";
 
 /** Returns the stored row of an `upsert`. */
 export const namespaceCommand: Command<
@@ -83,6 +84,8 @@ function mark(scope: Scope, index: number, { Name, DeletedAt }: Namespace): unde
 function remove(scope: Scope, index: number, { Name }: Namespace): undefined {
   if ((namespaces.get(scope, Name)?.DeletedAt ?? 0) === 0) return;
   const removed = scope.in(Name);
+  // A restored snapshot may hold the settings without any command, and an older server cannot load it.
+  if (queueSettings.scan(removed).size > 0) recordLogUse(scope, index, "queue");
   removeNamespaceTokens(removed, index);
   removeNamespaceEntries(removed, index);
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))

@@ -1,5 +1,5 @@
 /** The `Queue.*` endpoints. */
-import { permits } from "../../acl/declared-checks.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { rangeBytesMax } from "../../domain/kv-limits.ts";
 import { attemptsCeiling, delayProblem, queueRowsMax } from "../../domain/queues.ts";
@@ -26,6 +26,9 @@ import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
 import { unlessRefused } from "../refused.ts";
+import { SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
+import type { Checks } from "../../wire/acl/access.ts";
 
 const noKey = "" as ByteString;
 
@@ -36,7 +39,7 @@ function requestProblem({ Op, Key, MaxAttempts, Backoff, MaxBackoff }: QueueRequ
   return delayProblem("backoff", Backoff) ?? delayProblem("maximum backoff", MaxBackoff);
 }
 
-/** Handles the dead letters of a queue in batches, each of which follows the keys of the one before. */
+/** Handles the dead letters of a queue in batches. Each follows the keys of the one before, and is authorized anew. */
 async function apply(server: ServerContext, request: QueueRequest, caller: Caller): Promise<QueueReply> {
   const { Op, Key, IsPrefix } = request;
   const problem = requestProblem(request);
@@ -50,30 +53,41 @@ async function apply(server: ServerContext, request: QueueRequest, caller: Calle
     Count += reply.Count;
     if (reply.Next === "") return { ...reply, Count };
     After = reply.Next;
+    await slicerOf(server.clock).next("computations");
+    await caller.refresh?.();
+    enforce(caller.authorizer, methods.queueWrite, request);
   }
 }
 
-interface Paging<Row> {
+interface Paging<Source, Row> {
   readonly limit: number;
-  readonly keyOf: (row: Row) => ByteString;
-  readonly isReadable: (row: Row) => boolean;
-  readonly bytesOf?: (row: Row) => number;
+  readonly aclFilter: AclFilter;
+  /** Applies to the key. */
+  readonly checks: Checks<string>;
+  readonly keyOf: (source: Source) => ByteString;
+  readonly rowOf: (source: Source) => Row;
+  /** Size of a row, without its key. */
+  readonly bytesOf: (row: Row) => number;
 }
 
-/** Takes readable rows until the page is full. `next` is "" if none follows. */
-function takePage<Row>(
-  all: Iterable<Row>,
-  { limit, keyOf, isReadable, bytesOf }: Paging<Row>,
-): { readonly rows: readonly Row[]; readonly next: ByteString } {
+/** Takes readable rows until the page is full. Unreadable ones have no bound. `next` is "" if none follows. */
+function* takePage<Source, Row>(
+  all: Iterable<Source>,
+  { limit, aclFilter, checks, keyOf, rowOf, bytesOf }: Paging<Source, Row>,
+): SlicedWork<{ readonly rows: readonly Row[]; readonly next: ByteString }> {
+  aclFilter.pinPermissions();
   const rows: Row[] = [];
-  let bytes = 0;
-  for (const row of all) {
-    if (!isReadable(row)) continue;
-    const last = rows.at(-1);
-    const isFull = rows.length >= Math.min(limit, queueRowsMax) || bytes >= rangeBytesMax;
-    if (isFull && last !== undefined) return { rows, next: keyOf(last) };
-    rows.push(row);
-    bytes += keyOf(row).length + (bytesOf?.(row) ?? 0);
+  let [last, bytes] = [noKey, 0];
+  for (const source of all) {
+    const key = keyOf(source);
+    if (aclFilter.keeps((authorizer) => permits(authorizer, checks, key))) {
+      const isFull = rows.length >= Math.min(limit, queueRowsMax) || bytes >= rangeBytesMax;
+      if (isFull && rows.length > 0) return { rows, next: last };
+      const row = rowOf(source);
+      rows.push(row);
+      [last, bytes] = [key, bytes + key.length + bytesOf(row)];
+    }
+    yield;
   }
   return { rows, next: noKey };
 }
@@ -87,15 +101,19 @@ async function listQueues(
   let aclFilter = new AclFilter(caller);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     aclFilter = new AclFilter(caller);
-    const { rows, next } = takePage(IsPrefix ? queuePrefixes(scope, Key, After || undefined) : [Key], {
+    const index = queuesIndex(scope);
+    const page = takePage(IsPrefix ? queuePrefixes(scope, Key, After || undefined) : [Key], {
       limit,
+      aclFilter,
+      checks: methods.queueRead,
       keyOf: (prefix) => prefix,
-      isReadable: (prefix) => aclFilter.keeps((authorizer) => permits(authorizer, methods.queueRead, prefix)),
+      // The prefixes depend on all queues. Counts from a later slice are newer than the index, so no change is missed.
+      rowOf: (prefix) => queueStatusOf(IsPrefix ? caller.scope : scope, prefix),
+      bytesOf: ({ Settings }) => Settings?.Prefix.length ?? 0,
     });
-    const Queues = rows.map((prefix) => queueStatusOf(scope, prefix));
-    return { index: queuesIndex(scope), value: { Queues, Next: next } };
+    return new SlicedResult(server.clock, page).with((found) => ({ index, value: found }));
   });
-  return { ...value, ...aclFilter.markFiltered(meta) };
+  return { Queues: value.rows, Next: value.next, ...aclFilter.markFiltered(meta) };
 }
 
 async function listDeadLetters(
@@ -106,15 +124,18 @@ async function listDeadLetters(
   let aclFilter = new AclFilter(caller);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     aclFilter = new AclFilter(caller);
-    const { rows, next } = takePage(deadLetters(scope, request.Key, request.After), {
+    const index = queuesIndex(scope);
+    const page = takePage(deadLetters(scope, request.Key, request.After), {
       limit: request.Limit,
+      aclFilter,
+      checks: keyRead,
       keyOf: ({ Key }) => Key,
-      isReadable: ({ Key }) => aclFilter.keeps((authorizer) => permits(authorizer, keyRead, Key)),
+      rowOf: toDeadLetter,
       bytesOf: ({ Value }) => Value?.length ?? 0,
     });
-    return { index: queuesIndex(scope), value: { Letters: rows.map(toDeadLetter), Next: next } };
+    return new SlicedResult(server.clock, page).with((found) => ({ index, value: found }));
   });
-  return { ...value, ...aclFilter.markFiltered(meta) };
+  return { Letters: value.rows, Next: value.next, ...aclFilter.markFiltered(meta) };
 }
 
 function toDeadLetter({ Key, Value, Flags, LockIndex, ExpiresAt, Item }: DirEntry): DeadLetter {

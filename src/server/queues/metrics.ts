@@ -12,7 +12,7 @@ import { queuePrefixes, queueStatusOf } from "../../state/queues/status.ts";
 import type { QueueStatus } from "../../wire/queues/structs.ts";
 import type { RootContext } from "../context.ts";
 
-/** Queues and namespaces that one report scans. */
+/** Queues and namespaces that one report scans. A queue counts once more for each 256 bytes of its prefix. */
 export const scanStepsMax = 1000;
 /** Queues with series of their own. Leaves room for the other series in the registry. */
 export const namedQueuesMax = 100;
@@ -84,21 +84,24 @@ export class QueueMetrics {
   #advance(): readonly Queue[] {
     const scan = this.#scan;
     const found: Queue[] = [];
-    for (let step = 0; step < scanStepsMax; step += 1) {
-      [scan.after] = queuePrefixes(this.#deps.store.in(scan.namespace), "", scan.after);
-      if (scan.after !== undefined) {
-        const queue = this.#read(scan.namespace, scan.after);
+    let steps = 0;
+    while (steps < scanStepsMax) {
+      for (const prefix of queuePrefixes(this.#deps.store.in(scan.namespace), "", scan.after)) {
+        const queue = this.#read(scan.namespace, prefix);
         for (const state of [...liveStates, "Dead"] as const) scan.totals[state] += queue[state];
         scan.totals.Queues += 1;
+        scan.after = prefix;
         found.push(queue);
-        continue;
+        steps += 1 + Math.floor(prefix.length / nameBytesMax);
+        if (steps >= scanStepsMax) return found;
       }
+      steps += 1;
       const next = this.#namespaceAfter(scan.namespace);
       if (next === undefined) {
         [this.#totals, this.#scan] = [scan.totals, startScan()];
         break;
       }
-      scan.namespace = next;
+      [scan.namespace, scan.after] = [next, undefined];
     }
     return found;
   }

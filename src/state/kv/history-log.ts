@@ -68,15 +68,20 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
 
   override append(change: KeyChange): boolean {
     const hasCompacted = super.append(change);
-    const isFull = this.transientBytes > this.bytesMax * transientShare;
-    if (isFull) this.compact();
-    return hasCompacted || isFull;
+    return this.#limitTransient() || hasCompacted;
   }
 
   override compact(): void {
-    const transientMax = this.bytesMax * transientShare;
-    if (this.transientBytes > transientMax) this.shrinkTransient(transientMax / 2);
+    this.#limitTransient();
     super.compact();
+  }
+
+  /** Keeps the newer half of the transient changes if they exceed their budget. Returns true if they did. */
+  #limitTransient(): boolean {
+    const transientMax = this.bytesMax * transientShare;
+    const isFull = this.transientBytes > transientMax;
+    if (isFull) this.shrinkTransient(transientMax / 2);
+    return isFull;
   }
 
   override replace(changes: KeyChange[]): void {
@@ -84,10 +89,17 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     this.transientBytes = changes.reduce((sum, change) => sum + transientBytesOf(change), 0);
   }
 
-  /** Drops the oldest transient changes, and with each the earlier changes of its key. */
+  /**
+   * Drops the oldest transient changes, and with each the earlier changes of its key. A few large items fill their
+   * budget, so this runs too often to apply the limits to the other keys as well.
+   */
   shrinkTransient(bytesMax: number): void {
-    const changes = this.filter(() => true);
-    this.replace(this.newestWithin(changes, Infinity, this.retentionTest(changes[0]?.Index, bytesMax)));
+    const keys = new Set(this.filter(({ IsTransient }) => IsTransient).map(({ Key }) => Key));
+    const changes = this.filter(({ Key }) => keys.has(Key));
+    const retained = new Set(this.newestWithin(changes, Infinity, this.retentionTest(0, bytesMax)));
+    const dropped = changes.filter((change) => !retained.has(change));
+    this.remove(dropped);
+    this.transientBytes -= dropped.reduce((sum, change) => sum + transientBytesOf(change), 0);
   }
 
   /** Returns the last change's stamp if it is equal, so that a burst of writes retains one object. */

@@ -1,5 +1,5 @@
 /** Ends the delays of items, and retries and deletes dead letters. */
-import { itemsPerCommandMax } from "../../domain/queues.ts";
+import { commandBytesMax, itemsPerCommandMax } from "../../domain/queues.ts";
 import { assert } from "../../lib/assert.ts";
 import { QueueReply, type QueueRequest } from "../../wire/queues/structs.ts";
 import { QueueItem, type DirEntry } from "../../wire/structs/kv.ts";
@@ -15,42 +15,59 @@ export function nextDueMs(scope: Scope): number | undefined {
   return item?.State === "delayed" ? item.DueAt : undefined;
 }
 
+interface Batch {
+  readonly entries: readonly DirEntry[];
+  /** It has reached a limit, so more items may follow. */
+  readonly isFull: boolean;
+}
+
+function takeBatch(all: Iterable<DirEntry>): Batch {
+  const entries: DirEntry[] = [];
+  let [keyBytes, valueBytes] = [0, 0];
+  for (const entry of all) {
+    keyBytes += entry.Key.length;
+    valueBytes += entry.Value?.length ?? 0;
+    const isLarge = keyBytes >= commandBytesMax.keys || valueBytes >= commandBytesMax.values;
+    if (entries.push(entry) >= itemsPerCommandMax || isLarge) return { entries, isFull: true };
+  }
+  return { entries, isFull: false };
+}
+
+function* dueItems(scope: Scope, timeMs: number): Iterable<DirEntry> {
+  for (const entry of kvs.scanIndex(scope, "withheld").values()) {
+    if (entry.Item?.State !== "delayed" || entry.Item.DueAt > timeMs) return;
+    yield entry;
+  }
+}
+
 /** Makes a batch of the items ready whose delay has ended at `timeMs`. Returns their number. */
 export function wakeItems(scope: Scope, index: number, timeMs: number): number {
-  const due: DirEntry[] = [];
-  for (const entry of kvs.scanIndex(scope, "withheld").values()) {
-    if (entry.Item?.State !== "delayed" || entry.Item.DueAt > timeMs) break;
-    if (due.push(entry) >= itemsPerCommandMax) break;
-  }
+  const { entries: due } = takeBatch(dueItems(scope, timeMs));
   for (const entry of due)
     kvSetItem(scope, index, { ...entry, Item: { ...(entry.Item ?? QueueItem.zero), State: "", DueAt: 0 } });
   return due.length;
 }
 
-/** Yields the dead letters of a queue whose keys follow `after`. The caller does not write meanwhile. */
+/** Yields the dead letters of a queue whose keys follow `after`, as they are at the first step. */
 export function deadLetters(scope: Scope, prefix: string, after: string): Iterable<DirEntry> {
   return kvs.listAfter(scope, ["byQueue", queueGroup("dead", prefix)], after);
 }
 
 /** Retries or deletes one dead letter, or a batch of those of a queue. */
 export function resolveDeadLetters(scope: Scope, index: number, request: QueueRequest): QueueReply {
-  const letters = selectDeadLetters(scope, request);
+  const { entries: letters, isFull } = selectDeadLetters(scope, request);
   for (const letter of letters) {
     assert(letter.Item?.State === "dead", "only a dead letter is retried or discarded");
     const Item = { ...letter.Item, State: "", Since: commandTimeMs(scope) } as const;
     if (request.Op === "retry") kvSetItem(scope, index, { ...letter, LockIndex: 0, Item });
     else kvDelete(scope, index, letter.Key);
   }
-  const last = letters[itemsPerCommandMax - 1];
+  const last = isFull ? letters.at(-1) : undefined;
   return QueueReply.make({ Count: letters.length, ...(last && { Next: last.Key }) });
 }
 
-function selectDeadLetters(scope: Scope, { Key, IsPrefix, After }: QueueRequest): readonly DirEntry[] {
-  if (!IsPrefix) {
-    const entry = kvs.get(scope, Key);
-    return entry?.Item?.State === "dead" ? [entry] : [];
-  }
-  const letters: DirEntry[] = [];
-  for (const letter of deadLetters(scope, Key, After)) if (letters.push(letter) >= itemsPerCommandMax) break;
-  return letters;
+function selectDeadLetters(scope: Scope, { Key, IsPrefix, After }: QueueRequest): Batch {
+  if (IsPrefix) return takeBatch(deadLetters(scope, Key, After));
+  const entry = kvs.get(scope, Key);
+  return { entries: entry?.Item?.State === "dead" ? [entry] : [], isFull: false };
 }

@@ -1,4 +1,5 @@
 /** An append-only list in log order that counts its bytes and clones in O(1). */
+import { assert } from "../../lib/assert.ts";
 
 /** Smaller history logs are not compacted. */
 const compactAtBytesMin = 256 * 1024;
@@ -100,6 +101,19 @@ export abstract class HistoryLog<Entry> {
   shrink(bytesMax: number): void {
     this.#entries.length = this.#length;
     this.replace(this.retained(this.#entries, bytesMax));
+  }
+
+  /** Removes entries, which must be given oldest first. The next compaction stays due at the same size. */
+  protected remove(dropped: readonly Entry[]): void {
+    let count = 0;
+    this.#entries = this.filter((entry) => {
+      const isDropped = entry === dropped[count];
+      if (isDropped) count += 1;
+      return !isDropped;
+    });
+    assert(count === dropped.length, "the removed entries are in log order");
+    this.#length = this.#entries.length;
+    for (const entry of dropped) this.#bytes -= this.bytesOf(entry);
   }
 
   /** Takes ownership of `entries`. */

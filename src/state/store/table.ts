@@ -244,10 +244,12 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#entries(scope, group, value).valuesWithPrefix(value + keySeparator);
   }
 
-  /** Yields the rows of a group whose keys follow `after`. The caller does not write meanwhile. */
+  /** Yields the rows of a group whose keys follow `after`, as they are at the first step. */
   *listAfter(scope: Scope, [group, value]: readonly [Group, string], after: string): Iterable<Row> {
     const prefix = value + keySeparator;
-    for (const [key, row] of this.#entries(scope, group, value).entriesFrom(prefix + after)) {
+    for (const [key, row] of this.#entries(scope, group, value)
+      .clone()
+      .entriesFrom(prefix + after)) {
       if (!key.startsWith(prefix)) return;
       if (key !== prefix + after) yield row;
     }

@@ -57,7 +57,7 @@ export const queueApi = area(
           delay: duration(
             "Lets later items pass for this long, at most `8760h`. Replaces the queue's backoff.",
           ),
-          reason: text("Cause of the failure. The first 512 bytes are stored with the item."),
+          reason: text("Cause of the failure. The first 512 bytes are stored with the item. Logs hide it."),
         },
         response: bool,
       },

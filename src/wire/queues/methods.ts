@@ -15,15 +15,15 @@ export const queueRead: Checks<string> = [{ permission: "key:read", on: sequence
 const isOneItem = ({ Op, IsPrefix }: QueueRequest): boolean =>
   (Op === "retry" || Op === "discard") && !IsPrefix;
 
+export const queueWrite: Checks<QueueRequest> = [
+  { permission: "key:write", on: ({ Key }) => Key, when: isOneItem },
+  { permission: "key:write", on: ({ Key }) => Key, when: (one) => !isOneItem(one), extent: "prefix" },
+];
+
 export const queueApply = write("Queue.Apply", {
   request: QueueRequest,
   reply: QueueReply,
-  access: {
-    requires: [
-      { permission: "key:write", on: ({ Key }) => Key, when: isOneItem },
-      { permission: "key:write", on: ({ Key }) => Key, when: (one) => !isOneItem(one), extent: "prefix" },
-    ],
-  },
+  access: { requires: queueWrite },
   tenancy: "namespace",
   feature: queuesFeature,
 });
