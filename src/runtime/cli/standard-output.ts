@@ -47,7 +47,7 @@ class StreamSink implements OutputSink {
   readonly #pendingBytesMax: () => number;
   #open = true;
   #pendingBytes = 0;
-  #onIdle: () => void = () => undefined;
+  readonly #flushes: (() => void)[] = [];
 
   constructor(stream: NodeJS.WriteStream, pendingBytesMax: () => number) {
     this.#pendingBytesMax = pendingBytesMax;
@@ -76,8 +76,10 @@ class StreamSink implements OutputSink {
 
   async flush(): Promise<void> {
     if (!this.#open || this.#pendingBytes === 0) return;
-    await new Promise<void>((resolve) => {
-      this.#onIdle = resolve;
-    });
+    await new Promise<void>((resolve) => void this.#flushes.push(resolve));
+  }
+
+  #onIdle(): void {
+    for (const resolve of this.#flushes.splice(0)) resolve();
   }
 }
