@@ -1,10 +1,12 @@
 /** Counters, sequences and TTL renewals. Without an idempotency key, a repeated addition or sequence applies twice. */
 import { DecodeError } from "../../lib/errors.ts";
 import { call } from "../http/api.ts";
-import { UnsupportedError } from "../http/errors.ts";
+import { StatusError, UnsupportedError } from "../http/errors.ts";
 import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { flag, text } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
+
+const noFeatureText = "this feature requires the agent and all servers to run a current Proconsul";
 
 /** Reports whether the agent and all servers have the coordination API. */
 export async function hasCoordination(
@@ -25,8 +27,17 @@ export async function requireCoordination(
   client: HttpClient,
   options: Pick<ReadOptions, "signal"> = {},
 ): Promise<void> {
-  if (!(await hasCoordination(client, options)))
-    throw new UnsupportedError("this feature requires the agent and all servers to run a current Proconsul");
+  if (!(await hasCoordination(client, options))) throw new UnsupportedError(noFeatureText);
+}
+
+/** Explains the 404 of an agent that lacks a route of queues. These routes have no 404 of their own. */
+export async function requiringQueues<Value>(request: Promise<Value>): Promise<Value> {
+  try {
+    return await request;
+  } catch (error) {
+    if (!(error instanceof StatusError) || error.status !== 404) throw error;
+    throw new UnsupportedError(noFeatureText, { cause: error });
+  }
 }
 
 export const noDelaysText = "a delay requires the agent and all servers to run Proconsul 0.3 or newer";

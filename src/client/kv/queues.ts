@@ -1,4 +1,4 @@
-/** Status, settings and dead letters of queues. Consul and older agents respond with 404, older servers with 501. */
+/** Status, settings and dead letters of queues. Older agents cause an `UnsupportedError`, older servers a 501. */
 import * as wireQueues from "../../wire/queues/structs.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { call } from "../http/api.ts";
@@ -8,7 +8,7 @@ import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { flag, instant, listOf, maybe, number, text, type Read, type Reader } from "../json/reader.ts";
-import { durationParameter } from "./coordination.ts";
+import { durationParameter, requiringQueues } from "./coordination.ts";
 import { toBytes, toFlags } from "./kv.ts";
 
 const toMs: Reader<number> = (value, where) => (parseDuration(text(value, where)) ?? 0) / millisecondNs;
@@ -46,7 +46,9 @@ export async function readQueue(
   options: ReadOptions = {},
 ): Promise<QueueStatus | undefined> {
   const to = listOf(toStatus);
-  return (await call(client, "GET /v1/queue/status/{key}", { ...options, key: prefix, to }))[0];
+  return (
+    await requiringQueues(call(client, "GET /v1/queue/status/{key}", { ...options, key: prefix, to }))
+  )[0];
 }
 
 /** Returns one page of the queues below `prefix` that have items or settings. */
@@ -56,7 +58,7 @@ export function readQueuePage(
   options: PageOptions = {},
 ): Promise<Page<QueueStatus>> {
   const target = { ...apiRoute("GET /v1/queue/status/{key}", { key: prefix }), query: { recurse: "" } };
-  return readPage(client, target, { ...options, to: listOf(toStatus) });
+  return requiringQueues(readPage(client, target, { ...options, to: listOf(toStatus) }));
 }
 
 export function readDeadLetterPage(
@@ -68,7 +70,7 @@ export function readDeadLetterPage(
   // Flags have 64 bits.
   const parse = async (body: AsyncIterable<Uint8Array>): Promise<unknown> =>
     parseExactJson(await readText(body));
-  return readPage(client, target, { ...options, to: listOf(toLetter), parse });
+  return requiringQueues(readPage(client, target, { ...options, to: listOf(toLetter), parse }));
 }
 
 /** Follows all pages. Only the first one blocks, and the result has its index. */
@@ -114,22 +116,24 @@ export function configureQueue(
     backoff: durationParameter(backoffMs),
     "max-backoff": durationParameter(maxBackoffMs),
   };
-  return call(client, "PUT /v1/queue/settings/{key}", { ...options, key: prefix, query, to: toSettings });
+  return requiringQueues(
+    call(client, "PUT /v1/queue/settings/{key}", { ...options, key: prefix, query, to: toSettings }),
+  );
 }
 
 /** Deletes a queue's settings. Returns false if it had none. */
 export function resetQueue(client: HttpClient, prefix: string): Promise<boolean> {
-  return call(client, "DELETE /v1/queue/settings/{key}", { key: prefix, to: flag });
+  return requiringQueues(call(client, "DELETE /v1/queue/settings/{key}", { key: prefix, to: flag }));
 }
 
 /** Returns the number of dead letters that are ready again. */
 export function retryDeadLetters(client: HttpClient, target: DeadLetterTarget): Promise<number> {
-  return call(client, "PUT /v1/queue/retry/{key}", requestOf(target));
+  return requiringQueues(call(client, "PUT /v1/queue/retry/{key}", requestOf(target)));
 }
 
 /** Returns the number of deleted dead letters. */
 export function discardDeadLetters(client: HttpClient, target: DeadLetterTarget): Promise<number> {
-  return call(client, "DELETE /v1/queue/dead/{key}", requestOf(target));
+  return requiringQueues(call(client, "DELETE /v1/queue/dead/{key}", requestOf(target)));
 }
 
 function requestOf(target: DeadLetterTarget): {

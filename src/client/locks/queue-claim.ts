@@ -9,7 +9,7 @@ import { RequestTimeout } from "../http/request-timeout.ts";
 import { pickOf } from "../json/derive.ts";
 import { flag, listOf, text, type Read } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
-import { durationParameter, noDelaysText } from "../kv/coordination.ts";
+import { durationParameter, noDelaysText, requiringQueues } from "../kv/coordination.ts";
 import { kvRead, toBytes } from "../kv/kv.ts";
 import { isOutage } from "./outage.ts";
 import { sessionRenew, type SessionDeps } from "./session.ts";
@@ -113,11 +113,13 @@ export class QueueClaim implements LockProtocol {
     this.#failure = {};
     this.#earlyRelease = "none";
     this.#isPending = true;
-    const reply = await this.#client.exactJson({
-      ...apiRoute("PUT /v1/queue/claim/{key}", { key: this.#prefix }),
-      query: { session, wait: durationParameter(waitMs) },
-      signal,
-    });
+    const reply = await requiringQueues(
+      this.#client.exactJson({
+        ...apiRoute("PUT /v1/queue/claim/{key}", { key: this.#prefix }),
+        query: { session, wait: durationParameter(waitMs) },
+        signal,
+      }),
+    );
     const [item] = listOf(toItem)(reply);
     this.#item = item;
     this.#isPending = false;
