@@ -255,6 +255,8 @@ export interface CliHost {
    * a write failed. After an interrupt, it waits only briefly.
    */
   flush(): Promise<string | undefined>;
+  /** Reports whether the reader of stdout is known to have gone, like `head` after its last line. */
+  isStdoutBroken?(): Promise<boolean>;
   /** Lets a stalled reader lose output, instead of holding memory or delaying the exit. For daemons. */
   treatOutputAsLog(): void;
   /** Reads stdin to the end, or only its first line. */

@@ -38,6 +38,7 @@ function follow(args: readonly string[], url = address) {
   for (const stream of [child.stdout, child.stderr])
     stream.on("data", (piece: Buffer) => (output += piece.toString()));
   return {
+    child,
     prints: (text: string) => until(text, () => output.includes(text), { explain: () => output }),
     signal: (name: NodeJS.Signals) => process.kill(-Number(child.pid), name),
     code: once(child, "close").then(([code]): unknown => code),
@@ -83,6 +84,8 @@ describe("queue run -follow", () => {
       const script = "n=$(cat); echo started $n; until test -e go-$n; do sleep 0.1; done";
       using worker = follow(["-concurrency=2", "cli-stop", script]);
       for (const value of [1, 2]) await worker.prints(`started ${value}`);
+      const sessions = (await consul.get("/v1/session/list")).filter(({ Name }) => Name.includes("cli-stop"));
+      expect(sessions.map(({ TTL }) => TTL)).toEqual(["30s", "30s"]);
       worker.signal("SIGINT");
       await worker.prints("Waiting for the running children");
       writeFileSync(join(folder, "go-1"), "");
@@ -143,6 +146,35 @@ describe("queue run -follow", () => {
   );
 
   test(
+    "spends one attempt on a closed standard output, and stops",
+    async () => {
+      const queue = consul.queue("cli-closed");
+      for (const value of [1, 2]) await queue.push(value);
+      using worker = follow(["-max-attempts=1", "-timeout=5s", "cli-closed", "yes"]);
+      worker.child.stdout.destroy();
+      expect([await worker.code, await queue.status()]).toMatchObject([1, { ready: 1, dead: 1 }]);
+      await worker.prints("standard output is closed");
+    },
+    slowMs,
+  );
+
+  test(
+    "relays the standard error of several children to a slow reader",
+    async () => {
+      const queue = consul.queue("cli-slow");
+      for (const value of [1, 2, 3]) await queue.push(value);
+      const all = "until test -e slow-1 -a -e slow-2 -a -e slow-3; do sleep 0.05; done";
+      const child = `touch slow-$(cat); ${all}; head -c 400000 /dev/zero >&2`;
+      const worker = `"$0" queue run -follow -concurrency=3 -timeout=1s cli-slow '${child}' 2>&1 >/dev/null`;
+      const line = `cd "$1"; ${worker} | { ${all}; sleep 0.3; wc -c; }`;
+      const env = { SHELL: "/bin/sh", CONSUL_HTTP_ADDR: address };
+      const { stdout } = await runCommand("/bin/sh", ["-c", line, program, folder], env);
+      expect([Number(stdout), await consul.kv.keys("cli-slow/")]).toEqual([1_200_000, []]);
+    },
+    slowMs,
+  );
+
+  test(
     "stops when it has been idle for -timeout",
     async () => {
       expect(await run("run -follow -timeout=50ms cli-idle true")).toEqual({
@@ -161,6 +193,21 @@ test("a delayed push sends nothing to an agent that would ignore the delay", asy
   });
   expect(stderr).toContain("a delay requires the agent and all servers to run Proconsul 0.3");
   expect(sent.filter(({ target }) => target.startsWith("/v1/kv/"))).toEqual([]);
+});
+
+test.each([
+  "status",
+  "configure -max-attempts=1 q",
+  "configure -reset q",
+  "dead q",
+  "retry -all q",
+  "discard -all q",
+  "run -follow -max-attempts=1 q true",
+])("queue %s asks an older agent for a current Proconsul", async (line) => {
+  const { stderr } = await runFake(["queue", ...line.split(" ")], {
+    respond: ({ target }) => (target.startsWith("/v1/status/") ? { body: "true" } : { status: 404 }),
+  });
+  expect(stderr).toContain("requires the agent and all servers to run a current Proconsul");
 });
 
 test.each([

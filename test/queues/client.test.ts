@@ -1,5 +1,5 @@
 /** The client library's queues, against a real agent behind a proxy that plays outages and older releases. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { once } from "node:events";
 import { rejection } from "../../src/lib/testing/rejection.ts";
 import { until } from "../../src/runtime/testing/until.ts";
@@ -112,6 +112,60 @@ describe("a worker", () => {
     expect(delays.slice(0, 2)).toEqual(["1000ms", "2000ms"]);
   });
 
+  test.each([
+    ["an error without a message", Object.assign(new Error("x"), { message: undefined }), "Error"],
+    ["an error with a number", Object.assign(new Error("x"), { message: 5 }), "Error: 5"],
+    ["an empty AggregateError", new AggregateError([]), "AggregateError"],
+    ["an object with a message", { message: "declined" }, "declined"],
+    ["an object without a prototype", Object.assign(Object.create(null), { a: 1 }), '{"a":1}'],
+    ["an object without JSON", { id: 1n }, "the handler failed"],
+    ["undefined", undefined, "undefined"],
+  ])("fails the attempt of a handler that throws %s", async (name, thrown: unknown, reason) => {
+    const queue = consul.queue(`client-thrown/${name}`);
+    await queue.push(1);
+    const stop = new AbortController();
+    const handle = (): never => {
+      stop.abort();
+      throw thrown;
+    };
+    await queue.work(handle, { maxAttempts: 1, signal: stop.signal }).done;
+    expect(await queue.deadLetters()).toMatchObject([{ reason }]);
+  });
+
+  test("needs a handler", () => {
+    expect(() => consul.queue("client-unhandled").work(undefined as never)).toThrow("must be a function");
+  });
+
+  test("acknowledges an item whose handler blocked past the deadline, if the session has lasted", async () => {
+    const queue = consul.queue("client-blocked");
+    await queue.push(1);
+    const now = spyOn(performance, "now");
+    const worker = queue.work(() => {
+      void worker.stop();
+      now.mockReturnValue(performance.now() + 20_000);
+      setImmediate(() => now.mockRestore());
+    });
+    await worker.done;
+    expect(await consul.kv.keys("client-blocked/")).toEqual([]);
+  });
+
+  test("reports an acknowledgement that an outage prevents during its stop", async () => {
+    const queue = proxied("client-unconfirmed");
+    const key = await queue.push(1);
+    const now = spyOn(performance, "now");
+    proxy.answer = (url) => {
+      if (!url.pathname.includes("/ack/")) return undefined;
+      now.mockReturnValue(performance.now() + 20_000);
+      return new Response("No cluster leader", { status: 500 });
+    };
+    const errors: unknown[] = [];
+    const worker = queue.work(() => void worker.stop(), {
+      onError: (error, at) => errors.push([codeOf(error), at]),
+    });
+    await worker.done.finally(() => now.mockRestore());
+    expect(errors).toEqual([["LOCK_LOST", key]]);
+  });
+
   test("finishes its item at a stop, and claims no other", async () => {
     const queue = consul.queue("client-stop");
     for (const value of [1, 2]) await queue.push(value);
@@ -182,6 +236,26 @@ describe("a worker", () => {
   test("ends on an invalid TTL, although the agent responds with status 500", async () => {
     expect(await consul.queue("client-ttl").work(fail, { ttlMs: 1 }).done.catch(codeOf)).toBe("BAD_REQUEST");
   });
+});
+
+test("an agent without the routes of queues is asked for a current Proconsul", async () => {
+  proxy.answer = (url) => (url.pathname.includes("/queue/") ? new Response("", { status: 404 }) : undefined);
+  const queue = proxied("client-absent");
+  const results = await Promise.allSettled([
+    queue.status(),
+    queue.configure({ maxAttempts: 1 }),
+    queue.resetSettings(),
+    queue.deadLetters(),
+    queue.retry({ all: true }),
+    queue.discard({ all: true }),
+    queue.claim(),
+    queue.work(fail).done,
+    queue.work(fail, { maxAttempts: 1 }).done,
+  ]);
+  for (const result of results)
+    expect(result).toMatchObject({
+      reason: { code: "NOT_SUPPORTED", message: expect.stringContaining("a current Proconsul") },
+    });
 });
 
 describe.each([

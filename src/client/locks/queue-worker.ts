@@ -32,7 +32,7 @@ export interface WorkerOptions {
   readonly halt?: AbortSignal;
   /** Resolves with `undefined` to acknowledge the item, or with the reason of the failure. Must not reject. */
   handle(job: Job): Promise<string | undefined>;
-  /** Called if a claim ended before its acknowledgement or release. */
+  /** Called if a claim ended before its release, or before its acknowledgement was confirmed. */
   onLost(item: ClaimedItem): void;
 }
 
@@ -117,13 +117,23 @@ class Slot {
       await lock.release();
       throw error;
     }
-    lock.checkDeadline();
+    // A handler that blocked the event loop past the deadline has seen no abort, and so has finished. The servers
+    // accept its acknowledgement only if the session still has the item.
     if (lost.aborted) {
       this.#options.onLost(item);
       await this.#claim.fail({ reason: lostReason });
       await lock.release();
     } else if (reason !== undefined) await this.#fail(reason);
-    else if (!(await this.#claim.acknowledge(() => lock.release()))) this.#options.onLost(item);
+    else await this.#acknowledge(item);
+  }
+
+  async #acknowledge(item: ClaimedItem): Promise<void> {
+    let isConfirmed = false;
+    try {
+      isConfirmed = await this.#claim.acknowledge(() => this.#lock.release());
+    } finally {
+      if (!isConfirmed) this.#options.onLost(item);
+    }
   }
 
   async #fail(reason: string): Promise<void> {

@@ -256,6 +256,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     stdout: output.stdout,
     stderr: output.stderr,
     flush: () => output.flush(),
+    isStdoutBroken: async () => (await import("./broken-pipe.ts")).isBrokenPipe(1),
     treatOutputAsLog: () => output.treatAsLog(),
     readStdin,
     files,

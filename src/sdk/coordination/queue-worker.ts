@@ -12,6 +12,8 @@ import type { KvCodec } from "../kv-types.ts";
 import { holderSignal, sharedOptions } from "../locks/acquire.ts";
 import { callerSignal, clock, notify } from "../runtime.ts";
 
+const unknownReason = "the handler failed";
+
 export interface QueueDeps<T> {
   readonly exchange: Exchange;
   readonly prefix: string;
@@ -28,6 +30,18 @@ export function describeAttempt(item: ClaimedItem): Omit<QueueAttempt, "signal">
   };
 }
 
+/** Describes any thrown value. Never throws, and never returns `undefined`, which would acknowledge the item. */
+function reasonOf(thrown: unknown): string {
+  try {
+    const { message } = Object(thrown) as { readonly message?: unknown };
+    if (typeof message === "string" && message !== "") return message;
+    if (thrown instanceof Error) return String(thrown);
+    return (typeof thrown === "object" ? JSON.stringify(thrown) : messageOf(thrown)) || unknownReason;
+  } catch {
+    return unknownReason;
+  }
+}
+
 export function startWorker<T>(
   { exchange, prefix, codec }: QueueDeps<T>,
   handler: QueueHandler<T>,
@@ -36,11 +50,13 @@ export function startWorker<T>(
   const { concurrency = 1, maxAttempts, onError } = options;
   if (!Number.isSafeInteger(concurrency) || concurrency < 1)
     throw new TypeError("queue.work: concurrency must be a positive integer");
+  // Otherwise every item would fail.
+  if (typeof handler !== "function") throw new TypeError("queue.work: the handler must be a function");
   const call = exchange.call(`queue.work ${prefix}`);
   const report = (error: unknown, key?: string): void =>
     notify(
       (one) => onError?.(one, key),
-      error instanceof Error ? error : new Error(messageOf(error), { cause: error }),
+      error instanceof Error ? error : new Error(reasonOf(error), { cause: error }),
     );
   const handle = async ({ item, lost, lock }: Job): Promise<string | undefined> => {
     const signal = holderSignal(lock, lost, exchange.call(`the claim of ${item.Key}`));
@@ -50,7 +66,7 @@ export function startWorker<T>(
     } catch (error) {
       // `onLost` reports a lost claim.
       if (!signal.aborted) report(error, item.Key);
-      return messageOf(error);
+      return reasonOf(error);
     }
   };
   const stopping = new RequestTimeout(clock, callerSignal(options));

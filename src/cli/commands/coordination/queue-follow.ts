@@ -34,6 +34,8 @@ export const interruptedReason = "the worker was interrupted";
 const retryBackoff = { firstMs: 250, maxMs: 5_000 };
 /** Lets an acknowledgement outlast a restart of the agent. */
 const releaseMs = 15_000;
+/** Lets running children outlast the election after a leader has frozen. The default leaves only 7 to 9 s. */
+const sessionTtl = "30s";
 const repeatedMessageMs = 5_000;
 const tailBytesMax = 4096;
 /** A shell's statuses for a command that is not executable, or is missing. */
@@ -55,7 +57,7 @@ export async function followQueue(
   const working = runWorker({
     prefix,
     concurrency: context.flags.concurrency,
-    lock: { ...options, outages: reportingPolicy(context) },
+    lock: { ...options, ttl: sessionTtl, outages: reportingPolicy(context) },
     stop: children.stop,
     halt: children.halt,
     handle: (job) => children.run(job),
@@ -163,6 +165,9 @@ class Children implements Disposable {
     this.#scheduleIdleStop();
     await this.#checkStart(end);
     if (end.kind !== "failed") return end.kind === "stopped" ? interruptedReason : undefined;
+    // Children inherit stdout, so every further item would fail too.
+    if ((await host.isStdoutBroken?.()) === true)
+      this.#fail("Stopped, since a child failed and standard output is closed");
     const line = new TextDecoder()
       .decode(tail)
       .trimEnd()

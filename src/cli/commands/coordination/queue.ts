@@ -64,7 +64,8 @@ With -follow, the command keeps claiming, also through outages. The first SIGINT
 children finish, and a second one terminates them. A failed item waits for the queue's backoff, or without
 settings for 1s, which doubles up to 5m. Its reason includes the last line of the child's standard error, unless
 that goes to a terminal or to the same file as standard output. The command ends on a permanent error, such as a
-denial, and if the child cannot be started, which includes status 126 or 127 before any other.`,
+denial; if the child cannot be started, which includes status 126 or 127 before any other; and if a child fails
+while standard output is a closed pipe. Its sessions have a TTL of 30s.`,
   exitCodes: {
     0: "the item was acknowledged; with -follow, all children have finished",
     1: "error, timeout or interrupt",
