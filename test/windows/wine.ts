@@ -7,7 +7,7 @@ import { buildExecutable } from "../../tools/build.ts";
 import { uiPlugin } from "../../tools/ui-plugin.ts";
 import { have } from "../support/needs.ts";
 import { toolCache } from "../support/tool-cache.ts";
-import { windowsPlatform } from "../../tools/build-windows.ts";
+import { fetchPlatform } from "../../tools/packages/platforms.ts";
 
 const wineRoot = join(toolCache, "wine-trixie");
 
@@ -92,9 +92,10 @@ export class Wine implements AsyncDisposable {
 
 /** Builds `proconsul.exe` in `outFolder`. */
 export async function buildForWindows(outFolder: string): Promise<void> {
-  const entry = join(import.meta.dirname, "../../src/main.ts");
+  const root = join(import.meta.dirname, "../..");
+  const entry = join(root, "src/main.ts");
   await buildExecutable(
     { entry, outFolder, revision: "", buildDate: "", ui: await uiPlugin({ quick: true }) },
-    windowsPlatform(toolCache),
+    await fetchPlatform("windows-x64", { root, folder: toolCache }),
   );
 }

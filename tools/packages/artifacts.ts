@@ -1,6 +1,6 @@
 /** Steps that `npm run release` and `npm run build:packages` share. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { uiPlugin } from "../ui-plugin.ts";
 import { billOfMaterials } from "./bill-of-materials.ts";
 import { commitTimeS, writeExecutable, writeTexts } from "./content.ts";
@@ -43,8 +43,8 @@ export async function writePlatformFiles({ root, version, platforms, out }: Buil
     await writeTexts(sources, content);
     for (const name of platforms) {
       console.error(`building for ${name}`);
-      await writeExecutable(sources, content, name);
-      const paths = ["LICENSE", "NOTICE", licensesName, "proconsul"];
+      const executable = await writeExecutable(sources, content, name);
+      const paths = ["LICENSE", "NOTICE", licensesName, basename(executable)];
       writeFileSync(
         join(out, `proconsul-${version}-${name}.tar.gz`),
         packFiles({ folder: content, paths, timeS }),

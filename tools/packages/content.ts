@@ -37,13 +37,14 @@ export async function writeTexts({ root, version }: Sources, folder: string): Pr
   writeLicenses(root, folder);
 }
 
-/** Writes the executable for one platform, replacing the previous one. */
+/** Writes the executable for one platform, replacing the previous one, and returns its path. */
 export async function writeExecutable(
   { root, cacheFolder: cached, ui }: Sources,
   folder: string,
   name: PlatformName,
-): Promise<void> {
+): Promise<string> {
   const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
   const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cached }));
   if (name.startsWith("macos-")) writeFileSync(path, withoutInvalidSignature(readFileSync(path)));
+  return path;
 }

@@ -14,7 +14,8 @@ interface Source {
   readonly target: Platform["target"];
   /** npm package, and the file to take from it. */
   readonly runtime: readonly [name: string, file: string];
-  readonly lmdb: readonly [name: string, file: string];
+  /** `null` for Windows, which runs no server. */
+  readonly lmdb: readonly [name: string, file: string] | null;
   /** Architecture name for .deb and .rpm; absent for platforms without them. */
   readonly packageArch?: LinuxPackage["arch"];
 }
@@ -43,6 +44,7 @@ const platforms = {
     runtime: ["@oven/bun-darwin-x64", "bin/bun"],
     lmdb: ["@lmdb/lmdb-darwin-x64", "node.napi.node"],
   },
+  "windows-x64": { target: "bun-windows-x64", runtime: ["@oven/bun-windows-x64", "bin/bun.exe"], lmdb: null },
 } as const satisfies Readonly<Record<string, Source>>;
 
 export type PlatformName = keyof typeof platforms;
@@ -73,7 +75,7 @@ export async function fetchPlatform(name: PlatformName, { root, folder }: Folder
   const { target, runtime, lmdb } = platforms[name];
   const file = async ([name, path]: readonly [string, string]): Promise<string> =>
     join(await fetchPackage(name, { root, folder }), path);
-  return { target, runtime: await file(runtime), lmdbAddon: await file(lmdb) };
+  return { target, runtime: await file(runtime), lmdbAddon: lmdb && (await file(lmdb)) };
 }
 
 interface Folders {
