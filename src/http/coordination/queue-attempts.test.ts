@@ -272,6 +272,7 @@ test("invalid delays and settings are refused", async () => {
   expect(await world.text("PUT txn", [{ KV: { Verb: "set", Key: "k", Delay: "1s" } }])).toContain(
     "takes no Delay",
   );
+  expect(await world.text("PUT kv/q/?sequence&delay=1m&ttl=1m")).toEndWith("expire before its delay ends");
 });
 
 test("while a server is older, a release with a reason works, and delays and settings are refused", async () => {

@@ -25,6 +25,7 @@ export function normalizeKvOp(tenant: Tenant, op: TxnKVOp): TxnKVOp {
 function kvOpProblem(op: TxnKVOp): string | undefined {
   const { Verb, TTL, Compare, Delay } = op;
   if (Delay !== 0 && Verb !== "sequence") return `the verb ${quoteGo(Verb)} takes no Delay`;
+  if (TTL > 0 && Delay >= TTL) return "the item would expire before its delay ends";
   if ((TTL !== 0 || Verb === "renew") && TTL < millisecondNs) return "the TTL must be at least 1ms";
   if (TTL !== 0 && !kvStoringVerbs.has(Verb) && Verb !== "renew" && Verb !== "unlock")
     return `the verb ${quoteGo(Verb)} takes no TTL`;
