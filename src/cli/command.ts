@@ -100,7 +100,8 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         err(withoutUrlSecrets(error.message));
         if (error instanceof UnknownFlagError && error.meant !== undefined) return 1;
         if (error instanceof UnknownFlagError) err(unknownFlagAdvice(error.flagName, definition.flags));
-        else host.stderr.write(renderFlagUsage(definition.flags));
+        else if (error.advice === undefined) host.stderr.write(renderFlagUsage(definition.flags));
+        else err(error.advice);
         if (definition.flagErrorLine !== undefined) err(definition.flagErrorLine(error.message));
         return 1;
       }

@@ -187,6 +187,18 @@ describe("queue run -follow", () => {
   );
 });
 
+test.each([
+  ["push q -delay=5s", '"q/1"', "the item looks like an option.\nOptions must precede"],
+  ["retry -all q/00000000000000000042", "0", "is the key of an item, not a queue. Omit -all."],
+  ["status q", "[]", "No queue at or below q/ has items or settings."],
+  ["status", "[]", "No queue has items or settings."],
+])("queue %s explains its result", async (line, body, message) => {
+  const { stderr } = await runFake(["queue", ...line.split(" ")], {
+    respond: ({ target }) => ({ body: target.startsWith("/v1/status/") ? "true" : body }),
+  });
+  expect(stderr).toContain(message);
+});
+
 test("a delayed push sends nothing to an agent that would ignore the delay", async () => {
   const { sent, stderr } = await runFake("queue push -delay=1m q x".split(" "), {
     respond: ({ target }) => (target.startsWith("/v1/status/") ? { body: "true" } : { status: 404 }),
@@ -218,6 +230,9 @@ test.each([
   ["configure -reset -backoff=1s q", "Expected either -reset"],
   ["configure -backoff=-1s q", "must not be negative"],
   ["discard q", "use -all"],
+  ["run q -follow true", "move -follow before them"],
+  ["push -delay=5 q x", "parse error\nA duration is a number with the unit"],
+  ["configure -backoff=1d q", '"1d"\nA duration is a number with the unit'],
 ])("queue %s is refused", async (line, message) => {
   const { sent, stderr } = await runFake(["queue", ...line.split(" ")]);
   expect([sent, stderr]).toEqual([[], expect.stringContaining(message)]);

@@ -14,6 +14,11 @@ export function argumentHint(line: SplitLine): string | undefined {
   return typographicDash(line) ?? typographicQuote(line) ?? separateSwitchValue(line) ?? lateFlag(line);
 }
 
+/** Returns a sentence about the mistake if one argument is a misplaced or misspelled flag of the table. */
+export function optionHint(table: FlagTable, word: string): string | undefined {
+  return /^\p{Pd}/u.test(word) ? argumentHint({ table, argv: [word], rest: [word] }) : undefined;
+}
+
 function typographicDash({ table, rest }: SplitLine): string | undefined {
   for (const word of rest) {
     const [, dash = "", name = ""] = /^([\u2010-\u2015\u2212\uff0d])-?([^=]+)/u.exec(word) ?? [];

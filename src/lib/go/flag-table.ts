@@ -29,6 +29,8 @@ export interface Flag<Value> {
   readonly initial: Value;
   /** Name in earlier releases. It is accepted, but never shown or suggested. */
   readonly formerName?: string;
+  /** Describes a valid value, after an invalid one. */
+  readonly advice?: string;
   /** Parses one occurrence. `previous` is the value so far, for repeatable flags. */
   read(text: string, previous: Value): FlagReading<Value>;
 }
@@ -190,6 +192,8 @@ export function optionalUintFlag(help: string): Flag<bigint | undefined> {
   };
 }
 
+const durationAdvice = "A duration is a number with the unit ms, s, m or h, such as 5s or 1h30m.";
+
 /** An optional Go duration flag, in nanoseconds. */
 export function optionalDurationFlag(help: string, valueName = "value"): Flag<bigint | undefined> {
   return {
@@ -197,6 +201,7 @@ export function optionalDurationFlag(help: string, valueName = "value"): Flag<bi
     help,
     valueName,
     initial: undefined,
+    advice: durationAdvice,
     read: (text) => {
       try {
         return value<bigint | undefined>(parseGoDuration(text));
@@ -216,6 +221,7 @@ export function durationFlag(help: string, initialNs: bigint): Flag<bigint> {
     valueName: "duration",
     defaultText: initialNs === 0n ? undefined : renderGoDuration(initialNs),
     initial: initialNs,
+    advice: durationAdvice,
     read: (text) => {
       try {
         return value(parseGoDuration(text));
@@ -302,7 +308,11 @@ export function readFlags<Table extends FlagTable>(table: Table, argv: readonly 
     const [name, flag] = must(entryOf(typed), "only declared flags are accepted");
     const reading = flag.read(text, values[name]);
     if (reading.kind === "problem") {
-      throw badFlagValue({ name: typed, isBoolean: flag.isBoolean }, text, reading.problem);
+      throw badFlagValue(
+        { name: typed, isBoolean: flag.isBoolean, advice: flag.advice },
+        text,
+        reading.problem,
+      );
     }
     values[name] = reading.value;
     uses.push([name, text]);

@@ -13,6 +13,13 @@ import { hidden, isSecret } from "../text/secret-text.ts";
 /** An invalid command line. The message matches Go's, without the usage text. */
 export class FlagError extends ProconsulError {
   readonly code = "flag";
+  /** Describes a valid value. If set, the full usage need not be printed. */
+  readonly advice: string | undefined;
+
+  constructor(message: string, advice?: string) {
+    super(message);
+    this.advice = advice;
+  }
 }
 
 /** `-h` or `-help`, which the command does not have as a flag of its own. */
@@ -87,11 +94,11 @@ export function readFlagWords(reader: FlagReader, argv: readonly string[]): read
 
 /** Builds Go's error for an invalid flag value. */
 export function badFlagValue(
-  flag: { readonly name: string; readonly isBoolean: boolean },
+  flag: { readonly name: string; readonly isBoolean: boolean; readonly advice?: string | undefined },
   text: string,
   problem: string,
 ): FlagError {
   const what = flag.isBoolean ? "invalid boolean value" : "invalid value";
   const where = flag.isBoolean ? `-${flag.name}` : `flag -${flag.name}`;
-  return new FlagError(`${what} ${JSON.stringify(text)} for ${where}: ${problem}`);
+  return new FlagError(`${what} ${JSON.stringify(text)} for ${where}: ${problem}`, flag.advice);
 }

@@ -49,7 +49,8 @@ Oldest is the time for which the first ready or claimed item has waited. Require
           },
         })),
       );
-    else if (rows.length === 0) context.err("No queue has items or settings.");
+    else if (rows.length === 0)
+      context.err(`No queue ${prefix === "" ? "" : `at or below ${prefix} `}has items or settings.`);
     else
       context.table([
         ["Queue", "Ready", "Claimed", "Delayed", "Dead", "Oldest", "Settings"],
@@ -113,7 +114,8 @@ export const queueDeadCommand = defineCommand({
 
     $ {program} queue dead images
 
-"{program} kv get KEY" prints an item, and the JSON format has each in Base64. Requires Proconsul servers.`,
+"{program} kv get KEY" prints an item, and the JSON format has each in Base64. To correct one, write it with
+"{program} kv put KEY DATA", and then run "{program} queue retry KEY". Requires Proconsul servers.`,
   flags: listFlags,
   run: async (context) => {
     const prefix = queuePrefix(takeArgument(context.args, "one", "PREFIX"));
@@ -166,19 +168,23 @@ function defineResolution({ name, summary, done, send }: Resolution): Command {
     $ {program} queue ${name} images/00000000000000000042
     $ {program} queue ${name} -all images
 
-Fails if KEY is no dead letter. Requires Proconsul servers.`,
+Fails if KEY is not a dead letter. Requires Proconsul servers.`,
     flags: { ...keyFlags, all: boolFlag("Take KEY as a queue's prefix, and handle all its dead letters.") },
     run: async (context) => {
       const { all } = context.flags;
       const key = takeArgument(context.args, "one", all ? "PREFIX" : "KEY").replace(/^\/+/u, "");
       if (!all && parentOfSequenceKey(key) === undefined)
-        throw new CommandFailure(`${key} is not the key of an item. For a whole queue, use -all.`);
+        throw new CommandFailure(
+          `${key} is not the key of an item, as "queue dead" lists them. For a whole queue, use -all.`,
+        );
       const client = await connectForCoordination(context);
       const count = await orFail(
         send(client, all ? { prefix: queuePrefix(key) } : { key }),
         (reason) => `Error changing the dead letters: ${reason}`,
       );
       if (count === 0 && !all) throw new CommandFailure(`${key} is not a dead letter`);
+      if (count === 0 && parentOfSequenceKey(key) !== undefined)
+        throw new CommandFailure(`${key} is the key of an item, not a queue. Omit -all.`);
       context.out(`${done} ${count} dead ${count === 1 ? "letter" : "letters"}`);
       return 0;
     },

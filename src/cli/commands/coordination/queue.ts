@@ -4,6 +4,7 @@ import { configureQueue } from "../../../client/kv/queues.ts";
 import { lostReason, QueueClaim, queuePrefix } from "../../../client/locks/queue-claim.ts";
 import { SessionLock } from "../../../client/locks/session-lock.ts";
 import type { LockOptions } from "../../../client/locks/shared-lock.ts";
+import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { durationFlag } from "../../../lib/go/flag-table.ts";
 import { Interrupts } from "../../child.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
@@ -17,6 +18,12 @@ import { followQueue, interruptedReason, itemInput, runFlags, type RunContext } 
 /** A slot needs up to two connections, and an agent allows 200 per address by default. */
 const concurrencyMax = 100;
 
+const pushFlags = {
+  ...keyFlags,
+  ...idempotencyFlags,
+  delay: durationFlag("Keep the item from workers for this time.", 0n),
+};
+
 export const queuePushCommand = defineCommand({
   usage: "queue push [options] PREFIX DATA",
   about: `Appends an item to the work queue at a KV prefix, and prints its key.
@@ -24,11 +31,7 @@ export const queuePushCommand = defineCommand({
     $ {program} queue push images a.png
 
 DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul servers.`,
-  flags: {
-    ...keyFlags,
-    ...idempotencyFlags,
-    delay: durationFlag("Keep the item from workers for this time.", 0n),
-  },
+  flags: pushFlags,
   run: async (context) => {
     const [name = "", data = ""] = context.args;
     if (context.args.length !== 2) throw new CommandFailure("Expected the arguments PREFIX and DATA");
@@ -44,6 +47,8 @@ DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul
     const explain = (reason: string): string => `Error appending the item: ${reason}`;
     if (delay > 0n) await orFail(requireDelays(client, target.key), explain);
     context.out(await orFail(kvSequence(client, target, value), explain));
+    const hint = optionHint(pushFlags, data);
+    if (hint !== undefined) context.err(`Warning: the item looks like an option.\n${hint}`);
     return 0;
   },
 });
@@ -58,7 +63,7 @@ export const queueRunCommand = defineCommand({
 The item is deleted if the child succeeds. Otherwise it returns to the queue, or becomes a dead letter, with the
 exit status as the reason. The child finds its key in PROCONSUL_QUEUE_KEY, and the number of its attempts in
 PROCONSUL_QUEUE_DELIVERIES. If the claim is lost, the child is terminated as under a lock. Requires Proconsul
-servers.
+servers, key:write on PREFIX and session:write on the agent's node.
 
 With -follow, the command keeps claiming, also through outages. The first SIGINT or SIGTERM lets the running
 children finish, and a second one terminates them. A failed item waits for the queue's backoff, or without
@@ -75,6 +80,9 @@ while standard output is a closed pipe. Its sessions have a TTL of 30s.`,
   run: async (context) => {
     const [name = "", ...words] = context.args;
     if (words.length === 0) throw new CommandFailure("Key prefix and child command must be specified");
+    // Running an option as the child would cost an item an attempt.
+    if (optionHint(runFlags, words[0] ?? "") !== undefined)
+      throw new CommandFailure("Expected a child command after PREFIX, but got an option");
     const { follow, concurrency, "max-attempts": maxAttempts } = context.flags;
     if (concurrency < 1 || concurrency > concurrencyMax)
       throw new CommandFailure(`-concurrency must be between 1 and ${concurrencyMax}`);

@@ -3,7 +3,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { isTtlIgnored, kvPut, type KvCondition } from "../../../client/kv/kv.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
-import { argumentHint } from "../../../lib/go/flag-hints.ts";
+import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { withoutUrlSecrets } from "../../../lib/text/secret-text.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
@@ -125,9 +125,8 @@ the value is empty.`,
     if (refused !== undefined) throw new CommandFailure(refused);
     context.out(`Success! ${successes[wanted.kind]}: ${key}`);
     // Only a warning: Consul stores such a value too.
-    const hint = argumentHint({ table: flags, argv: [data], rest: [data] });
-    if (hint !== undefined && /^\p{Pd}/u.test(data))
-      context.err(`Warning: the value looks like an option.\n${hint}`);
+    const hint = optionHint(flags, data);
+    if (hint !== undefined) context.err(`Warning: the value looks like an option.\n${hint}`);
     const warning = ttlMs === undefined ? undefined : await ttlWarning(client, key);
     if (warning !== undefined) context.err(`Warning: ${warning}`);
     return 0;
