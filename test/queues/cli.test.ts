@@ -59,6 +59,7 @@ test(
       'test "$(cat)" = 1 || { printf "first\\ntry $PROCONSUL_QUEUE_DELIVERIES\\n\\n" >&2; exit 3; }';
     using worker = follow(["-concurrency=2", "-max-attempts=2", "cli-dead", script]);
     await worker.prints(`first\ntry 2\n\n${bad}: Error running handler: exit status 3`);
+    await worker.prints(`${bad}: attempt 2 was its last, so it becomes a dead letter`);
     await until("the other is done", async () => (await consul.kv.keys("cli-dead/")).length === 1);
     worker.signal("SIGTERM");
     expect(await worker.code).toBe(0);

@@ -165,6 +165,8 @@ class Children implements Disposable {
     this.#scheduleIdleStop();
     await this.#checkStart(end);
     if (end.kind !== "failed") return end.kind === "stopped" ? interruptedReason : undefined;
+    if (item.MaxAttempts > 0 && item.LockIndex >= item.MaxAttempts)
+      this.#context.err(`${item.Key}: attempt ${item.LockIndex} was its last, so it becomes a dead letter`);
     // Children inherit stdout, so every further item would fail too.
     if ((await host.isStdoutBroken?.()) === true)
       this.#fail("Stopped, since a child failed and standard output is closed");
