@@ -7,6 +7,7 @@ import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { nextDueMs } from "../../state/queues/withheld.ts";
 import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
+import { exceedsHistoryAllowance, shrinkHistories } from "../../state/namespaces/history-allowance.ts";
 
 const json = async (world: World, line: string, body: unknown = "") =>
   JSON.parse(await world.text(line, body));
@@ -325,4 +326,21 @@ describe("another key's history", () => {
     expect(await json(await restored(world), "GET kv/config?versions")).toHaveLength(3);
     expect(kvHistoryLog.read(world.store).transientBytes).toBeWithin(1, 4 * 1024 * 1024 + 1);
   });
+});
+
+test("a busy queue displaces no version under a rule with MaxBytes, or in a namespace with a quota", async () => {
+  const world = await World.open();
+  await json(world, "PUT namespace", { Name: "team", Quota: { Bytes: 300_000 } });
+  await world.text("PUT kv-history/limits", { Rules: [{ Prefix: "", MaxVersions: 5, MaxBytes: 2_000_000 }] });
+  for (const ns of ["default", "team"]) {
+    for (const text of ["1", "2", "3"]) await world.text(`PUT kv/config?ns=${ns}`, text);
+    for (let at = 0; at < 30; at += 1)
+      await world.text(`DELETE kv/${await push(world, "x".repeat(100_000), `&ns=${ns}`)}?ns=${ns}`);
+  }
+  const team = world.store.in("team");
+  expect(exceedsHistoryAllowance(team)).toBe(true);
+  shrinkHistories(team, world.context.consensus.status().lastIndex);
+  expect(kvHistoryLog.read(team).transientBytes).toBeWithin(1, 150_001);
+  for (const ns of ["default", "team"])
+    expect(await json(world, `GET kv/config?versions&ns=${ns}`)).toHaveLength(3);
 });

@@ -8,7 +8,7 @@ import { list } from "../../wire/schema/collections.ts";
 import { DirEntry } from "../../wire/structs/kv.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
 import { httpErrorOf } from "../errors/status.ts";
-import { checkKeyName, missingKey } from "../kv/kv-params.ts";
+import { checkKeyName } from "../kv/kv-params.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -82,19 +82,18 @@ async function acknowledge(request: RoutedRequest, context: HttpContext): Promis
 }
 
 async function listQueues(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = parseListing(request, context);
+  const args = parseListing(request, context, request.query.has("recurse"));
   const reply = await context.rpc.call(queueStatus, args, request.signal).catch(rethrowQueueRefusal);
   return pageResponse(request, queuesJson.json(reply.Queues ?? []), reply);
 }
 
 async function listDeadLetters(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const args = parseListing(request, context);
-  if (args.Key === "") throw missingKey();
+  const args = parseListing(request, context, false);
   const reply = await context.rpc.call(queueDeadLetters, args, request.signal).catch(rethrowQueueRefusal);
   return pageResponse(request, lettersJson.json(reply.Letters ?? []), reply);
 }
 
-function operationParser(Op: QueueRequest["Op"]): (request: RoutedRequest) => Partial<QueueRequest> {
+function deadLetterParser(Op: "retry" | "discard"): (request: RoutedRequest) => Partial<QueueRequest> {
   return ({ rest, query }) => ({ Op, Key: decodePath(rest), IsPrefix: query.has("recurse") });
 }
 
@@ -121,7 +120,10 @@ export const queueRoutes: readonly Route[] = routesOf(queueApi, {
   "/v1/queue/ack/{key}": { PUT: acknowledge },
   "/v1/queue/release/{key}": { PUT: release },
   "/v1/queue/status/{key}": { GET: listQueues },
-  "/v1/queue/settings/{key}": { PUT: { parse: parseSettings }, DELETE: { parse: operationParser("reset") } },
-  "/v1/queue/dead/{key}": { GET: listDeadLetters, DELETE: { parse: operationParser("discard") } },
-  "/v1/queue/retry/{key}": { PUT: { parse: operationParser("retry") } },
+  "/v1/queue/settings/{key}": {
+    PUT: { parse: parseSettings },
+    DELETE: { parse: ({ rest }) => ({ Op: "reset", Key: decodePath(rest) }) },
+  },
+  "/v1/queue/dead/{key}": { GET: listDeadLetters, DELETE: { parse: deadLetterParser("discard") } },
+  "/v1/queue/retry/{key}": { PUT: { parse: deadLetterParser("retry") } },
 });

@@ -92,13 +92,17 @@ export function parseTarget(request: RoutedRequest): { readonly Key: ByteString;
   return { Key: decodePath(request.rest), Session: request.query.get("session") };
 }
 
-/** Parses the read of one key, or with `?recurse` of a page of those with a prefix. Throws `HttpError` 400. */
-export function parseListing(request: RoutedRequest, context: HttpContext): QueueListRequest {
+/** Parses the read of one key, or of a page of those with a prefix. Throws `HttpError` 400. */
+export function parseListing(
+  request: RoutedRequest,
+  context: HttpContext,
+  IsPrefix: boolean,
+): QueueListRequest {
   const { query, search } = request;
   const listing = {
     ...readParams(request, context),
     Key: decodePath(request.rest),
-    IsPrefix: query.has("recurse"),
+    IsPrefix,
     After: (query.has("after") ? rawParam(search, "after") : undefined) ?? utf8ByteString(""),
     Limit: limitOf(query.get("limit")),
   };

@@ -22,7 +22,10 @@ const defaultBarrierWaitMs = 300_000;
 
 async function listLocks(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   refuseConflicts(request, ["recurse", "session"]);
-  const args = { ...parseListing(request, context), Session: request.query.get("session") };
+  const args = {
+    ...parseListing(request, context, request.query.has("recurse")),
+    Session: request.query.get("session"),
+  };
   const reply = await context.rpc.call(coordinationLocks, args, request.signal).catch(rethrowRefusal);
   return pageResponse(request, locksJson.json(reply.Locks ?? []), reply);
 }
