@@ -13,6 +13,7 @@ import { SimNetwork } from "../network.ts";
 import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { Scheduler } from "../scheduler.ts";
 import { readKinds, writeData } from "./reads.ts";
+import { Waiter } from "../waiter.ts";
 
 const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
 const faults = [
@@ -23,7 +24,6 @@ const faults = [
   { datacenter: "dc2", target: "all" },
 ] as const;
 const stepMs = 20;
-const settleMsMax = 300_000;
 /** Time between faults, in which callers notice that a server is back. */
 const restMs = 3_000;
 
@@ -53,6 +53,12 @@ class FederationRun {
   readonly #reads: TimedRead[] = [];
   readonly #outages: Outage[] = [];
   readonly #failures: string[] = [];
+  readonly #waiter = new Waiter({
+    scheduler: this.#scheduler,
+    stepMs,
+    pass: (ms) => this.#pass(ms),
+    failed: (text) => void this.#failures.push(text),
+  });
   #sentCount = 0;
   #isReading = true;
 
@@ -98,7 +104,7 @@ class FederationRun {
       for (const left = [...faults]; left.length > 0;)
         for (const fault of left.splice(this.#rng.below(left.length), 1)) this.#inject(fault);
       this.#isReading = false;
-      this.#waitFor("the last reads", () => this.#reads.length === this.#sentCount);
+      this.#waiter.until("the last reads", () => this.#reads.length === this.#sentCount);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
       this.#failures.push(error.message);
@@ -113,11 +119,12 @@ class FederationRun {
   #start(): void {
     const agent = this.#agent;
     for (const host of [...this.#servers, agent]) this.#scheduler.after(0, undefined, () => host.start());
-    this.#waitFor("the servers", () => this.#servers.every(({ core }) => core !== undefined));
+    this.#waiter.until("the servers", () => this.#servers.every(({ core }) => core !== undefined));
     const addresses = this.#servers.map(({ address }) => `${address}:8302`);
-    for (const { core } of this.#servers) this.#complete(async () => core?.pools.wan?.join(addresses, true));
-    this.#waitFor("the federation", () => this.#isSettled());
-    this.#complete(() => writeData(must(agent.core, "the agent runs").rpc));
+    for (const { core } of this.#servers)
+      this.#waiter.complete(async () => core?.pools.wan?.join(addresses, true));
+    this.#waiter.until("the federation", () => this.#isSettled());
+    this.#waiter.complete(() => writeData(must(agent.core, "the agent runs").rpc));
     this.#pass(restMs);
   }
 
@@ -137,7 +144,7 @@ class FederationRun {
     this.#pass(durationMs);
     for (const host of victims) if (!host.isUp) this.#scheduler.after(0, undefined, () => host.start());
     this.#pass(restMs);
-    this.#waitFor("the recovery", () => this.#isSettled());
+    this.#waiter.until("the recovery", () => this.#isSettled());
   }
 
   /** Sends at a steady rate, without waiting for responses. */
@@ -167,23 +174,6 @@ class FederationRun {
       const outage = (isOngoing ? this.#outages.pop() : undefined) ?? { datacenters: leaderless, startMs };
       this.#outages.push({ ...outage, endMs: startMs + stepMs });
     }
-  }
-
-  #waitFor(subject: string, isDone: () => boolean): void {
-    for (let waitedMs = 0; !isDone(); waitedMs += stepMs) {
-      if (waitedMs > settleMsMax) throw new Violation(`timed out waiting for ${subject}`);
-      this.#pass(stepMs);
-    }
-  }
-
-  #complete(work: () => Promise<unknown>): void {
-    let isDone = false;
-    this.#scheduler.after(0, undefined, () => {
-      void work()
-        .catch((error: unknown) => this.#failures.push(`the setup failed: ${messageOf(error)}`))
-        .then(() => (isDone = true));
-    });
-    this.#waitFor("the setup", () => isDone);
   }
 
   /** Reports whether every server votes and has a leader, and all agents see each other alive. */

@@ -19,12 +19,12 @@ import { SimNetwork } from "../network.ts";
 import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { Scheduler } from "../scheduler.ts";
 import { HttpLink } from "./http-link.ts";
+import { Waiter } from "../waiter.ts";
 
 /** Each cluster copies the one before it. */
 const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
 const faults = ["source leader", "copy leader", "partition", "isolated leader", "restore"] as const;
 const stepMs = 50;
-const settleMsMax = 300_000;
 const writeTimeoutMs = 2_000;
 
 export interface MirrorsOptions {
@@ -59,6 +59,12 @@ class MirrorsRun {
   readonly #servers: readonly SimHost[];
   readonly #history: SourceHistory;
   readonly #failures: string[] = [];
+  readonly #waiter = new Waiter({
+    scheduler: this.#scheduler,
+    stepMs,
+    pass: (ms) => this.#pass(ms),
+    failed: (text) => void this.#failures.push(text),
+  });
   readonly #shownSteps = new Set<number | undefined>();
   #isWriting = true;
 
@@ -104,7 +110,7 @@ class MirrorsRun {
           for (const fault of left.splice(this.#rng.below(left.length), 1)) this.#inject(fault);
       this.#isWriting = false;
       this.#pass(writeTimeoutMs);
-      this.#waitFor("all copies to equal the source", () => {
+      this.#waiter.until("all copies to equal the source", () => {
         const [first, ...others] = this.#servers.map(({ store }) => store && keysOf(store));
         return first !== undefined && others.every((keys) => isSameKeys(first, keys));
       });
@@ -141,7 +147,7 @@ class MirrorsRun {
       ["dc2", "dc3"],
     ] as const) {
       const From = this.#serversOf(source).map(({ address }) => `${address}:8500`);
-      this.#complete(async () => {
+      this.#waiter.complete(async () => {
         const body = JSON.stringify({ From, Prefix: mirroredPrefix });
         const status = await this.#link.put(this.#leaderOf(copy), "/v1/mirror/app", body);
         if (status !== 200) throw new Error(`the mirror was refused with status ${status}`);
@@ -185,14 +191,14 @@ class MirrorsRun {
     const consensus = must(leader.core?.consensus, "the leader runs");
     const store = new StateStore();
     let state: Uint8Array = new Uint8Array();
-    this.#complete(async () => void ({ state } = await consensus.snapshot()));
+    this.#waiter.complete(async () => void ({ state } = await consensus.snapshot()));
     stateMachine(store).restore(state);
     this.#pass(ageMs);
     if (this.#rng.chance(1, 2)) this.#cut(this.#serversOf("dc1"), this.#serversOf("dc2"));
     this.#history.restore(must(stepOf(keysOf(store)), "the source has a state"));
     this.#settle();
     const { core } = this.#leaderOf("dc1");
-    this.#complete(() => must(core?.consensus, "the leader runs").restore(state));
+    this.#waiter.complete(() => must(core?.consensus, "the leader runs").restore(state));
   }
 
   #cut(some: readonly SimHost[], others: readonly SimHost[]): void {
@@ -208,26 +214,9 @@ class MirrorsRun {
     if (this.#failures.length > 0) throw new Violation("the run ends at its first violation");
   }
 
-  #waitFor(subject: string, isDone: () => boolean): void {
-    for (let waitedMs = 0; !isDone(); waitedMs += stepMs) {
-      if (waitedMs > settleMsMax) throw new Violation(`timed out waiting for ${subject}`);
-      this.#pass(stepMs);
-    }
-  }
-
-  #complete(work: () => Promise<unknown>): void {
-    let isDone = false;
-    this.#scheduler.after(0, undefined, () => {
-      void work()
-        .catch((error: unknown) => this.#failures.push(`an operator's request failed: ${messageOf(error)}`))
-        .then(() => (isDone = true));
-    });
-    this.#waitFor("an operator's request", () => isDone);
-  }
-
   /** Waits until every server votes, and each cluster agrees on its leader. */
   #settle(): void {
-    this.#waitFor("the leaders", () =>
+    this.#waiter.until("the leaders", () =>
       this.#servers.every(({ core, index }) => {
         const status = core?.consensus?.status();
         const peers = this.#serversOf(datacenters[index]);
