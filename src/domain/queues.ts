@@ -1,5 +1,6 @@
 /** Limits and the backoff of work queues. The FSM depends on them: changing one changes the data format. */
 import { millisecondNs } from "../lib/duration.ts";
+import { backoffMs, type BackoffPolicy } from "../lib/async/backoff.ts";
 
 const hourMs = 3_600_000;
 
@@ -18,16 +19,13 @@ export const queueRowsMax = 1000;
 export const defaultBackoffMs = 1000;
 export const defaultMaxBackoffMs = 300_000;
 
-export interface Backoff {
-  readonly firstMs: number;
-  /** Has no effect below `firstMs`. */
-  readonly maxMs: number;
-}
+/** Exceeds any limit from 1 ms on, and keeps a backoff of 0 from being multiplied by infinity. */
+const doublingsMax = 40;
 
-/** Returns the delay after a failed attempt, which doubles from the second one on. */
-export function backoffMs({ firstMs, maxMs }: Backoff, attempts: number): number {
-  const doublings = Math.min(Math.max(attempts - 1, 0), 40);
-  return Math.min(firstMs * 2 ** doublings, Math.max(firstMs, maxMs));
+/** Returns the delay after an item's failed attempt. `maxMs` has no effect below `firstMs`. */
+export function attemptBackoffMs({ firstMs, maxMs }: BackoffPolicy, attempts: number): number {
+  const retry = Math.min(Math.max(attempts - 1, 0), doublingsMax);
+  return backoffMs({ firstMs, maxMs: Math.max(firstMs, maxMs) }, retry);
 }
 
 /** Cuts a reason to its limit, between two characters. */

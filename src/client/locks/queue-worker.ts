@@ -1,7 +1,7 @@
 /** The worker loop of `queue run -follow` and of `queue.work`. Each slot has one session, and one item at a time. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { backoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
+import { attemptBackoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { problemOf } from "../http/problem.ts";
@@ -138,7 +138,7 @@ class Slot {
 
   async #fail(reason: string): Promise<void> {
     const { Backoff, LockIndex } = this.#claim.item;
-    const delayMs = Backoff === "" ? backoffMs(defaultBackoff, LockIndex) : undefined;
+    const delayMs = Backoff === "" ? attemptBackoffMs(defaultBackoff, LockIndex) : undefined;
     let pauseMs = 0;
     try {
       await this.#claim.fail({ reason, delayMs });

@@ -1,5 +1,5 @@
 /** The table of the queues that limit attempts or have a backoff. */
-import { backoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
+import { attemptBackoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
@@ -41,7 +41,7 @@ export function configureQueue(scope: Scope, index: number, request: QueueReques
 
 /** Returns the delay after an item's failed attempt. */
 export function backoffMsOf({ Backoff, MaxBackoff }: QueueSettings, attempts: number): number {
-  return backoffMs({ firstMs: wholeMs(Backoff), maxMs: wholeMs(MaxBackoff) }, attempts);
+  return attemptBackoffMs({ firstMs: wholeMs(Backoff), maxMs: wholeMs(MaxBackoff) }, attempts);
 }
 
 export const wholeMs = (durationNs: number): number => Math.ceil(durationNs / millisecondNs);
