@@ -33,3 +33,12 @@ test("files and spares that were deleted from outside do not fail later changes"
   await folder.flush();
   expect(await readdir(path)).toEqual(["c"]);
 });
+
+test("two writers of one directory never share a temporary file", async () => {
+  const names = ["tokens", "voters"];
+  for (let round = 0; round < 10; round += 1) {
+    const path = join(root, `shared-${round}`);
+    await Promise.all(names.map((name) => new DurableDirectory(path).replace(join(path, name), name)));
+    for (const name of names) expect((await readFile(join(path, name), "utf8")).trimEnd()).toBe(name);
+  }
+});

@@ -8,6 +8,7 @@
  * otherwise a power failure could leave new content under the old name. Spares end in `.tmp`, which readers skip, as
  * Consul does.
  */
+import { randomBytes } from "node:crypto";
 import { constants } from "node:fs";
 import { lstat, mkdir, open, rename, unlink, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -27,6 +28,8 @@ const idleCloseMs = 1_000;
 
 export class DurableDirectory {
   readonly #folder: string;
+  /** Begins the names of temporary files. Several writers may share the directory. */
+  readonly #id = randomBytes(8).toString("hex");
   #count = 0;
   #spares: string[] = [];
   /** Future spares whose rename is not yet durable. */
@@ -98,7 +101,7 @@ export class DurableDirectory {
 
   #nextTempPath(): string {
     this.#count += 1;
-    return join(this.#folder, `${process.pid}-${this.#count}${tempSuffix}`);
+    return join(this.#folder, `${this.#id}-${this.#count}${tempSuffix}`);
   }
 
   async #writeTemp(path: string, page: Buffer): Promise<void> {
