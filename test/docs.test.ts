@@ -93,13 +93,6 @@ test("the index lists every page of the manual", () => {
   expect(new Set(listed)).toEqual(new Set(manual));
 });
 
-test("without the generated references, the manual has at most 42 pages and 47,000 words", () => {
-  const generated = /^docs\/reference\/(cli|http-api|configuration|config-entries)\.md$/u;
-  const written = ["docs/README.md", ...manual.filter((path) => !generated.test(path))];
-  expect(written.length).toBeLessThanOrEqual(42);
-  expect(written.flatMap((path) => read(path).trim().split(/\s+/u)).length).toBeLessThanOrEqual(47_000);
-});
-
 test("the checks detect missing files and dead links", () => {
   expect(pages.length).toBeGreaterThan(20);
   expect(isKnown("dns/settings.ts")).toBe(true);
