@@ -52,9 +52,9 @@ function simTransport({ scheduler, hosts, rng, secret, failed }: Deps): Coordina
     sleep: (ms) => new Promise((resolve) => scheduler.after(ms, undefined, resolve)),
     send: (method, target, body = "") =>
       new Promise((resolve) => {
-        const { core, life, name: nodeName } = hosts[rng.below(hosts.length)] as SimHost;
+        const { core, life, name: nodeName, wallClock: wall } = hosts[rng.below(hosts.length)] as SimHost;
         if (core === undefined || life === undefined) return resolve(undefined);
-        const clock = scheduler.clockOf(life, { rate: 1000, offsetMs: 0 });
+        const clock = scheduler.clockOf(life, { rate: 1000, offsetMs: 0, wall });
         const limits = { kvValueBytesMax: 1024, txnBytesMax: 1024 };
         const context = {
           rpc: core.rpc,

@@ -180,7 +180,7 @@ export class ExternalWorld {
       io: { tcp } as CheckIo,
       icmp: () => Promise.resolve(undefined),
       resolve: () => Promise.resolve([]),
-      clock: scheduler.clockOf(life, { rate: 1_000, offsetMs: 0 }),
+      clock: scheduler.clockOf(life, { rate: 1_000, offsetMs: 0, wall: host.wallClock }),
       random: (limit: number) => rng.below(limit),
       log: silentLog,
       metrics: noMetrics,

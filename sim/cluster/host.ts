@@ -18,6 +18,7 @@ import { simConfig } from "./host-config.ts";
 import type { SimNetwork } from "./network.ts";
 import type { ClusterPlan } from "./plan.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
+import { WallClock } from "./wall-clock.ts";
 
 const version = "1.16.4";
 const joinRetryMs = 1_000;
@@ -63,6 +64,7 @@ export class SimHost {
   readonly address: string;
   readonly isServer: boolean;
   readonly disk: SimDisk;
+  readonly wallClock: WallClock;
   readonly #world: HostWorld;
   readonly #rng: Rng;
   #process: Process | undefined;
@@ -80,6 +82,12 @@ export class SimHost {
     this.address = `10.0.0.${index + 1}`;
     this.id = `00000000-0000-4000-8000-${String(index + 1).padStart(12, "0")}`;
     this.#rng = world.rng.fork(`host ${index}`);
+    this.wallClock = new WallClock({
+      scheduler: world.scheduler,
+      plan: world.plan.wallClocks,
+      rng: this.#rng.fork("wall clock"),
+      log: (line) => world.log(`FAULT the clock of ${this.name} ${line}`),
+    });
     const never: ProcessLifetime = { isOver: false, stalledUntilMs: 0 };
     this.disk = new SimDisk({
       scheduler: world.scheduler,
@@ -127,7 +135,7 @@ export class SimHost {
     this.#process = process;
     const rng = this.#rng.fork(`life ${this.#incarnation}`);
     const rate = 1_000 - plan.skew + rng.below(2 * plan.skew + 1);
-    const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000) });
+    const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000), wall: this.wallClock });
     const deps = {
       config: simConfig(this, plan),
       nodeId: this.id,

@@ -7,6 +7,7 @@ import type { Rng } from "../../src/lib/rng.ts";
 import type { RaftOptions } from "../../src/raft/core/options.ts";
 import type { DiskPlan } from "./disk.ts";
 import type { NetworkPlan } from "./network.ts";
+import { drawWallClockPlan, type WallClockPlan } from "./wall-clock.ts";
 
 /** Rates are per 1,000 fault rolls; 0 disables a fault. */
 export interface ClusterPlan {
@@ -38,6 +39,7 @@ export interface ClusterPlan {
   readonly diskFullMs: number;
   /** Clock rates vary within 1 ± skew / 1,000. */
   readonly skew: number;
+  readonly wallClocks: WallClockPlan;
   readonly network: NetworkPlan;
   readonly disk: DiskPlan;
   /** Scales Raft's timeouts: 1 s, and 500 ms for the leader lease. */
@@ -74,6 +76,7 @@ export function drawClusterPlan(seed: number, rng: Rng): ClusterPlan {
     cutMs: of([1_000, 8_000, 30_000]),
     stallMs: of([100, 1_500, 12_000]),
     skew: some(1, 3, 150),
+    wallClocks: drawWallClockPlan(rng.fork("wall clocks")),
     network: {
       delayMs: of([1, 4, 20]),
       longDelayMs: 150,

@@ -4,6 +4,7 @@ import { clusterMutations } from "./mutations.ts";
 import { runClusterSeed, type ClusterRunOptions, type ClusterVerdict } from "./run.ts";
 
 const faultKinds = [
+  "clock step",
   "crash",
   "full disk",
   "leave",
@@ -13,6 +14,7 @@ const faultKinds = [
   "pause",
   "return",
   "transfer",
+  "wrong clock",
 ];
 
 /** Each seed has every kind of fault, and often. `npm run sim -- cluster` draws the rates instead. */

@@ -26,6 +26,7 @@ import { managementSecret } from "./host-config.ts";
 import { simAclWorld } from "./acl-world.ts";
 import { Scheduler } from "./scheduler.ts";
 import { StorageFaults, withStorageFaults } from "./storage-faults.ts";
+import { clockFaultsOf } from "./wall-clock.ts";
 import { stateOf, Watchers } from "./watchers.ts";
 import { withZones } from "./zone-layout.ts";
 import { ZoneScenario } from "./zones.ts";
@@ -362,7 +363,7 @@ class World {
       transitionCount: this.#health?.seenCount ?? 0,
       aclCheckCount: this.#users?.useCount ?? 0,
       watchCount: this.#watchers.replyCount,
-      faults: this.#faults.counts,
+      faults: { ...this.#faults.counts, ...clockFaultsOf(this.#hosts) },
       healMs: this.#healMs,
     };
   }

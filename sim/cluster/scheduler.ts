@@ -23,6 +23,15 @@ export interface ProcessLifetime {
   readonly stalledUntilMs: number;
 }
 
+export interface ClockOptions {
+  /** The clock runs at `rate` / 1,000 times simulated time. */
+  readonly rate: number;
+  /** Origin of the monotonic time. */
+  readonly offsetMs: number;
+  /** Read at each use, so that the wall clock can step. */
+  readonly wall?: { readonly errorMs: number };
+}
+
 interface ScheduledEvent {
   readonly life: ProcessLifetime | undefined;
   readonly run: () => void;
@@ -65,12 +74,11 @@ export class Scheduler {
     this.#nowMs = untilMs;
   }
 
-  /** Returns a skewed clock that runs at `rate` / 1,000 times simulated time and starts at `offsetMs`. */
-  clockOf(life: ProcessLifetime, o: { readonly rate: number; readonly offsetMs: number }): Clock {
-    const now = (): number => o.offsetMs + (this.#nowMs * o.rate) / 1_000;
+  clockOf(life: ProcessLifetime, o: ClockOptions): Clock {
+    const elapsedMs = (): number => (this.#nowMs * o.rate) / 1_000;
     return withSlicer({
-      monotonicMs: () => monotonicMs(now()),
-      wallMs: () => wallMs(Math.floor(epochMs + now())),
+      monotonicMs: () => monotonicMs(o.offsetMs + elapsedMs()),
+      wallMs: () => wallMs(Math.floor(epochMs + elapsedMs() + (o.wall?.errorMs ?? 0))),
       after: (delayMs, fn) => {
         let isCancelled = false;
         this.after(Math.max(0, Math.ceil((delayMs * 1_000) / o.rate)), life, () => {

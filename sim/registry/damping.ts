@@ -9,6 +9,7 @@ import { silentLog } from "../../src/lib/log.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { checkStatuses } from "../../src/wire/definitions/check-rules.ts";
 import { Scheduler } from "../cluster/scheduler.ts";
+import { drawWallClockPlan, WallClock } from "../cluster/wall-clock.ts";
 import { Violation } from "../raft/checkers.ts";
 import { SimDisk } from "./disk.ts";
 import { drawPlan, pick } from "./plan.ts";
@@ -32,7 +33,13 @@ export function runDampingSeed(seed: number): number {
   };
   const scheduler = new Scheduler();
   const servers = new SimServers(scheduler, rng.fork("servers"), plan);
-  const clock = scheduler.clockOf({ isOver: false, stalledUntilMs: 0 }, { rate: 1_000, offsetMs: 0 });
+  const wall = new WallClock({
+    scheduler,
+    plan: drawWallClockPlan(rng.fork("wall clocks")),
+    rng: rng.fork("wall clock"),
+    log: () => undefined,
+  });
+  const clock = scheduler.clockOf({ isOver: false, stalledUntilMs: 0 }, { rate: 1_000, offsetMs: 0, wall });
   const holdStartsMs: number[] = [];
   const warn = (line: string): void => void (line.includes("flapping") && holdStartsMs.push(scheduler.nowMs));
   const deps = {

@@ -71,10 +71,11 @@ export class HttpLink {
     return getOrCreate(this.#apps, core, () => this.#createApp(host, core));
   }
 
-  #createApp({ plan, index, name, life }: SimHost, core: AgentCore): App {
+  #createApp({ plan, index, name, life, wallClock }: SimHost, core: AgentCore): App {
     const clock = this.#network.scheduler.clockOf(must(life, "the server runs"), {
       rate: 1_000,
       offsetMs: 0,
+      wall: wallClock,
     });
     const identity = { datacenter: plan.datacenters?.[index] ?? "dc1", nodeName: name };
     const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
