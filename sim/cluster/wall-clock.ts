@@ -1,4 +1,4 @@
-/** The error of a host's wall clock. It outlasts restarts, and its steps continue after all other faults have healed. */
+/** The error of a host's wall clock. It outlasts restarts, and keeps stepping after all other faults have healed. */
 import type { Rng } from "../../src/lib/rng.ts";
 import type { Scheduler } from "./scheduler.ts";
 
