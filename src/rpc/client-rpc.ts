@@ -143,7 +143,7 @@ export class ClientRpc implements Rpc {
         throw error;
       });
     return tryEach(
-      { clock, servers: () => servers.servers, choose },
+      { clock, monitor: this.#monitor, servers: () => servers.servers, choose },
       { isIdempotent: transfer.kind !== "restore", send },
     );
   }

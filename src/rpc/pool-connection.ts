@@ -5,6 +5,7 @@ import type { YamuxOptions } from "../wire/yamux/options.ts";
 import type { Dependency } from "../wire/rpc/dependency.ts";
 import { confirmTickets, HeldTickets } from "./tickets.ts";
 import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
+import { RoundTripEstimator, timeoutMsMin, type RoundTrip } from "./failover/round-trip.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 
 export interface PoolConnectionDeps extends ClientStreamDeps {
@@ -27,6 +28,8 @@ const trimIntervalMs = 1_000;
 const idleStreamsLimit = 4_096;
 /** A full read follows a late confirmation, with its own timeout and retries. */
 const confirmTimeoutMs = 500;
+/** A request carries a ping this often, while the estimated round trip extends the timeouts. */
+const sampleIntervalMs = 1_000;
 
 export class PoolConnection {
   readonly #deps: PoolConnectionDeps;
@@ -34,6 +37,9 @@ export class PoolConnection {
   readonly #idle: ClientStream[] = [];
   /** Separate, so that stale reads never wait for a follower's leader. */
   readonly #tickets = { stale: this.#heldTickets(), leader: this.#heldTickets() };
+  readonly #estimator = new RoundTripEstimator();
+  /** A request carries a ping from this time on. The first always does. */
+  #sampleAtMs = -Infinity;
   #busyCount = 0;
   #usedMs: number;
   #idleTimer: Disposable | undefined;
@@ -49,6 +55,7 @@ export class PoolConnection {
       clock,
       options: yamux,
       ...(deps.defer === undefined ? {} : { defer: deps.defer }),
+      measured: (roundTripMs) => this.#measured(roundTripMs),
       closed: () => {
         this.#idleTimer?.[Symbol.dispose]();
         this.#trimTimer?.[Symbol.dispose]();
@@ -61,6 +68,7 @@ export class PoolConnection {
   /** Returns a stream that releases itself after one RPC, or `undefined` if no more streams can be opened. */
   take(): ClientStream | undefined {
     this.#usedMs = this.#deps.clock.monotonicMs();
+    if (this.#usedMs >= this.#sampleAtMs) this.ping();
     for (let stream = this.#idle.pop(); stream !== undefined; stream = this.#idle.pop()) {
       if (!stream.isIdle) continue;
       this.#busyCount += 1;
@@ -86,12 +94,24 @@ export class PoolConnection {
     return this.#yamux.lastReceivedMs;
   }
 
+  get roundTrip(): RoundTrip | undefined {
+    const { smoothedMs, timeoutMs } = this.#estimator;
+    return smoothedMs === undefined ? undefined : { smoothedMs, timeoutMs };
+  }
+
   ping(): void {
+    this.#sampleAtMs = Infinity;
     this.#yamux.ping();
   }
 
   close(): void {
     this.#yamux.close();
+  }
+
+  #measured(roundTripMs: number): void {
+    if (this.#estimator.record(roundTripMs) === "late") return this.ping();
+    if (this.#estimator.timeoutMs > timeoutMsMin)
+      this.#sampleAtMs = this.#deps.clock.monotonicMs() + sampleIntervalMs;
   }
 
   #heldTickets(): HeldTickets {

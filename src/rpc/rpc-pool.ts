@@ -19,6 +19,7 @@ import type { Dependency } from "../wire/rpc/dependency.ts";
 import { statusPing } from "../wire/rpc/status-methods.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
 import type { ClientStream } from "./client-stream.ts";
+import type { RoundTrip } from "./failover/round-trip.ts";
 import { PoolConnection } from "./pool-connection.ts";
 import { ReplyDecoder } from "./reply-decoder.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
@@ -175,6 +176,11 @@ export class RpcPool {
   /** Returns when bytes last arrived on the open connection to the server, or `-Infinity`. */
   lastReceivedMs(server: RpcServer): number {
     return this.#connections.get(keyOf(server))?.lastReceivedMs ?? -Infinity;
+  }
+
+  /** Returns the estimate of the open connection to the server, if that has a sample. */
+  roundTrip(server: RpcServer): RoundTrip | undefined {
+    return this.#connections.get(keyOf(server))?.roundTrip;
   }
 
   /** Opens a dedicated connection and sends the type byte. Rejects with `RpcConnectionError`. */

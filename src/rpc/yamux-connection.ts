@@ -38,6 +38,8 @@ export interface YamuxConnectionDeps {
   readonly defer?: (run: () => void) => void;
   /** Returns the handler for a stream opened by the peer. If absent, such streams are reset. */
   readonly accept?: (stream: YamuxStream) => YamuxStreamHandler;
+  /** Receives the round trip of a `ping`. One ping is timed at a time. */
+  readonly measured?: (roundTripMs: number) => void;
   /** Called once, after the stream handlers. `problem` is set for an unclean close. */
   readonly closed: (problem: string | undefined) => void;
 }
@@ -84,7 +86,7 @@ export class YamuxConnection {
 
   ping(): void {
     if (this.#isClosed) return;
-    this.#session.sendPing();
+    this.#session.probe(this.#deps.clock.monotonicMs());
     this.#scheduleFlush();
   }
 
@@ -168,6 +170,8 @@ export class YamuxConnection {
       case "drained":
         this.#handlers.get(event.streamId)?.drained?.();
         return;
+      case "measured":
+        return this.#deps.measured?.(event.roundTripMs);
       case "goAway":
         return;
       case "failed":

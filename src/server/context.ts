@@ -133,8 +133,8 @@ export interface CaService {
 export interface QueryDatacenters {
   /** Returns their names, nearest first. */
   byDistance(): readonly string[];
-  /** Reports whether all servers of the datacenter have failed recent calls. */
-  isFailing?(datacenter: string): boolean;
+  /** Returns how long to wait for the datacenter before also asking the next. */
+  timeoutMs?(datacenter: string): number;
   /** Calls PreparedQuery.ExecuteRemote in the request's datacenter. Rejects with a `ProconsulError`. */
   execute(
     request: PreparedQueryExecuteRemoteRequest,

@@ -292,7 +292,7 @@ export class RpcScenario {
         this.#isHonest = false;
         return;
       }
-      if (event.kind === "goAway" || event.kind === "opened" || event.kind === "drained") continue;
+      if (!("streamId" in event) || event.kind === "opened" || event.kind === "drained") continue;
       const stream = this.#streams.find(({ id }) => id === event.streamId);
       if (stream === undefined) continue;
       if (event.kind === "data") {

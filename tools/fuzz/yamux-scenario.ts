@@ -162,7 +162,7 @@ export class YamuxScenario {
       for (const stream of end.streams.values()) stream.isOver = true;
       return;
     }
-    if (event.kind === "goAway") return;
+    if (event.kind === "goAway" || event.kind === "measured") return;
     if (event.kind === "opened") return this.#offered(end, event.streamId);
     const stream = end.streams.get(event.streamId);
     if (stream === undefined || stream.isOver)

@@ -165,7 +165,12 @@ export class GossipNode implements MemberPool {
 
   /** Returns the latest coordinate received from a member. */
   coordinateOf(name: string): Coordinate | undefined {
-    return this.#running.serf.coordinateOf(name);
+    return this.#running.serf.measurements?.of(name);
+  }
+
+  /** Returns the median round trip of the last three probes of a member. */
+  roundTripMs(name: string): number | undefined {
+    return this.#running.serf.measurements?.roundTripMs(name);
   }
 
   /** Returns the statistics shown in the agent's stats. */

@@ -1,6 +1,6 @@
 /** Wires RPCs to other datacenters. */
 import type { Clock } from "../../lib/clock.ts";
-import type { MemberPool } from "../../ports/members.ts";
+import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { ServerCaller } from "../../rpc/call-server.ts";
 import { RemoteDatacenters, remoteWaitMs } from "../../rpc/failover/remote-datacenters.ts";
@@ -27,7 +27,7 @@ export type CallServer = <Q, R>(
 export function remoteDatacenters(
   { clock, rng }: { readonly clock: Clock; readonly rng: Rng },
   caller: ServerCaller,
-  wan: Pick<MemberPool, "members"> | undefined,
+  wan: Pick<GossipNode, "members" | "roundTripMs"> | undefined,
 ): RemoteDatacenters {
   const picks = rng.fork("datacenters");
   const membersOf = (datacenter: string): readonly ServerMember[] =>
@@ -40,6 +40,7 @@ export function remoteDatacenters(
       membersOf(datacenter)
         .filter(({ member }) => member.status === "alive")
         .map(({ info }) => info),
+    gossipRoundTripMs: ({ name }) => wan?.roundTripMs(name),
     isKnown: (datacenter) => membersOf(datacenter).some(({ member }) => member.status !== "left"),
   });
 }

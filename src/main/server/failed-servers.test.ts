@@ -47,7 +47,12 @@ const replicas = {
 
 /** Both routes prefer the first server. */
 async function cluster(route: "client" | "remote") {
-  const [network, clock] = [new MemoryNet(), new ManualClock()];
+  const clock = new ManualClock();
+  const link = { roundTripMs: 0, gossipMs: 0 as number | undefined };
+  const network = new MemoryNet({
+    defer: (run) =>
+      link.roundTripMs === 0 ? queueMicrotask(run) : void clock.after(link.roundTripMs / 2, run),
+  });
   const state = { leader: second as string, slow: first as string, delayMs: 0, hangingDial: "" };
   const received: string[] = [];
   const listeners: RpcListener[] = [];
@@ -75,7 +80,7 @@ async function cluster(route: "client" | "remote") {
   const pool = new RpcPool({ net: { ...plain, connect }, clock }, serverPoolOptions);
   const template = must(testPool.members()[0], "the pool has a server");
   const members = hosts.map((address) => ({ ...template, name: address, address }));
-  const gossip = { ...testPool, members: () => members };
+  const gossip = { ...testPool, members: () => members, roundTripMs: () => link.gossipMs };
   const rng: Rng = { ...seededRng(1), below: () => 0, fork: () => rng };
   const datacenters = remoteDatacenters({ clock, rng }, { pool }, gossip);
   const shared = { clock, log, random: (limit: number) => limit - 1 };
@@ -106,6 +111,7 @@ async function cluster(route: "client" | "remote") {
   };
   return {
     network,
+    link,
     state,
     received,
     members,
@@ -230,10 +236,39 @@ test("a frozen datacenter is failing, and its calls end when gossip declares it 
   const { send, freeze, members, datacenters } = await cluster("remote");
   await freeze(...hosts);
   const after = send(kvsGet);
-  expect([await after(1_000), datacenters.isFailing("dc1")]).toEqual(["pending", true]);
+  expect([await after(1_000), datacenters.timeoutMs("dc1")]).toEqual(["pending", 200]);
   for (const member of members) member.status = "failed";
   expect(await after(100)).toContain("the server stopped responding");
   expect(await send(kvsGet)(0)).toBe("Remote DC has no server currently reachable");
   for (const member of members) member.status = "left";
   expect(await send(kvsGet)(0)).toBe("No path to datacenter");
+});
+
+describe("a distant datacenter", () => {
+  test.each([1_000, undefined])("keeps its first call if gossip has measured %p", async (gossipMs) => {
+    const { send, link, datacenters } = await cluster("remote");
+    Object.assign(link, { roundTripMs: 1_000, gossipMs });
+    const after = send(kvsGet);
+    expect([await after(900), datacenters.timeoutMs("dc1")]).toEqual(["pending", 10_500]);
+    expect(await after(2_000)).toBe(first);
+  });
+
+  test("keeps its server once it has measured that the link has slowed down", async () => {
+    const { send, link } = await cluster("remote");
+    await send(kvsGet)(1);
+    link.roundTripMs = 650;
+    // Calls to the other two servers are fine meanwhile.
+    for (let call = 0; call < 3; call += 1) await send(kvsGet)(3_000);
+    for (let call = 0; call < 5; call += 1) expect(await send(kvsGet)(1_000)).toBe(first);
+  });
+
+  test("has its frozen server replaced within its timeout", async () => {
+    const { send, link, network, received, datacenters } = await cluster("remote");
+    Object.assign(link, { roundTripMs: 1_000, gossipMs: 1_000 });
+    for (let call = 0; call < 20; call += 1) expect(await send(kvsGet)(2_500)).toBe(first);
+    network.cut(first);
+    const after = send(kvsGet);
+    expect([await after(1_100), received]).toEqual(["pending", []]);
+    expect(await after(datacenters.timeoutMs("dc1") - 1_100)).toBe(second);
+  });
 });

@@ -6,6 +6,7 @@ import { isIdempotent, RpcError, type Rpc } from "../../wire/rpc/method.ts";
 import type { ServerCaller } from "../call-server.ts";
 import { withWaitSpent } from "../../domain/wait-spent.ts";
 import type { ReadRequest } from "../replica-reads.ts";
+import { tickMs } from "./round-trip.ts";
 import { ServerMonitor, type Transfer } from "./server-monitor.ts";
 import { tryEach, type ServerChoice } from "./try-each.ts";
 import type { RpcServer } from "../service.ts";
@@ -13,6 +14,11 @@ import type { RpcServer } from "../service.ts";
 /** Default wait time of cross-datacenter blocking queries. The local timeout adds `marginMs`. */
 export const remoteWaitMs = 300_000;
 const marginMs = 60_000;
+/** Assumed until any server of a datacenter has been measured. Source: RFC 6298, section 2.1. */
+const initialRoundTripMs = 1_000;
+/** Least wait for a datacenter: less than the 2 s of an impatient DNS client. */
+const datacenterTimeoutMsMin = 1_500;
+const failingTimeoutMsMin = 200;
 
 export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
@@ -20,6 +26,8 @@ export interface RemoteDatacentersDeps extends ServerCaller {
   serversOf(datacenter: string): readonly RpcServer[];
   /** Reports whether the WAN pool has a server of the datacenter that has not left, even a failed one. */
   isKnown(datacenter: string): boolean;
+  /** Returns the round trip of the WAN pool's recent probes of the server, if there were any. */
+  gossipRoundTripMs(server: RpcServer): number | undefined;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
 }
@@ -33,12 +41,26 @@ export class RemoteDatacenters {
     const alternatives = ({ datacenter = "" }: RpcServer): readonly RpcServer[] => deps.serversOf(datacenter);
     const isGone = (server: RpcServer): boolean =>
       !alternatives(server).some(({ name }) => name === server.name);
-    this.#monitor = new ServerMonitor({ ...deps, alternatives, isGone });
+    const expectedRoundTripMs = (server: RpcServer): number =>
+      deps.gossipRoundTripMs(server) ?? this.#roundTripMs(alternatives(server));
+    this.#monitor = new ServerMonitor({ ...deps, alternatives, isGone, expectedRoundTripMs });
   }
 
-  /** Reports whether all servers of the datacenter have failed. */
-  isFailing(datacenter: string): boolean {
-    return this.#monitor.healthy(this.#deps.serversOf(datacenter)).length === 0;
+  /**
+   * Returns how long to wait for a read before also asking another datacenter. That covers the replacement of one
+   * silent server. If all servers have failed, it covers only the response of one that has just recovered.
+   */
+  timeoutMs(datacenter: string): number {
+    const servers = this.#deps.serversOf(datacenter);
+    if (servers.length === 0) return failingTimeoutMsMin;
+    const roundTripMs = this.#roundTripMs(servers);
+    const readMs = roundTripMs + tickMs;
+    if (this.#monitor.healthy(servers).length === 0) return Math.max(failingTimeoutMsMin, readMs);
+    const responseMs = Math.max(...servers.map((server) => this.#monitor.responseTimeoutMs(server)));
+    // A frozen server's last bytes may arrive a round trip after the read was sent. A ping follows within two ticks.
+    const untilPingMs = roundTripMs + 2 * tickMs;
+    // Then the ping times out, another server responds, and the read is repeated.
+    return Math.max(datacenterTimeoutMsMin, untilPingMs + 2 * responseMs + readMs);
   }
 
   /** Calls reject as `tryEach` does, or with `RpcError` if no server is alive. */
@@ -64,10 +86,20 @@ export class RemoteDatacenters {
     });
   }
 
+  /** Returns the longest round trip that has been measured to any of the servers. */
+  #roundTripMs(servers: readonly RpcServer[]): number {
+    const { pool, gossipRoundTripMs } = this.#deps;
+    const measured = servers.flatMap(
+      (server) => pool.roundTrip(server)?.smoothedMs ?? gossipRoundTripMs(server) ?? [],
+    );
+    return measured.length === 0 ? initialRoundTripMs : Math.max(...measured);
+  }
+
   #choiceIn(datacenter: string): ServerChoice {
     const { clock, serversOf } = this.#deps;
     return {
       clock,
+      monitor: this.#monitor,
       servers: () => serversOf(datacenter),
       choose: (servers) => this.#choose(datacenter, servers),
     };

@@ -2,8 +2,9 @@
  * Sends RPCs, remembers the servers that fail, and abandons calls to a server that has stopped responding.
  *
  * A frozen process accepts connections, and gossip needs up to a minute to declare it dead. So a connection that is
- * quiet while calls wait gets a yamux ping. A server is silent while nothing at all arrives after that. A slow endpoint
- * is therefore never silent. Silence alone ends no call: the server must also be gone, or another must respond.
+ * quiet while calls wait gets a yamux ping. A server is silent once that ping has timed out and nothing at all has
+ * arrived. A slow endpoint is therefore never silent. Silence alone ends no call: the server must also be gone, or
+ * another must respond. The timeouts follow the measured round trip; see `round-trip.ts`.
  */
 import type { Clock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
@@ -13,22 +14,23 @@ import { isIdempotent } from "../../wire/rpc/method.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";
 import { callServer, isServerFailure, type ServerCaller } from "../call-server.ts";
 import type { CallHandle, PoolCall } from "../rpc-pool.ts";
+import { tickMs, timeoutMsMin } from "./round-trip.ts";
 import { ServerWatch, type CallKind } from "./server-watch.ts";
 import type { RpcServer } from "../service.ts";
 
-/** Silence after which a server is avoided. */
-export const suspectMs = 400;
 /**
- * Silence after which a call is abandoned. Blocking queries are many and writes then fail, so both wait longer. A large
- * snapshot can itself stall a healthy server.
+ * Least silence after which a call is abandoned. Blocking queries are many and writes then fail, so both wait longer. A
+ * large snapshot can itself stall a healthy server.
  */
-const abandonAfterMs = {
-  gone: { read: suspectMs, blocking: suspectMs, write: 2_000, save: 2_000, restore: 30_000 },
-  otherLeads: { read: suspectMs, blocking: 1_000, write: 5_000, save: 3_000, restore: 30_000 },
-  otherResponds: { read: suspectMs, blocking: 1_000, write: Infinity, save: 15_000, restore: Infinity },
+const abandonAfterMsMin = {
+  gone: { read: timeoutMsMin, blocking: timeoutMsMin, write: 2_000, save: 2_000, restore: 30_000 },
+  otherLeads: { read: timeoutMsMin, blocking: 1_000, write: 5_000, save: 3_000, restore: 30_000 },
+  otherResponds: { read: timeoutMsMin, blocking: 1_000, write: Infinity, save: 15_000, restore: Infinity },
 } as const satisfies Record<string, Record<CallKind, number>>;
 const checkIntervalMs = 1_000;
-const checkTimeoutMs = 2_000;
+const checkTimeoutMsMin = 2_000;
+/** Round trips until the first response on a new connection: TCP, up to two for TLS, and the request. */
+const firstContactRoundTrips = 4;
 /** The oldest failure is forgotten beyond this. */
 const failuresMax = 1_024;
 
@@ -40,6 +42,8 @@ export interface ServerMonitorDeps extends ServerCaller {
   isGone?(server: RpcServer): boolean;
   /** Called repeatedly while a server is silent and another responds. */
   onSilent?(server: RpcServer, responder: RpcServer): void;
+  /** Estimates the round trip to a server whose connection has no sample. Without it, the least timeouts apply. */
+  expectedRoundTripMs?(server: RpcServer): number;
   /** Number of agents that may ping the same server. */
   callerCount?(): number;
 }
@@ -110,6 +114,14 @@ export class ServerMonitor {
     });
   }
 
+  /** Returns the time in which a running server responds to a request that it need not wait for, including the dial. */
+  responseTimeoutMs(server: RpcServer): number {
+    const measured = this.#deps.pool.roundTrip(server);
+    if (measured !== undefined) return measured.timeoutMs;
+    const expectedMs = this.#deps.expectedRoundTripMs?.(server) ?? 0;
+    return Math.max(timeoutMsMin, firstContactRoundTrips * expectedMs + tickMs);
+  }
+
   #recordFailure({ name }: RpcServer): void {
     this.#failures.set(name, this.#deps.clock.monotonicMs() + checkIntervalMs);
     const [oldest = ""] = this.#failures.keys();
@@ -118,7 +130,8 @@ export class ServerMonitor {
 
   /** Returns the leader's host:port according to the server, "" for none, or `undefined` if the call fails. */
   async #check(server: RpcServer): Promise<string | undefined> {
-    const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs: checkTimeoutMs };
+    const timeoutMs = Math.max(checkTimeoutMsMin, this.responseTimeoutMs(server));
+    const call = { method: statusLeader, request: statusLeader.request.zero, timeoutMs };
     try {
       const leader = await this.#deps.pool.call(server, call);
       if (leader !== "") this.#failures.delete(server.name);
@@ -139,7 +152,8 @@ export class ServerMonitor {
       pool,
       clock,
       callerCount,
-      onSilence: () => this.#handleSilence(watch),
+      timeoutMs: () => this.responseTimeoutMs(server),
+      onSilence: (isRepeatDue) => this.#handleSilence(watch, isRepeatDue),
       onEnd: () => {
         if (this.#watches.get(name) === watch) this.#watches.delete(name);
       },
@@ -148,22 +162,21 @@ export class ServerMonitor {
     return watch;
   }
 
-  #handleSilence(watch: ServerWatch): void {
-    const { server, silentMs } = watch;
-    if (silentMs < suspectMs) return;
+  #handleSilence(watch: ServerWatch, isRepeatDue: boolean): void {
+    const { server } = watch;
     this.#recordFailure(server);
-    if (this.#deps.isGone?.(server) === true) watch.abandon(abandonAfterMs.gone);
-    if (silentMs % suspectMs !== 0) return;
+    if (this.#deps.isGone?.(server) === true) watch.abandon(abandonAfterMsMin.gone);
+    if (!isRepeatDue) return;
     for (const other of this.#deps.alternatives?.(server) ?? [])
       if (other.name !== server.name) void this.#abandonIfResponds(watch, other);
   }
 
   async #abandonIfResponds(watch: ServerWatch, other: RpcServer): Promise<void> {
     const leader = await this.#check(other);
-    if (leader === undefined || watch.silentMs < suspectMs) return;
+    if (leader === undefined || !watch.isSilent) return;
     this.#deps.onSilent?.(watch.server, other);
     const otherLeads = leader !== "" && leader !== hostPort(watch.server.rpc);
-    watch.abandon(otherLeads ? abandonAfterMs.otherLeads : abandonAfterMs.otherResponds);
+    watch.abandon(otherLeads ? abandonAfterMsMin.otherLeads : abandonAfterMsMin.otherResponds);
   }
 }
 

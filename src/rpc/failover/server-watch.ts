@@ -2,6 +2,7 @@
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { CallHandle, RpcPool } from "../rpc-pool.ts";
+import { tickMs, timeoutMsMin } from "./round-trip.ts";
 import type { RpcServer } from "../service.ts";
 
 /** An idempotent write counts as a read. `save` and `restore` transfer a snapshot. */
@@ -12,7 +13,6 @@ interface WatchedCall extends CallHandle {
   position: number;
 }
 
-const tickMs = 100;
 /** Ping interval while only blocking queries wait, or while the server is silent. */
 const slowPingMs = 1_000;
 /** Limits those pings to 100 per second in a large cluster. */
@@ -22,8 +22,10 @@ export interface ServerWatchDeps {
   readonly pool: RpcPool;
   readonly clock: Clock;
   readonly callerCount: (() => number) | undefined;
-  /** Called at each tick of a silence. */
-  onSilence(): void;
+  /** Returns the time that the server has to respond to a ping sent now. */
+  timeoutMs(): number;
+  /** Called at each tick of a silence. `isRepeatDue` is true at its first, and then once in each timeout. */
+  onSilence(isRepeatDue: boolean): void;
   /** Called once, when no call is left. */
   onEnd(): void;
 }
@@ -34,7 +36,7 @@ export class ServerWatch {
   readonly #calls: WatchedCall[] = [];
   #blockingCount = 0;
   /** Silence is counted in ticks, so that a stall of this process does not count against the server. */
-  #ping: { readonly sentMs: number; silentMs: number } | undefined;
+  #ping: { readonly sentMs: number; readonly timeoutMs: number; waitedMs: number } | undefined;
   #slowTimer: Disposable | undefined;
 
   constructor(server: RpcServer, deps: ServerWatchDeps) {
@@ -43,10 +45,9 @@ export class ServerWatch {
     this.#schedule(tickMs);
   }
 
-  /** Time since a ping after which nothing has arrived. */
-  get silentMs(): number {
-    const ping = this.#ping;
-    return ping === undefined || this.#hasReceivedSince(ping.sentMs) ? 0 : ping.silentMs;
+  /** True once a ping has timed out, until anything arrives. */
+  get isSilent(): boolean {
+    return this.#overdueMs() >= 0;
   }
 
   add(kind: CallKind): WatchedCall {
@@ -65,10 +66,17 @@ export class ServerWatch {
     this.#calls[call.position] = last;
   }
 
-  /** Fails the calls whose limit the silence has reached. */
-  abandon(afterMs: Readonly<Record<CallKind, number>>): void {
-    const { silentMs } = this;
-    for (const call of this.#calls) if (silentMs >= afterMs[call.kind]) call.abandon?.();
+  /** Fails the calls whose limit the silence has reached. The limits grow by as much as the ping's timeout has. */
+  abandon(afterMsMin: Readonly<Record<CallKind, number>>): void {
+    const silentMs = timeoutMsMin + this.#overdueMs();
+    for (const call of this.#calls) if (silentMs >= afterMsMin[call.kind]) call.abandon?.();
+  }
+
+  /** Returns the time since the ping timed out, which is negative if it has not. */
+  #overdueMs(): number {
+    const ping = this.#ping;
+    if (ping === undefined || this.#hasReceivedSince(ping.sentMs)) return -Infinity;
+    return ping.waitedMs - ping.timeoutMs;
   }
 
   #hasReceivedSince(sinceMs: number): boolean {
@@ -82,21 +90,21 @@ export class ServerWatch {
   }
 
   #tick(elapsedMs: number): void {
-    const { pool, clock, callerCount, onSilence, onEnd } = this.#deps;
+    const { pool, clock, callerCount, timeoutMs, onSilence, onEnd } = this.#deps;
     if (this.#calls.length === 0) return onEnd();
     const nowMs = clock.monotonicMs();
     if (this.#ping === undefined) {
       if (!this.#hasReceivedSince(nowMs - elapsedMs)) {
-        this.#ping = { sentMs: nowMs, silentMs: 0 };
+        this.#ping = { sentMs: nowMs, timeoutMs: Math.ceil(timeoutMs() / tickMs) * tickMs, waitedMs: 0 };
         pool.probe(this.server);
       }
     } else if (this.#hasReceivedSince(this.#ping.sentMs)) {
       this.#ping = undefined;
     } else {
-      this.#ping.silentMs += tickMs;
+      this.#ping.waitedMs += tickMs;
       // The connection may have been replaced since the last ping.
-      if (this.#ping.silentMs % slowPingMs === 0) pool.probe(this.server);
-      onSilence();
+      if (this.#ping.waitedMs % slowPingMs === 0) pool.probe(this.server);
+      if (this.isSilent) onSilence(this.#ping.waitedMs % this.#ping.timeoutMs === 0);
     }
     const isUrgent = this.#ping !== undefined || this.#calls.length > this.#blockingCount;
     this.#schedule(isUrgent ? tickMs : Math.max(slowPingMs, (callerCount?.() ?? 0) * slowPingMsPerCaller));

@@ -1,12 +1,14 @@
 import type { Clock } from "../../lib/clock.ts";
 import { mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import type { RpcServer } from "../service.ts";
+import type { ServerMonitor } from "./server-monitor.ts";
 
-/** A server that refuses later than this has waited for a leader, and the next would wait again. */
-const refusalMsMax = 1_000;
+/** Least time for a refusal. A server that takes longer has waited for a leader, and the next would wait again. */
+const refusalTimeoutMsMin = 1_000;
 
 export interface ServerChoice {
   readonly clock: Clock;
+  readonly monitor: Pick<ServerMonitor, "responseTimeoutMs">;
   servers(): readonly RpcServer[];
   /** Throws if there is no candidate. */
   choose(candidates: readonly RpcServer[]): RpcServer;
@@ -21,19 +23,20 @@ export interface Attempt<T> {
 
 /** Tries each server once, as far as that is safe. Rejects with the last error. */
 export async function tryEach<T>(
-  { clock, servers, choose }: ServerChoice,
+  { clock, monitor, servers, choose }: ServerChoice,
   { isIdempotent, signal, send }: Attempt<T>,
 ): Promise<T> {
   const tried = new Set<string>();
   let spentMs = 0;
   for (let left = servers(); ;) {
     const server = choose(left);
+    const refusalTimeoutMs = Math.max(refusalTimeoutMsMin, monitor.responseTimeoutMs(server));
     const startMs = clock.monotonicMs();
     try {
       return await send(server, spentMs);
     } catch (error) {
       const tookMs = clock.monotonicMs() - startMs;
-      const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalMsMax;
+      const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalTimeoutMs;
       if (wasHeld || signal?.aborted === true || !mayRetry(error, isIdempotent)) throw error;
       tried.add(server.name);
       left = servers().filter(({ name }) => !tried.has(name));

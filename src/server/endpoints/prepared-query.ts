@@ -172,7 +172,7 @@ function failoverDeps(server: ServerContext, caller: Caller): Parameters<typeof 
     others: others?.byDistance() ?? [],
     clock: server.clock,
     peerStates: server.peerStates,
-    isFailing: (datacenter) => others?.isFailing?.(datacenter) === true,
+    timeoutMs: (datacenter) => (datacenter === localDatacenter ? undefined : others?.timeoutMs?.(datacenter)),
     execute: (request, signal) => {
       if (request.Datacenter === localDatacenter) return executeRemote(server, request, caller);
       if (others === undefined) throw new RpcError("no path to other datacenters");

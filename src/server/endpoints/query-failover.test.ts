@@ -50,7 +50,7 @@ test("a failed target counts and the next is tried; peers are queried locally", 
     {
       clock: new ManualClock(),
       peerStates: undefined,
-      isFailing: () => false,
+      timeoutMs: () => undefined,
       log: silentLog,
       ownDatacenter: "a",
       others: ["b", "c"],
@@ -83,11 +83,18 @@ const peerStates = new Map([
   ["failing-peer", peeringState.failing],
   ["pending-peer", peeringState.pending],
 ]);
-const delaysMs: Readonly<Record<string, number>> = { slow: 5_000, frozen: Infinity, failing: Infinity };
+const delaysMs: Readonly<Record<string, number>> = {
+  slow: 5_000,
+  distant: 2_000,
+  frozen: Infinity,
+  failing: Infinity,
+};
+const timeoutsMs: Readonly<Record<string, number>> = { distant: 4_000, failing: 200 };
 
 test.each([
   { targets: "frozen healthy", from: "healthy", afterMs: 1_500 },
   { targets: "failing healthy", from: "healthy", afterMs: 200 },
+  { targets: "distant healthy", from: "distant", afterMs: 2_000 },
   { targets: "slow empty", from: "slow", afterMs: 5_000 },
   { targets: "frozen slow", from: "slow", afterMs: 6_500 },
   { targets: "frozen", from: "none", afterMs: 13_500 },
@@ -112,7 +119,7 @@ test.each([
       ownDatacenter: "a",
       others: names,
       peerStates: async () => peerStates,
-      isFailing: (name) => name === "failing",
+      timeoutMs: (name) => timeoutsMs[name],
       execute: async ({ Datacenter, Query }, signal) => {
         await pause(clock, delaysMs[Datacenter] ?? 0, signal);
         const Nodes = Datacenter === "empty" ? null : [{ Node: null, Service: null, Checks: null }];

@@ -21,16 +21,16 @@ import type {
 } from "../../wire/structs/prepared-query.ts";
 import type { PeerStates } from "../peering/peer-states.ts";
 
-/** Wait for one target: enough to replace a silent server, and less than the 2 s of an impatient DNS client. */
-const targetTimeoutMs = 1_500;
-const failingTargetTimeoutMs = 200;
+/** Wait for a peer or a namespace, whose instances this datacenter holds. */
+const localTimeoutMs = 1_500;
 /** Further wait for slow targets if no other has instances. Covers an election at the default `raft_multiplier`. */
 const lateTimeoutMs = 12_000;
 
 export interface FailoverDeps {
   readonly clock: Clock;
   readonly peerStates: (() => Promise<PeerStates>) | undefined;
-  isFailing(datacenter: string): boolean;
+  /** Returns the wait for another datacenter, or `undefined` for this one. */
+  timeoutMs(datacenter: string): number | undefined;
   readonly log: Log;
   readonly ownDatacenter: string;
   /** The other datacenters, the nearest first. */
@@ -108,10 +108,10 @@ export async function failOver(
       if (isFound()) break;
       // The imported instances of a failing peer may be long gone.
       if (isAnyReachable && stateOf(target) === peeringState.failing) continue;
-      const isFailing = target.Datacenter !== "" && deps.isFailing(target.Datacenter);
+      const timeoutMs = target.Datacenter === "" ? undefined : deps.timeoutMs(target.Datacenter);
       const pending = attempt(target);
       attempts.push(pending);
-      await waitFor(pending, isFailing ? failingTargetTimeoutMs : targetTimeoutMs);
+      await waitFor(pending, timeoutMs ?? localTimeoutMs);
     }
     await waitFor(Promise.all(attempts), lateTimeoutMs);
     return { ...found, Failovers: attempts.length };

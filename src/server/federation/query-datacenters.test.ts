@@ -46,7 +46,7 @@ function others(pool: readonly Member[]) {
     ownDatacenter: "dc1",
     ownMember: "s0.dc1",
     datacenters: {
-      isFailing: () => false,
+      timeoutMs: () => 1_500,
       rpc: (datacenter) => ({
         call: async (method) => {
           called.push(`${method.name} in ${datacenter}`);

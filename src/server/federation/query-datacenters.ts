@@ -16,7 +16,7 @@ export interface QueryDatacentersDeps {
   readonly ownDatacenter: string;
   /** This server's name in the WAN pool. */
   readonly ownMember: string;
-  readonly datacenters: Pick<RemoteDatacenters, "rpc" | "isFailing">;
+  readonly datacenters: Pick<RemoteDatacenters, "rpc" | "timeoutMs">;
 }
 
 export function queryDatacenters(deps: QueryDatacentersDeps): QueryDatacenters {
@@ -27,7 +27,7 @@ export function queryDatacenters(deps: QueryDatacentersDeps): QueryDatacenters {
         .filter(([name]) => name !== ownDatacenter)
         .sort(([a, near], [b, far]) => (near === far ? (a < b ? -1 : 1) : near - far))
         .map(([name]) => name),
-    isFailing: (datacenter) => datacenters.isFailing(datacenter),
+    timeoutMs: (datacenter) => datacenters.timeoutMs(datacenter),
     execute: (request, signal) =>
       datacenters.rpc(request.Datacenter).call(preparedQueryExecuteRemote, request, signal),
   };

@@ -188,6 +188,16 @@ describe("timeouts", () => {
     expect(client.takeEvents()).toEqual([{ kind: "failed", problem: "keepalive timeout" }]);
   });
 
+  test("one probe is timed at a time, and leaves the keepalive alone", () => {
+    const [client, server] = [session("dialler"), session("acceptor")];
+    client.probe(monotonicMs(start - 650));
+    client.probe(monotonicMs(start - 100));
+    expect(client.wakeAtMs).toBe(31_000);
+    expect(exchange(client, server).a).toEqual([{ kind: "measured", roundTripMs: 650 }]);
+    client.probe(monotonicMs(start - 5));
+    expect(exchange(client, server).a).toEqual([{ kind: "measured", roundTripMs: 5 }]);
+  });
+
   test("an unacknowledged stream fails the session, and a half-closed one is reset", () => {
     const [client, server] = [session("dialler"), session("acceptor")];
     const id = client.open(start);

@@ -27,6 +27,8 @@ import { StreamState } from "./stream-state.ts";
 
 /** Highest stream ID. After it, the session cannot open more streams. */
 const streamIdMax = 0xffff_fffd;
+/** Opaque value of a timed ping. Keepalives count up from 1. */
+const timedPingId = 0xffff_ffff;
 /** Data waits in its streams once the output has this much, so that the socket can push back in between. */
 const outputBytesMax = 1024 * 1024;
 
@@ -42,6 +44,8 @@ export type YamuxEvent =
   | { readonly kind: "closed"; readonly streamId: number; readonly isReset: boolean }
   /** Everything written to the stream has left the session. */
   | { readonly kind: "drained"; readonly streamId: number }
+  /** The peer acknowledged a ping of `probe`. */
+  | { readonly kind: "measured"; readonly roundTripMs: number }
   /** The peer wants no new streams. */
   | { readonly kind: "goAway" }
   /** The session and all its streams failed. There are no per-stream events. */
@@ -73,6 +77,7 @@ export class YamuxSession {
   #pingId = 0;
   #pingSentMs: MonotonicMs | undefined;
   #nextPingMs: number;
+  #timedPingSentMs: MonotonicMs | undefined;
 
   /** The dialler opens odd streams, the acceptor even ones. */
   constructor(role: "dialler" | "acceptor", options: YamuxOptions, nowMs: MonotonicMs) {
@@ -104,9 +109,10 @@ export class YamuxSession {
       : Math.min(this.#nextPingMs, this.#pingSentMs + this.#options.pingTimeoutMs);
   }
 
-  /** Makes the peer send a frame. Starts no keepalive timeout. */
-  sendPing(): void {
-    this.#control({ type: frameType.ping, flags: frameFlag.syn, streamId: 0, length: this.#pingId });
+  /** Sends a ping, which is timed unless an earlier timed one is unacknowledged. Starts no keepalive timeout. */
+  probe(nowMs: MonotonicMs): void {
+    this.#sendPing(this.#timedPingSentMs === undefined ? timedPingId : this.#pingId);
+    this.#timedPingSentMs ??= nowMs;
   }
 
   /** Returns the pending output in order. The caller owns it. `hasOutput` may stay true, and events may follow. */
@@ -237,7 +243,7 @@ export class YamuxSession {
     this.#nextPingMs = nowMs + keepAliveIntervalMs;
     this.#pingId = (this.#pingId + 1) >>> 0;
     this.#pingSentMs ??= nowMs;
-    this.sendPing();
+    this.#sendPing(this.#pingId);
     for (const stream of this.#streams.values()) {
       if (stream.announcedMs !== undefined && nowMs - stream.announcedMs >= openTimeoutMs) {
         return this.#fail("a stream was not acknowledged in time", undefined);
@@ -263,7 +269,7 @@ export class YamuxSession {
   }
 
   #frame(header: FrameHeader, nowMs: MonotonicMs): void {
-    if (header.type === frameType.ping) return this.#ping(header);
+    if (header.type === frameType.ping) return this.#ping(header, nowMs);
     if (header.type === frameType.goAway) return this.#handleGoAway(header.length);
     const { flags, streamId, length, type } = header;
     if ((flags & frameFlag.syn) !== 0 && !this.#offer(streamId)) return;
@@ -349,9 +355,16 @@ export class YamuxSession {
     this.#events.push({ kind: "closed", streamId: stream.id, isReset: false });
   }
 
-  #ping({ flags, length }: FrameHeader): void {
+  #sendPing(id: number): void {
+    this.#control({ type: frameType.ping, flags: frameFlag.syn, streamId: 0, length: id });
+  }
+
+  #ping({ flags, length }: FrameHeader, nowMs: MonotonicMs): void {
     if ((flags & frameFlag.syn) !== 0) {
       this.#control({ type: frameType.ping, flags: frameFlag.ack, streamId: 0, length });
+    } else if (length === timedPingId && this.#timedPingSentMs !== undefined) {
+      this.#events.push({ kind: "measured", roundTripMs: nowMs - this.#timedPingSentMs });
+      this.#timedPingSentMs = undefined;
     } else if (length === this.#pingId) this.#pingSentMs = undefined;
   }
 

@@ -30,6 +30,12 @@ export class CoordinateCache {
     return name === this.#context.nodeName ? this.local : this.#peers.get(name);
   }
 
+  /** Returns the measured RTT to a node. Unlike a distance between coordinates, it is accurate from the first probe. */
+  roundTripMs(node: string): number | undefined {
+    const seconds = this.#client.rttSeconds(node);
+    return seconds === undefined ? undefined : seconds * 1000;
+  }
+
   /** Returns the encoded local coordinate for an ack payload. */
   payload(): Uint8Array {
     this.#payload ??= this.#context.codec.encodeCoordinate(this.local);

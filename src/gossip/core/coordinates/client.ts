@@ -73,11 +73,16 @@ export class CoordinateClient {
     this.#samples.delete(node);
   }
 
-  /** Latency filter: returns the median of the recent samples, which suppresses single outliers. */
+  /** Latency filter: returns the median of the node's recent samples, which suppresses single outliers. */
+  rttSeconds(node: string): number | undefined {
+    const samples = this.#samples.get(node) ?? [];
+    return samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)];
+  }
+
   #latencyFilter(node: string, rttSeconds: number): number {
     const samples = [...(this.#samples.get(node) ?? []), rttSeconds].slice(-latencyFilterSize);
     this.#samples.set(node, samples);
-    return samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)] ?? rttSeconds;
+    return this.rttSeconds(node) ?? rttSeconds;
   }
 
   /**

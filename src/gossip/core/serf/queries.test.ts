@@ -369,13 +369,14 @@ describe("coordinates", () => {
     const { pool, a, b } = trio();
     a.serf.pingCompleted(b.swim, 12, b.serf.ackPayload());
     expect(a.serf.coordinate()).not.toEqual(b.serf.coordinate());
-    expect(a.serf.coordinateOf("b")).toEqual(b.serf.coordinate());
-    expect(a.serf.coordinateOf("a")).toEqual(a.serf.coordinate());
+    expect(a.serf.measurements?.of("b")).toEqual(b.serf.coordinate());
+    expect(a.serf.measurements?.of("a")).toEqual(a.serf.coordinate());
+    expect(a.serf.measurements?.roundTripMs("b")).toBe(12);
     a.serf.pingCompleted(b.swim, 12, Uint8Array.of(2));
     a.serf.pingCompleted(b.swim, 12, new Uint8Array());
     pool.kill(b);
     a.serf.forceLeave({ requestId: 1, node: "b", prune: true });
-    expect(a.serf.coordinateOf("b")).toBeUndefined();
+    expect(a.serf.measurements?.of("b")).toBeUndefined();
   });
 
   test("can be disabled", () => {

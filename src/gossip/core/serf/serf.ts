@@ -183,9 +183,9 @@ export class Serf implements SwimDelegate {
     return this.#coordinates?.local;
   }
 
-  /** Returns the latest coordinate received from `name`. */
-  coordinateOf(name: string): Coordinate | undefined {
-    return this.#coordinates?.of(name);
+  /** The members' coordinates and round trips, or `undefined` if coordinates are disabled. */
+  get measurements(): Pick<CoordinateCache, "of" | "roundTripMs"> | undefined {
+    return this.#coordinates;
   }
 
   /** Broadcasts a user event. Returns serf's error message on failure. */
