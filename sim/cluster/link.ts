@@ -14,7 +14,7 @@ export interface Link {
   /** Reports whether the link is currently up. */
   reaches(from: string, to: string): boolean;
   /** Draws the latency of the next stream segment. */
-  streamDelayMs(): number;
+  streamDelayMs(from: string, to: string): number;
 }
 
 /** Builds an OS-style network error. */

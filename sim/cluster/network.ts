@@ -15,6 +15,7 @@ import type { Rng } from "../../src/lib/rng.ts";
 import { openStream, type StreamEnd } from "./stream.ts";
 import { failure, type Endpoint, type Link } from "./link.ts";
 import type { Scheduler } from "./scheduler.ts";
+import type { Wan } from "./wan.ts";
 
 /** Initial TCP retransmission timeout; doubles with each loss. */
 const retransmitMs = 200;
@@ -39,6 +40,8 @@ export class SimNetwork implements Link {
   readonly scheduler: Scheduler;
   /** Replaced when the world heals. */
   plan: NetworkPlan;
+  /** Absent if all hosts are in one place. */
+  wan: Wan | undefined;
   readonly #rng: Rng;
   readonly #listeners = new Map<string, Bound>();
   readonly #sockets = new Map<string, Bound>();
@@ -105,16 +108,17 @@ export class SimNetwork implements Link {
   }
 
   /** Includes retransmission delays for lost segments. */
-  streamDelayMs(): number {
-    let delayMs = this.#delayMs();
+  streamDelayMs(from: string, to: string): number {
+    let delayMs = this.#delayMs(from, to);
     for (let wait = retransmitMs; this.#rng.chance(this.plan.lossRate, 1_000); wait *= 2) delayMs += wait;
     return delayMs;
   }
 
-  #delayMs(): number {
+  #delayMs(from: string, to: string): number {
     const { delayMs, longDelayMs, longDelayRate } = this.plan;
     const isLong = longDelayRate > 0 && this.#rng.chance(longDelayRate, 1_000);
-    return 1 + this.#rng.below(delayMs) + (isLong ? this.#rng.below(longDelayMs) : 0);
+    const wanMs = Math.ceil((this.wan?.roundTripMs(from, to) ?? 0) / 2);
+    return 1 + wanMs + this.#rng.below(delayMs) + (isLong ? this.#rng.below(longDelayMs) : 0);
   }
 
   #bind(table: Map<string, Bound>, at: NetAddress, bound: Bound): NetAddress {
@@ -132,7 +136,7 @@ export class SimNetwork implements Link {
     // Copy, since the sender may reuse its buffer.
     const datagram = bytes.slice();
     for (let copy = 0; copy < copies; copy += 1) {
-      const delayMs = this.#delayMs();
+      const delayMs = this.#delayMs(from.host, to.host);
       this.scheduler.after(delayMs, undefined, () => this.#deliverDatagram(from, to, datagram));
     }
   }
@@ -149,9 +153,12 @@ export class SimNetwork implements Link {
       const { scheduler } = this;
       const fail = (errno: string, delayMs: number): void =>
         scheduler.after(delayMs, endpoint, () => reject(failure(errno, to)));
-      const delayMs = this.streamDelayMs();
+      const from = options.localHost ?? endpoint.address;
+      // Only RPC names a datacenter, and only RPC uses TLS.
+      const roundTrips = 0.5 + (options.datacenter === undefined ? 0 : (this.wan?.tlsRoundTrips ?? 0));
+      const handshakeMs = Math.floor(roundTrips * (this.wan?.roundTripMs(from, to.host) ?? 0));
+      const delayMs = this.streamDelayMs(from, to.host) + handshakeMs;
       scheduler.after(delayMs, endpoint, () => {
-        const from = options.localHost ?? endpoint.address;
         if (delayMs > options.timeoutMs || !this.reaches(from, to.host) || !this.reaches(to.host, from)) {
           return fail("ETIMEDOUT", Math.ceil(Math.max(0, options.timeoutMs - delayMs)));
         }

@@ -107,9 +107,13 @@ export class StreamEnd implements Connection {
   #send(item: Item): void {
     const { scheduler } = this.#network;
     this.#wire.push(item);
-    this.#lastArrivalMs = Math.max(this.#lastArrivalMs, scheduler.nowMs + this.#network.streamDelayMs());
+    this.#lastArrivalMs = Math.max(this.#lastArrivalMs, scheduler.nowMs + this.#delayMs());
     // Not tied to the process: data that has left the host survives a crash.
     scheduler.after(this.#lastArrivalMs - scheduler.nowMs, undefined, () => this.#arrive());
+  }
+
+  #delayMs(): number {
+    return this.#network.streamDelayMs(this.local.host, this.remote.host);
   }
 
   /** Moves the first item on the wire to the peer. */
@@ -135,7 +139,7 @@ export class StreamEnd implements Connection {
   #refuse(): void {
     const { scheduler } = this.#network;
     const target = this.#peer;
-    scheduler.after(this.#network.streamDelayMs(), undefined, () => {
+    scheduler.after(this.#delayMs(), undefined, () => {
       if (target === undefined || !this.#network.reaches(this.#endpoint.address, target.#endpoint.address))
         return;
       target.#take({ kind: "reset" });

@@ -8,7 +8,7 @@ export const failoverMsMax = 2_000;
 /** The default `rpc_hold_timeout`. */
 const holdMs = 7_000;
 
-interface Interval {
+export interface Interval {
   readonly startMs: number;
   readonly endMs: number;
 }
@@ -22,6 +22,8 @@ export interface TimedRead extends Interval {
   readonly kind: string;
   /** Datacenters whose leaders the read needs. */
   readonly needs: readonly string[];
+  /** Further time that the read may take, for the round trips of a WAN link. */
+  readonly allowanceMs?: number;
   /** Describes an error or a wrong result. */
   readonly problem: string | undefined;
 }
@@ -40,9 +42,10 @@ export function checkAvailability(
   outages: readonly Outage[],
 ): readonly string[] {
   return reads.flatMap((read) => {
-    const { kind, startMs, endMs, problem } = read;
+    const { kind, startMs, endMs, problem, allowanceMs = 0 } = read;
     const delayMs = delayMsOf(read, outages);
-    if (delayMs <= failoverMsMax && (problem === undefined || endMs - startMs >= holdMs)) return [];
+    if (delayMs <= failoverMsMax + allowanceMs && (problem === undefined || endMs - startMs >= holdMs))
+      return [];
     const [at, total, delay] = [startMs, endMs - startMs, delayMs].map(Math.round);
     return [`${kind} at ${at} ms took ${total} ms, ${delay} of them with a leader: ${problem ?? "too slow"}`];
   });

@@ -13,8 +13,9 @@ const Key = utf8ByteString("key");
 const queries = { single: ["dc2"], double: ["dc2", "dc3"] };
 
 export interface ReadKind extends Pick<TimedRead, "kind" | "needs"> {
-  /** Resolves with the rows found. */
-  send(rpc: Rpc): Promise<readonly unknown[] | null>;
+  /** The read goes to dc2, or tries that first. */
+  readonly isRemote?: true;
+  send(rpc: Rpc): Promise<{ readonly rows: readonly unknown[] | null; readonly datacenter?: string }>;
 }
 
 export const readKinds: readonly ReadKind[] = [
@@ -25,32 +26,42 @@ export const readKinds: readonly ReadKind[] = [
     needs: ["dc1"],
     send: readKey({ Datacenter: "dc1", RequireConsistent: true }),
   },
-  { kind: "a read of dc2", needs: ["dc2"], send: readKey({ Datacenter: "dc2" }) },
-  { kind: "a failover to dc2", needs: ["dc1", "dc2"], send: execute("single") },
-  { kind: "a failover to dc2 or dc3", needs: ["dc1"], send: execute("double") },
+  { kind: "a read of dc2", needs: ["dc2"], isRemote: true, send: readKey({ Datacenter: "dc2" }) },
+  { kind: "a failover to dc2", needs: ["dc1", "dc2"], isRemote: true, send: execute("single") },
+  { kind: "a failover to dc2 or dc3", needs: ["dc1"], isRemote: true, send: execute("double") },
 ];
 
 function readKey(options: Partial<typeof kvsGet.request.zero>): ReadKind["send"] {
-  return async (rpc) => (await rpc.call(kvsGet, { ...kvsGet.request.zero, Key, ...options })).Entries;
+  return async (rpc) => ({
+    rows: (await rpc.call(kvsGet, { ...kvsGet.request.zero, Key, ...options })).Entries,
+  });
 }
 
 function execute(QueryIDOrName: keyof typeof queries): ReadKind["send"] {
   const request = { ...preparedQueryExecute.request.zero, Datacenter: "dc1", QueryIDOrName };
-  return async (rpc) => (await rpc.call(preparedQueryExecute, request)).Nodes;
+  return async (rpc) => {
+    const { Nodes, Datacenter } = await rpc.call(preparedQueryExecute, request);
+    return { rows: Nodes, datacenter: Datacenter };
+  };
 }
 
-export async function writeData(rpc: Rpc): Promise<void> {
+export async function writeData(rpcOf: (datacenter: string) => Rpc): Promise<void> {
   const { zero } = kvsApply.request;
   for (const Datacenter of ["dc1", "dc2"])
-    await rpc.call(kvsApply, { ...zero, Datacenter, Op: "set", DirEnt: { ...zero.DirEnt, Key } });
+    await rpcOf(Datacenter).call(kvsApply, {
+      ...zero,
+      Datacenter,
+      Op: "set",
+      DirEnt: { ...zero.DirEnt, Key },
+    });
   const instance = { Node: "web", Address: "10.1.0.1", Service: NodeService.make({ Service: "web" }) };
   for (const Datacenter of queries.double)
-    await rpc.call(catalogRegister, RegisterRequest.make({ Datacenter, ...instance }));
+    await rpcOf(Datacenter).call(catalogRegister, RegisterRequest.make({ Datacenter, ...instance }));
   for (const [Name, Datacenters] of Object.entries(queries)) {
     const { Service } = PreparedQuery.zero;
     const Failover = { ...Service.Failover, Datacenters };
     const Query = PreparedQuery.make({ Name, Service: { ...Service, Service: "web", Failover } });
-    await rpc.call(preparedQueryApply, {
+    await rpcOf("dc1").call(preparedQueryApply, {
       ...preparedQueryApply.request.zero,
       Datacenter: "dc1",
       Op: "create",

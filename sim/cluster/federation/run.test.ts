@@ -1,9 +1,17 @@
 import { expect, test } from "bun:test";
 import { testSeed } from "../../../test/support/seed.ts";
+import { wanRoundTripMsMax } from "../wan.ts";
 import { runFederationSeed } from "./run.ts";
 
-test("reads stay available while local and remote servers freeze", () => {
-  const { violations, readCount } = runFederationSeed(testSeed, { brief: true });
-  expect(violations).toEqual([]);
-  expect(readCount).toBeGreaterThan(100);
-}, 600_000);
+test.each([
+  { distantMs: 10, tlsRoundTrips: 0 },
+  { distantMs: wanRoundTripMsMax, tlsRoundTrips: 2 },
+])(
+  "reads stay available while servers freeze, and prefer a healthy datacenter $distantMs ms away",
+  (wan) => {
+    const { violations, readCount } = runFederationSeed(testSeed, { brief: true, wan });
+    expect(violations).toEqual([]);
+    expect(readCount).toBeGreaterThan(100);
+  },
+  600_000,
+);

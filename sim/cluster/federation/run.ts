@@ -1,12 +1,19 @@
 /**
  * Freezes and crashes the servers of federated datacenters, and checks that a client agent's reads stay available.
+ * dc2 is up to a second away. A prepared query that prefers it must not get the nearby dc3 while dc2 is healthy.
  *
  * Faults come one at a time on a lossless network, since `histories/availability.ts` promises nothing beyond that.
  */
 import { must } from "../../../src/lib/assert.ts";
 import { messageOf } from "../../../src/lib/errors.ts";
 import { seededRng, type Rng } from "../../../src/lib/rng.ts";
-import { checkAvailability, delayMsOf, type Outage, type TimedRead } from "../../histories/availability.ts";
+import {
+  checkAvailability,
+  delayMsOf,
+  type Interval,
+  type Outage,
+  type TimedRead,
+} from "../../histories/availability.ts";
 import { Violation } from "../../raft/checkers.ts";
 import { SimHost, type HostWorld } from "../host.ts";
 import { SimNetwork } from "../network.ts";
@@ -14,6 +21,7 @@ import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { Scheduler } from "../scheduler.ts";
 import { readKinds, writeData } from "./reads.ts";
 import { Waiter } from "../waiter.ts";
+import { createWan, drawWanPlan, type WanPlan } from "../wan.ts";
 
 const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
 const faults = [
@@ -26,10 +34,14 @@ const faults = [
 const stepMs = 20;
 /** Time between faults, in which callers notice that a server is back. */
 const restMs = 3_000;
+/** Bytes in flight, a dial and a ping that time out, a dial to another server and its response, and the read again. */
+const failoverRoundTripsMax = 10;
 
 export interface FederationOptions {
   /** Only short freezes and few reads, for the test suite. */
   readonly brief?: boolean;
+  /** By default the seed decides. */
+  readonly wan?: WanPlan;
   readonly log?: ((line: string) => void) | undefined;
 }
 
@@ -50,6 +62,11 @@ class FederationRun {
   readonly #rng: Rng;
   readonly #servers: readonly SimHost[];
   readonly #agent: SimHost;
+  readonly #wan: WanPlan;
+  /** Times in which a failover may pass over dc2. */
+  readonly #excuses: Interval[] = [];
+  /** Prepared queries that dc3 answered. */
+  readonly #skips: Interval[] = [];
   readonly #reads: TimedRead[] = [];
   readonly #outages: Outage[] = [];
   readonly #failures: string[] = [];
@@ -77,6 +94,8 @@ class FederationRun {
       raftMultiplier: this.#vary([1, 2, 5]),
     };
     const network = new SimNetwork(scheduler, healedNetwork(plan), rng.fork("network"));
+    this.#wan = options.wan ?? drawWanPlan(rng.fork("wan"));
+    network.wan = createWan(this.#wan, datacenters);
     const worldOf = (datacenter: string): HostWorld => ({
       scheduler,
       network,
@@ -110,10 +129,25 @@ class FederationRun {
       this.#failures.push(error.message);
     }
     return {
-      violations: [...this.#failures, ...checkAvailability(this.#reads, this.#outages)],
+      violations: [
+        ...this.#failures,
+        ...checkAvailability(this.#reads, this.#outages),
+        ...this.#wrongSkips(),
+      ],
       readCount: this.#reads.length,
       delayMsMax: this.#reads.reduce((max, read) => Math.max(max, delayMsOf(read, this.#outages)), 0),
     };
+  }
+
+  #wrongSkips(): readonly string[] {
+    return this.#skips
+      .filter(
+        (skip) => !this.#excuses.some(({ startMs, endMs }) => skip.endMs >= startMs && skip.startMs <= endMs),
+      )
+      .map(
+        ({ startMs }) =>
+          `a failover at ${startMs} ms skipped dc2, ${this.#wan.distantMs} ms away and healthy`,
+      );
   }
 
   #start(): void {
@@ -124,7 +158,8 @@ class FederationRun {
     for (const { core } of this.#servers)
       this.#waiter.complete(async () => core?.pools.wan?.join(addresses, true));
     this.#waiter.until("the federation", () => this.#isSettled());
-    this.#waiter.complete(() => writeData(must(agent.core, "the agent runs").rpc));
+    // Each datacenter is written locally, so that the first reads are also the first contacts.
+    this.#waiter.complete(() => writeData((name) => must(this.#leaderOf(name)?.core, "it has a leader").rpc));
     this.#pass(restMs);
   }
 
@@ -137,14 +172,18 @@ class FederationRun {
     const kind = target === "all" ? "freeze" : this.#vary(["freeze", "freeze", "kill", "power loss"]);
     const durationMs = this.#vary(target === "all" ? [6_000] : [6_000, 1_000, 20_000, 60_000]);
     this.#log(`FAULT ${kind} of ${victims.map(({ name }) => name).join()} (${target}) for ${durationMs} ms`);
+    const startMs = this.#scheduler.nowMs;
     for (const host of victims) {
       if (kind === "freeze") host.stall(durationMs);
       else host.crash(kind === "power loss");
     }
     this.#pass(durationMs);
     for (const host of victims) if (!host.isUp) this.#scheduler.after(0, undefined, () => host.start());
-    this.#pass(restMs);
+    this.#pass(restMs + failoverRoundTripsMax * this.#wan.distantMs);
     this.#waiter.until("the recovery", () => this.#isSettled());
+    // A datacenter that has lost only a follower is healthy.
+    if (datacenter === "dc2" && target !== "follower")
+      this.#excuses.push({ startMs, endMs: this.#scheduler.nowMs });
   }
 
   /** Sends at a steady rate, without waiting for responses. */
@@ -152,12 +191,18 @@ class FederationRun {
     const scheduler = this.#scheduler;
     scheduler.after(1 + this.#rng.below(2 * intervalMs), undefined, () => {
       if (!this.#isReading) return;
-      const { kind, needs, send } = this.#pick(readKinds);
+      const { kind, needs, isRemote, send } = this.#pick(readKinds);
       const startMs = scheduler.nowMs;
+      const allowanceMs = isRemote ? failoverRoundTripsMax * this.#wan.distantMs : 0;
       this.#sentCount += 1;
       void send(must(this.#agent.core, "the agent runs").rpc)
-        .then((rows) => (rows?.length === 1 ? undefined : "it found nothing"), messageOf)
-        .then((problem) => this.#reads.push({ kind, needs, startMs, endMs: scheduler.nowMs, problem }));
+        .then(({ rows, datacenter }) => {
+          if (datacenter === "dc3") this.#skips.push({ startMs, endMs: scheduler.nowMs });
+          return rows?.length === 1 ? undefined : "it found nothing";
+        }, messageOf)
+        .then((problem) =>
+          this.#reads.push({ kind, needs, startMs, endMs: scheduler.nowMs, allowanceMs, problem }),
+        );
       this.#sendReads(intervalMs);
     });
   }

@@ -111,7 +111,7 @@ export class HttpLink {
     const isConnected = (): boolean =>
       this.#network.reaches(near.address, far.address) && this.#network.reaches(far.address, near.address);
     const deliver = (life: ProcessLifetime | undefined, run: () => void, delayMs?: number): void =>
-      scheduler.after(delayMs ?? this.#network.streamDelayMs(), life, () => {
+      scheduler.after(delayMs ?? this.#network.streamDelayMs(near.address, far.address), life, () => {
         if (!signal.aborted) return isConnected() ? run() : deliver(life, run, retransmitMs);
       });
     const { promise, resolve, reject } = Promise.withResolvers<T>();

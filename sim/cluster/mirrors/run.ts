@@ -20,6 +20,7 @@ import { drawClusterPlan, healedNetwork, type ClusterPlan } from "../plan.ts";
 import { Scheduler } from "../scheduler.ts";
 import { HttpLink } from "./http-link.ts";
 import { Waiter } from "../waiter.ts";
+import { createWan, drawWanPlan } from "../wan.ts";
 
 /** Each cluster copies the one before it. */
 const datacenters = ["dc1", "dc1", "dc1", "dc2", "dc2", "dc2", "dc3"];
@@ -76,6 +77,7 @@ class MirrorsRun {
     const drawn = drawClusterPlan(seed, rng.fork("plan"));
     const plan: ClusterPlan = { ...drawn, datacenters, hasAcls: false, raftMultiplier: 1 };
     this.#network = new SimNetwork(this.#scheduler, healedNetwork(plan), rng.fork("network"));
+    this.#network.wan = createWan(drawWanPlan(rng.fork("wan")), datacenters);
     this.#link = new HttpLink(this.#network, rng.fork("link"));
     const worldOf = (datacenter: string): HostWorld => ({
       scheduler: this.#scheduler,
