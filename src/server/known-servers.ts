@@ -22,6 +22,11 @@ export function serverMembers(pool: Pick<MemberPool, "members">): ServerMember[]
   });
 }
 
+/** Reports whether gossip shows the server with this Raft ID as Consul. An unknown server is not. */
+export function runsConsul(pool: Pick<MemberPool, "members">, id: string): boolean {
+  return serverMembers(pool).some(({ member, info }) => info.id === id && featureLevelOf(member) === 0);
+}
+
 /** Converts a server member for autopilot. */
 export function toKnownServer(scope: Scope, { member, info, address }: ServerMember): KnownServer {
   return {

@@ -21,7 +21,7 @@ import { memoryLimitBytes } from "../../runtime/host/system-facts.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { lostLogsCause } from "../../server/quorum/diagnosis.ts";
-import { serverMembers } from "../../server/known-servers.ts";
+import { runsConsul, serverMembers } from "../../server/known-servers.ts";
 import { handOver } from "../../server/leader/hand-over.ts";
 import { LeaderAbsence } from "../../server/leader/absence.ts";
 import { leaveServer } from "../../server/leader/leave.ts";
@@ -179,7 +179,15 @@ async function assemble(
 
 function raftTransport({ net, clock, log, metrics }: ServerCoreDeps, lan: MemberPool): NetTransport {
   const resolveAddress = (id: string): string | undefined => addressOf(lan, id);
-  return new NetTransport({ net, clock, log: log.named("server.raft"), metrics, resolveAddress });
+  const lacksPreVote = (id: string): boolean => runsConsul(lan, id);
+  return new NetTransport({
+    net,
+    clock,
+    log: log.named("server.raft"),
+    metrics,
+    resolveAddress,
+    lacksPreVote,
+  });
 }
 
 function watchRaftData(deps: ServerCoreDeps, { consensus, quorum }: RunningServer, opened: Opened): void {

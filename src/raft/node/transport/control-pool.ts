@@ -9,13 +9,18 @@ const idleMax = 3;
 /** Further concurrent requests fail. The core normally has at most a vote and a TimeoutNow in flight. */
 const busyMax = 16;
 
+export interface ControlPoolDeps extends LaneDeps {
+  /** Reports whether the peer is known to close the connection on a pre-vote. */
+  readonly lacksPreVote: () => boolean;
+}
+
 export class ControlPool {
-  readonly #deps: LaneDeps;
+  readonly #deps: ControlPoolDeps;
   readonly #idle: RequestLane[] = [];
   readonly #busy = new Set<RequestLane>();
   #isClosed = false;
 
-  constructor(deps: LaneDeps) {
+  constructor(deps: ControlPoolDeps) {
     const lost = (lane: RequestLane, error: Error): void => {
       const at = this.#idle.indexOf(lane);
       if (at >= 0) this.#idle.splice(at, 1);
@@ -34,8 +39,9 @@ export class ControlPool {
       if (result.kind !== "gone" || this.#isClosed) return toTransportResult(result);
     }
     const result = await this.#sendOn(new RequestLane(this.#deps), request);
-    // Peers without pre-vote support close the connection. That must not block this server's election.
-    if (result.kind === "gone" && request.kind === "requestPreVote")
+    // A peer without pre-vote must not block this server's election. Any other closes for reasons such as a refused
+    // certificate, which say nothing about its vote.
+    if (result.kind === "gone" && request.kind === "requestPreVote" && this.#deps.lacksPreVote())
       return { kind: "failed", remoteError: codes.unexpectedCommand.text };
     return toTransportResult(result);
   }

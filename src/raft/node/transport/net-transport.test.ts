@@ -141,8 +141,8 @@ describe("outbound", () => {
     expect((await client.transport.send(to, appendAt(2))).kind).toBe("response");
   });
 
-  test("treats a close on pre-vote as a peer without pre-vote support", async () => {
-    await using client = await openNetEnd();
+  test("counts a close on pre-vote as a grant only for a peer that is known to lack pre-vote", async () => {
+    await using client = await openNetEnd({ lacksPreVote: (id) => id === "s" });
     const listener = await systemNet.listen({ host: "127.0.0.1", port: 0 }, (connection) => {
       connection.handle({
         data: () => connection.destroy(),
@@ -154,6 +154,9 @@ describe("outbound", () => {
     expect(await client.transport.send(to, preVote)).toEqual({
       kind: "failed",
       remoteError: "unexpected command",
+    });
+    expect(await client.transport.send({ ...to, id: serverId("other") }, preVote)).toEqual({
+      kind: "failed",
     });
     expect(await client.transport.send(to, appendAt(1))).toEqual({ kind: "failed" });
     await listener.close();

@@ -62,6 +62,8 @@ export interface NetTransportDeps {
   readonly metrics: Metrics;
   /** Returns a server's current address, if known. Takes precedence over the configuration. */
   readonly resolveAddress?: (id: string) => string | undefined;
+  /** Reports whether a server is known to have no pre-vote. Only then does its closed connection count as a grant. */
+  readonly lacksPreVote?: (id: string) => boolean;
   /** First byte of every connection. Defaults to `raftLeadingByte`; `null` sends none, as in plain hashicorp/raft. */
   readonly leadingByte?: number | null;
   readonly settings?: Partial<NetTransportSettings>;
@@ -208,7 +210,7 @@ export class NetTransport implements Transport {
       address,
       heartbeat: new RequestLane(deps),
       replicate: new RequestLane(deps),
-      control: new ControlPool(deps),
+      control: new ControlPool({ ...deps, lacksPreVote: () => this.#deps.lacksPreVote?.(to.id) === true }),
     };
     this.#peers.set(to.id, peer);
     this.#watchIdle();
