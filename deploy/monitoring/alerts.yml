@@ -81,6 +81,13 @@ groups:
         annotations:
           summary: "the server at {{ $labels.instance }} has found damaged or lost data"
 
+      - alert: ProconsulDataMismatch
+        expr: consul_raft_data_mismatches > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the server at {{ $labels.instance }} and a peer hold different data"
+
       - alert: ProconsulCertificateExpires
         # Agents renew certificates from `auto_encrypt` themselves, in their last days or hours.
         expr: |

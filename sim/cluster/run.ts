@@ -6,6 +6,7 @@
  */
 import type { MemberPool } from "../../src/ports/members.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
+import { AgreementCheck } from "./agreement.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
@@ -309,6 +310,7 @@ class World {
     }
     this.#backups?.check(this.#checkers.commands);
     this.#compareStates();
+    this.#verify();
     this.#checkHistories();
   }
 
@@ -462,6 +464,15 @@ class World {
   #compareStates(): void {
     const digests = new Set(this.#servers.map((host) => digestOf(this.#machines.get(host)!)));
     if (digests.size !== 1) throw new Violation(`state: ${digests.size} different states at the end`);
+  }
+
+  #verify(): void {
+    const check = new AgreementCheck(
+      this.#scheduler,
+      this.#servers[0]!,
+      this.#plan.hasAcls ? managementSecret : "",
+    );
+    this.#wait(healMsMax, () => check.problem());
   }
 
   #checkHistories(): void {

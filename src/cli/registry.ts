@@ -294,6 +294,11 @@ const commands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/operator/rollback-check.ts")).rollbackCheckCommand,
   },
   {
+    name: "operator verify",
+    synopsis: "Checks that all servers hold the same data",
+    load: async () => (await import("./commands/operator/verify.ts")).verifyCommand,
+  },
+  {
     name: "operator security",
     synopsis: "Audits the agent's security settings",
     load: async () => (await import("./commands/operator/security.ts")).securityCommand,

@@ -3,6 +3,7 @@
  *
  * A server that cannot use etcd keeps its state and retries. Only a bug stops it, and calls `onFailed`.
  */
+import type { LogChecksum } from "../domain/checksums/log-checksums.ts";
 import { sizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { pause } from "../lib/async/pause.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
@@ -103,6 +104,10 @@ export class EtcdNode implements Consensus {
         hasLostEntries: this.#hasLostEntries,
       },
     };
+  }
+
+  logChecksums(): readonly LogChecksum[] {
+    return this.#deps.replica.chains.all();
   }
 
   configureSnapshots(schedule: SnapshotSchedule): void {

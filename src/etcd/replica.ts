@@ -1,4 +1,5 @@
 /** The state machine, and its position in the log. */
+import { LogChains } from "../domain/checksums/log-checksums.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import type { StateMachine } from "../ports/consensus.ts";
 import {
@@ -35,6 +36,8 @@ export class Replica {
   manifest: Manifest | undefined;
   /** Approximate size of the entries after that snapshot. */
   logBytes = 0;
+  /** A manifest stores no checksums, so the first chain begins after the snapshot. */
+  chains = new LogChains(origin);
   /** Fragments of a large command. */
   #parts: Uint8Array[] = [];
 
@@ -52,7 +55,7 @@ export class Replica {
    * continues another history; any other error is a bug.
    */
   apply(record: LogRecord, waiters: readonly (Waiter | undefined)[] = []): void {
-    const { previous, entries, epoch } = record;
+    const { previous, entries, epoch, term } = record;
     if (previous.index !== this.position.index || previous.epoch !== this.position.epoch)
       throw rollbackError(this.position, previous);
     // The previous leader did not finish its last command.
@@ -61,6 +64,7 @@ export class Replica {
       const index = previous.index + 1 + at;
       const waiter = waiters[at];
       let result: unknown;
+      this.chains.add({ index, term, data });
       this.logBytes += data.length;
       if (kind === entryKind.part) this.#parts.push(data);
       else if (kind === entryKind.servers) this.configuration = { index, servers: serversCodec.decode(data) };
@@ -77,6 +81,7 @@ export class Replica {
   install(manifest: Manifest, replace: () => void): void {
     this.#parts = [];
     this.position = manifest.position;
+    this.chains = new LogChains(manifest.position);
     this.configuration = manifest.configuration;
     this.recordManifest(manifest);
     replace();

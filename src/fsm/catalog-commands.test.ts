@@ -60,7 +60,7 @@ describe("a snapshot written by Consul", () => {
     }
     const written = parts
       .flatMap((part) => [...part.records(store, lastIndex)])
-      .map(({ type, codec, value }) =>
+      .map(({ kind: { type, codec }, value }) =>
         Buffer.from([type, ...encodeMsgpack(codec as Codec<never>, value as never)]).toString("hex"),
       );
     expect(expected.length).toBeGreaterThan(18);

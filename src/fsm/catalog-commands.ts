@@ -141,5 +141,7 @@ function registrationOf(node: Node): LoggedRegistration {
 }
 
 function record(request: LoggedRegistration): SnapshotRecord {
-  return snapshotRecord(commandType.register, LoggedRegistration, request);
+  const table = request.Service !== null ? services : request.Check !== null ? checks : nodes;
+  const kind = { table: table.spec.name, type: commandType.register, codec: LoggedRegistration };
+  return snapshotRecord(kind, request);
 }

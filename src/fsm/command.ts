@@ -44,6 +44,7 @@ export const commandType = {
   mirror: 56,
   queue: 55,
   leaderAnnouncement: 53,
+  stateCheckpoint: 52,
 } as const;
 
 /** Result of a command whose type is known but whose content is not supported. It had no effect. */
@@ -112,15 +113,22 @@ export interface SnapshotPart {
   /** Restore handlers by record type. Their `lastIndex` comes from the snapshot header. */
   readonly restore: readonly RestoreRecord<never>[];
 }
+export interface RecordKind<T> {
+  /** Names the records when servers compare their states. */
+  readonly table: string;
+  readonly type: number;
+  readonly codec: Pick<Codec<T>, "encode">;
+  /** Set if Consul or an older release drops these records, so that a server may lack some. */
+  readonly isOptional?: true;
+}
 /** A record to write. There may be millions, so each is encoded straight into the output buffer. */
 export interface SnapshotRecord {
-  readonly type: number;
-  readonly codec: Pick<Codec<never>, "encode">;
+  readonly kind: RecordKind<never>;
   readonly value: unknown;
 }
 /** Declares a record to be written; erases its type. */
-export function snapshotRecord<T>(type: number, codec: Pick<Codec<T>, "encode">, value: T): SnapshotRecord {
-  return { type, codec, value };
+export function snapshotRecord<T>(kind: RecordKind<T>, value: T): SnapshotRecord {
+  return { kind, value };
 }
 /** `putAll` receives a whole run of consecutive records of the type, which is cheaper for large tables. */
 export type RestoreRecord<T> = {
@@ -141,9 +149,10 @@ export function tablePart<Row, Group extends string, Unique extends string>(
 ): SnapshotPart {
   const { record } = table.spec;
   assert(record !== undefined, "the table declares a snapshot record");
+  const kind = { table: table.spec.name, type: record.type, codec: record.codec };
   return {
     *records(view) {
-      for (const row of table.scan(view).values()) yield snapshotRecord(record.type, record.codec, row);
+      for (const row of table.scan(view).values()) yield snapshotRecord(kind, row);
     },
     restore: [restoreRecord({ ...record, putAll: (scope, rows) => table.restore(scope, rows) })],
   };

@@ -18,9 +18,8 @@ export const coordinateCommand: Command<readonly Coordinate[] | null, void> = {
 /** Writes each coordinate as a batch of one. */
 export const coordinatePart: SnapshotPart = {
   *records(view) {
-    for (const row of coordinates.all(view)) {
-      yield snapshotRecord(commandType.coordinateBatch, CoordinateBatch, [row]);
-    }
+    const kind = { table: coordinates.spec.name, type: commandType.coordinateBatch, codec: CoordinateBatch };
+    for (const row of coordinates.all(view)) yield snapshotRecord(kind, [row]);
   },
   restore: [
     restoreRecord({

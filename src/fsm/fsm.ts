@@ -23,7 +23,9 @@ import {
   type AnyCommand,
   type RestoreRecord,
   type SnapshotPart,
+  type SnapshotRecord,
 } from "./command.ts";
+import { checkpointTypeByte, type CheckpointListener } from "./checksums/checkpoint.ts";
 import { indexPart } from "./index-records.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
 import { resumeLockDelays } from "../state/sessions/lock-delays.ts";
@@ -38,6 +40,7 @@ export class Fsm implements StateMachine {
   readonly #parts: readonly SnapshotPart[];
   readonly #gaps = new Map<number, number>();
   #gapListener: (type: number) => void = () => undefined;
+  #checkpointListener: CheckpointListener | undefined;
   #appliedIndex = 0;
   /** True from a restore until the next command. */
   #isRestored = false;
@@ -69,6 +72,7 @@ export class Fsm implements StateMachine {
     const type = bytes[0] ?? 0;
     const command = this.#commands.get(type & ~ignoreUnknownTypeFlag);
     if (command === undefined) {
+      if (type === checkpointTypeByte) return this.#checkpoint(logIndex);
       if ((type & ignoreUnknownTypeFlag) === 0) this.#addGap(type);
       return undefined;
     }
@@ -99,7 +103,23 @@ export class Fsm implements StateMachine {
   }
 
   snapshot(): Iterable<Uint8Array> {
-    return snapshotStream(this.#parts, StateStore.copyOf(this.#store), this.#appliedIndex);
+    return snapshotStream(this.#capture(), this.#appliedIndex);
+  }
+
+  /** Notifies `listener` of each checkpoint command and each restore. */
+  onCheckpoint(listener: CheckpointListener): void {
+    this.#checkpointListener = listener;
+  }
+
+  /** Returns the records of the present state, unaffected by later commands. */
+  #capture(): Iterable<SnapshotRecord> {
+    return recordsOf(this.#parts, StateStore.copyOf(this.#store), this.#appliedIndex);
+  }
+
+  /** Changes no state, as on the servers that skip the command. */
+  #checkpoint(logIndex: number): number {
+    this.#checkpointListener?.captured(logIndex, this.#capture());
+    return logIndex;
   }
 
   #addGap(type: number): void {
@@ -130,6 +150,7 @@ export class Fsm implements StateMachine {
       for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
       this.#appliedIndex = LastIndex;
       this.#isRestored = true;
+      this.#checkpointListener?.restored();
     };
   }
 
@@ -163,21 +184,23 @@ function followingRecords(reader: MsgpackReader, { type, codec }: RestoreRecord<
   return records;
 }
 
-function* snapshotStream(
+function* recordsOf(
   parts: readonly SnapshotPart[],
   view: StateStore,
   lastIndex: number,
-): Generator<Uint8Array> {
+): Generator<SnapshotRecord> {
+  for (const part of parts) yield* part.records(view, lastIndex);
+}
+
+function* snapshotStream(records: Iterable<SnapshotRecord>, lastIndex: number): Generator<Uint8Array> {
   let writer = new MsgpackWriter(chunkBytes + 4096);
   SnapshotHeader.encode(writer, { LastIndex: lastIndex });
-  for (const part of parts) {
-    for (const { type, codec, value } of part.records(view, lastIndex)) {
-      writer.byte(type);
-      codec.encode(writer, value as never);
-      if (writer.length < chunkBytes) continue;
-      yield writer.take();
-      writer = new MsgpackWriter(chunkBytes + 4096);
-    }
+  for (const { kind, value } of records) {
+    writer.byte(kind.type);
+    kind.codec.encode(writer, value as never);
+    if (writer.length < chunkBytes) continue;
+    yield writer.take();
+    writer = new MsgpackWriter(chunkBytes + 4096);
   }
   // Consul always ends a snapshot with the state of chunked commands. We never have one in progress.
   writer.byte(commandType.chunkingState);

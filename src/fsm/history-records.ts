@@ -57,8 +57,9 @@ function* runsOf<T>(entries: readonly T[], bytesOf: (entry: T) => number): Itera
   yield run;
 }
 
-function recordOf(fields: Partial<ChunkingRecord>): SnapshotRecord {
-  return snapshotRecord(commandType.chunkingState, ChunkingRecord, ChunkingRecord.make(fields));
+function recordOf(table: string, fields: Partial<ChunkingRecord>): SnapshotRecord {
+  const kind = { table, type: commandType.chunkingState, codec: ChunkingRecord, isOptional: true } as const;
+  return snapshotRecord(kind, ChunkingRecord.make(fields));
 }
 
 function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
@@ -66,7 +67,9 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
   if (history.timeMs === 0) return;
   const changes = history.filter(() => true);
   for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0))
-    yield recordOf({ KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes } });
+    yield recordOf("key-history", {
+      KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes },
+    });
 }
 
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
@@ -74,7 +77,9 @@ function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
   if (history.bytes === 0) return;
   const transitions = history.filter(() => true);
   for (const Transitions of runsOf(transitions, ({ Output }) => Output.length))
-    yield recordOf({ HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions } });
+    yield recordOf("health-history", {
+      HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions },
+    });
 }
 
 function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
@@ -82,22 +87,22 @@ function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
   if (log.bytes === 0) return;
   const entries = log.filter(() => true);
   for (const Entries of runsOf(entries, ({ Name }) => Name.length))
-    yield recordOf({ Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
+    yield recordOf("activity", { Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
 }
 
 function* lockDelayRecords(view: Scope): Iterable<SnapshotRecord> {
   for (const LockDelays of runsOf(recordedLockDelays(view), ({ Key }) => Key.length))
-    if (LockDelays.length > 0) yield recordOf({ LockDelays });
+    if (LockDelays.length > 0) yield recordOf("lock-delays", { LockDelays });
 }
 
 function* receiptRecords(view: Scope): Iterable<SnapshotRecord> {
   for (const Receipts of runsOf(receipts.all(view), (row) => receipts.spec.bytesOf?.(row) ?? 0))
-    if (Receipts.length > 0) yield recordOf({ Receipts });
+    if (Receipts.length > 0) yield recordOf("receipts", { Receipts });
 }
 
 function* sequenceRecords(view: Scope): Iterable<SnapshotRecord> {
   for (const Sequences of runsOf(sequenceMarks.all(view), ({ Prefix }) => Prefix.length))
-    if (Sequences.length > 0) yield recordOf({ Sequences });
+    if (Sequences.length > 0) yield recordOf("sequence-marks", { Sequences });
 }
 
 function restore(

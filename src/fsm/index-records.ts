@@ -10,12 +10,14 @@ import { LastIndex } from "../state/store/last-index.ts";
 const localPrefix = "peer.~:";
 const catalogIndex = /^(?:nodes$|services$|checks$|service[._])/u;
 
+/** Consul names and keeps table indexes differently. */
+const kind = { table: "index", type: commandType.index, codec: IndexEntry, isOptional: true } as const;
+
 export const indexPart: SnapshotPart = {
   *records(view) {
     for (const [Key, Value] of view.indexEntries()) {
-      yield snapshotRecord(commandType.index, IndexEntry, { Key, Value });
-      if (catalogIndex.test(Key))
-        yield snapshotRecord(commandType.index, IndexEntry, { Key: localPrefix + Key, Value });
+      yield snapshotRecord(kind, { Key, Value });
+      if (catalogIndex.test(Key)) yield snapshotRecord(kind, { Key: localPrefix + Key, Value });
     }
   },
   restore: [

@@ -78,9 +78,10 @@ export const tombstoneCommand: Command<TombstoneRequest, true | Refusal> = {
 /** Consul's snapshot format stores tombstones as entries without a value. */
 export const tombstonePart: SnapshotPart = {
   *records(view) {
+    const kind = { table: "tombstones", type: commandType.tombstone, codec: DirEntry };
     for (const [key, deletedAt] of tombstones.read(view).entries()) {
       const tombstone = DirEntry.make({ Key: key as ByteString, ModifyIndex: deletedAt });
-      yield snapshotRecord(commandType.tombstone, DirEntry, tombstone);
+      yield snapshotRecord(kind, tombstone);
     }
   },
   restore: [

@@ -33,9 +33,9 @@ function keepOpaque(scope: Scope, type: number, body: Uint8Array): void {
 
 /** Returns the part for a record type that is never interpreted. */
 export function opaquePart(type: number): SnapshotPart {
+  const kind = { table: opaqueRecords.spec.name, type, codec: rawValueCodec };
   return {
-    records: (view) =>
-      opaqueRecords.ownedBy(view, `${type}`).map(({ body }) => snapshotRecord(type, rawValueCodec, body)),
+    records: (view) => opaqueRecords.ownedBy(view, `${type}`).map(({ body }) => snapshotRecord(kind, body)),
     restore: [
       restoreRecord({ type, codec: rawValueCodec, put: (scope, body) => keepOpaque(scope, type, body) }),
     ],

@@ -74,6 +74,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "operator diagnose": [""],
   "operator external-checks": [""],
   "operator rollback check": ["-to=0.2"],
+  "operator verify": [],
   "operator feature get": ["consul-ai"],
   "operator feature list": [""],
   "operator may-stop": [""],

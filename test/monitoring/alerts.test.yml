@@ -294,6 +294,19 @@ tests:
           - exp_labels: { severity: critical, datacenter: dc1 }
             exp_annotations: { summary: "the newest verified backup of dc1 is too old" }
 
+  - name: different data
+    interval: 1m
+    input_series:
+      - { series: 'consul_raft_data_mismatches{instance="a"}', values: "0x10 2x20 0x10" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: ProconsulDataMismatch, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: ProconsulDataMismatch
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations: { summary: "the server at a and a peer hold different data" }
+      - { eval_time: 35m, alertname: ProconsulDataMismatch, exp_alerts: [] }
+
   - name: damaged data
     interval: 1m
     input_series:

@@ -328,6 +328,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "GET /v1/operator/autopilot/state": {},
   "GET /v1/operator/usage": {},
   "GET /v1/operator/rollback": {},
+  "PUT /v1/operator/verify": {},
   "GET /v1/mirrors": {},
   "GET /v1/mirrors/feeds": { query: "folder=m/" },
   "GET /v1/mirror/{name}": { names: mirror },

@@ -228,8 +228,16 @@ class DifferentialRun {
       const isAtOneIndex = states[0].index === states[1].index;
       if (found.length > 0 && attempt < attemptsMax * (isAtOneIndex ? 1 : 5)) continue;
       this.#report(`leader and follower ${what}`, found);
+      if (!this.#isMixed && found.length === 0) await this.#verify(what);
       return states;
     }
+  }
+
+  /** Checks that `operator verify` raises no false alarm. */
+  async #verify(what: string): Promise<void> {
+    const { text } = await this.#leader.send("PUT", "/v1/operator/verify");
+    if (/"Table"|"FromIndex"/u.test(text))
+      throw new Error(`operator verify finds a difference ${what}: ${text}`);
   }
 
   async #stateOf(server: MixedServer): Promise<State> {

@@ -5,6 +5,7 @@ import { seededRng } from "../../src/lib/rng.ts";
 import { loopbackNetwork, namespaceNetwork, type TestNetwork } from "../../test/support/test-network.ts";
 import { ExternalServices, monitorSettings } from "./external-services.ts";
 import { etcdFlags, etcdMemberCount, startMembers } from "./etcd-faults.ts";
+import { findDisagreement } from "./agreement.ts";
 import { startBackups, type BackupVerdict } from "./backups.ts";
 import { injectFaults, faultMissing, type FaultName } from "./faults.ts";
 import type { History, ReadMode } from "../../sim/histories/history.ts";
@@ -121,7 +122,9 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
     if (!options.signal.aborted)
       await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
   }
-  if (!options.signal.aborted && names.some(isStorageFault)) notRecovered ??= await storage.findDifference();
+  // Another program may lack the check.
+  if (!options.signal.aborted && options.program === undefined)
+    notRecovered ??= await findDisagreement(servers);
   if (options.signal.aborted) say("ended early: no last look at the keys");
   else if (notRecovered === undefined) await readAllKeys(servers, recorder);
   else await servers.keepState(options.folder);

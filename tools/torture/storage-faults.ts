@@ -154,19 +154,6 @@ export class StorageFaults {
     return found;
   }
 
-  /** Describes a lasting difference between the servers' own copies of the keys. Call it after the clients stop. */
-  async findDifference(): Promise<string | undefined> {
-    const servers = this.#servers;
-    const readCopy = async (number: number): Promise<string> => {
-      const { status, body } = await this.#get(number, "/v1/kv/?recurse&stale");
-      if (status !== 200) throw new Error(body);
-      return body;
-    };
-    const areEqual = async (): Promise<boolean> =>
-      new Set(await Promise.all(servers.numbers().map(readCopy))).size === 1;
-    return until("all servers to have the same keys", areEqual).then(() => undefined, String);
-  }
-
   async #hitStopped(name: "damage" | "wipe", victim: number, rng: Rng): Promise<void> {
     const servers = this.#servers;
     const wantsMany = rng.chance(1, 3);

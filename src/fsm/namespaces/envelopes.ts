@@ -108,13 +108,13 @@ export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
         if (namespace === "") continue;
         const codec = {
           encode: (writer: MsgpackWriter, inner: SnapshotRecord): void => {
-            writeEnvelopeHead(writer, { namespace, type: inner.type });
-            inner.codec.encode(writer, inner.value as never);
+            writeEnvelopeHead(writer, { namespace, type: inner.kind.type });
+            inner.kind.codec.encode(writer, inner.value as never);
           },
         };
         for (const part of parts)
           for (const record of part.records(scope, lastIndex))
-            yield snapshotRecord(envelopeType, codec, record);
+            yield snapshotRecord({ ...record.kind, type: envelopeType, codec }, record);
       }
     },
     restore: [

@@ -43,7 +43,7 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
     await applyPendingRecovery(deps, stores, machineOf);
     const opened: { node?: RaftNode } = {};
     const watched = withCommitWatch(deps, stores, { status: () => opened.node?.status(), machineOf });
-    opened.node = await startRaft(deps, driven, { ...watched, damage });
+    opened.node = await startRaft(deps, driven, { stores: watched, damage });
     publishTermStarts(deps, opened.node, driven.store);
     return opened.node;
   };
@@ -59,11 +59,7 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
 async function startRaft(
   deps: ServerDeps,
   { machine, store }: Driven,
-  {
-    stores,
-    firstTermMin,
-    damage,
-  }: ReturnType<typeof withCommitWatch> & { readonly damage: string | undefined },
+  { stores, damage }: { readonly stores: Stores; readonly damage: string | undefined },
 ): Promise<RaftNode> {
   const { config, clock, log, host } = deps;
   const address = hostPort(config.addresses.rpcAdvertise);
@@ -107,7 +103,6 @@ async function startRaft(
       },
       ...(bootstraps ? { bootstrap: [{ id: deps.nodeId, address, voter: true }] } : {}),
       wasMember: formerVoters !== undefined,
-      firstTermMin,
       damage,
       onFailed: (error) => deps.failed(error),
     },

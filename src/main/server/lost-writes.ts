@@ -4,23 +4,25 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Consensus, StateMachine } from "../../ports/consensus.ts";
-import { CommitWatchingStore, unusedTermAfter, type CommitWatchDeps } from "../../raft/node/commit-watch.ts";
+import { isDamage } from "../../lib/errors/storage-error.ts";
+import type { Consensus, ConsensusStatus, StateMachine } from "../../ports/consensus.ts";
+import { CommitWatchingStore } from "../../raft/node/commit-watch.ts";
 import { replayAll } from "../../raft/node/recovery.ts";
-import type { Stores } from "../../raft/node/stored-log.ts";
+import { storedChecksums, type Stores } from "../../raft/node/stored-log.ts";
 import { listLostWrites, openCommitMarker, storeLostWrites } from "../../runtime/raft-store/lost-writes.ts";
 import { historyIdOf } from "../../server/leader/history-id.ts";
 import { recordTermStarts } from "../../server/quorum/term-starts.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { writeArchive } from "../../wire/snapshot/archive.ts";
-import { knownVotersOf } from "./former-cluster.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { withSnapshotWatch } from "./snapshot-watch.ts";
 
 /** A diagnosis must not wait for a stalled disk. */
 const listTimeoutMs = 500;
 
-interface WatchedNode extends Pick<CommitWatchDeps, "status"> {
+interface WatchedNode {
+  /** Returns `undefined` until the node is open. */
+  status(): ConsensusStatus | undefined;
   machineOf(store: StateStore): StateMachine;
 }
 
@@ -33,12 +35,12 @@ export function withCommitWatch(
   deps: ServerDeps,
   stores: Stores,
   { status, machineOf }: WatchedNode,
-): { readonly stores: Stores; readonly firstTermMin?: number | undefined } {
+): Stores {
   const { clock } = deps;
   const { store } = stores;
   const log = deps.log.named("server.raft");
   const raft = raftFolderOf(deps);
-  if (raft === undefined) return { stores };
+  if (raft === undefined) return stores;
   const save = async (from: number, historyId?: string): Promise<void> => {
     const [Index, Term] = [store.lastIndex, store.termAt(store.lastIndex) ?? 0];
     const ID = `entries-${from}-to-${Index}-term-${Term}`;
@@ -66,15 +68,20 @@ export function withCommitWatch(
     const snapshots = withSnapshotWatch(stores.snapshots, {
       save,
       committedAtRisk: (end) => watching.committedAtRisk(end),
+      replacedChecksums: async ({ index }) => {
+        const { committed } = watching;
+        if (committed === undefined || index <= (status()?.appliedIndex ?? 0)) return [];
+        // The snapshot repairs a damaged log.
+        return storedChecksums(stores, committed.index).catch((error: unknown) =>
+          isDamage(error) ? [] : Promise.reject(error),
+        );
+      },
     });
-    // A server that is left alone no longer updates its marker.
-    const mark = (knownVotersOf(deps)?.length ?? 1) > 0 ? marker.atStart : undefined;
-    const firstTermMin = mark && unusedTermAfter(mark, clock.wallMs());
-    return { stores: { ...stores, store: watching, snapshots }, firstTermMin };
+    return { ...stores, store: watching, snapshots };
   } catch (error) {
     // A server must start on a full disk too.
     log.warn("failed to open the commit marker", { error: messageOf(error) });
-    return { stores };
+    return stores;
   }
 }
 

@@ -1,23 +1,47 @@
 import type { ConsensusServer, PeerPosition } from "../../ports/consensus.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
+import { buildInfo } from "../../runtime/build-info.ts";
+import { DataVerifier } from "../../server/checksums/data-verifier.ts";
+import type { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
 import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
-import { peerPositions } from "../../server/quorum/survey.ts";
+import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
+import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { findLostWrites } from "./lost-writes.ts";
-import type { ServerDeps } from "./server-deps.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 
 /** Builds a server's quorum diagnosis and restart interlock. */
-export function openQuorum(deps: ServerDeps, context: RootContext): ServerQuorum {
-  const { config, cluster, nodeId } = deps;
+export function openQuorum(deps: ServerDeps, context: RootContext, verifier: DataVerifier): ServerQuorum {
+  const { config, nodeId } = deps;
   return new ServerQuorum({
     ...context,
     ownId: nodeId,
     lostWrites: () => findLostWrites(deps),
+    findMismatches: (timeoutMs) => verifier.findMismatches(timeoutMs),
     datacenter: config.datacenter,
     waitMs: parseGoDurationMs(config.settings.text("quorum_wait_time") ?? "0s"),
-    call: cluster?.callOne ?? (() => Promise.reject(new RpcError("this server runs standalone"))),
+    call: callOneOf(deps),
   });
+}
+
+/** Starts to compare the server's data with its peers'. */
+export function openVerifier(
+  deps: ServerDeps,
+  context: RootContext,
+  { engine, checkpoints }: { readonly engine: Engine; readonly checkpoints: StateCheckpoints },
+): DataVerifier {
+  return new DataVerifier({
+    ...context,
+    release: `${buildInfo().version}, feature level ${ownFeatureLevel}`,
+    checkpoints,
+    logChecksums: () => engine.logChecksums(),
+    call: callOneOf(deps),
+  });
+}
+
+function callOneOf({ cluster }: ServerDeps): CallOneServer {
+  return cluster?.callOne ?? (() => Promise.reject(new RpcError("this server runs standalone")));
 }
 
 /** Returns the log positions of the other running servers. */

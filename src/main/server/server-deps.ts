@@ -1,6 +1,7 @@
 /** Dependencies of a server. */
 import type { AgentTokens } from "../../agent/access/tokens.ts";
 import type { Config } from "../../config/config.ts";
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
@@ -51,6 +52,8 @@ export interface ServerDeps {
 }
 
 export interface Engine extends Consensus {
+  /** Returns the checksums of the applied log. */
+  logChecksums(): readonly LogChecksum[];
   configureSnapshots(settings: SnapshotSettings): void;
   /** Writes the first configuration. Absent if the engine needs none. */
   bootstrap?(servers: readonly ConsensusServer[]): Promise<void>;

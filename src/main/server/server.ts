@@ -2,7 +2,6 @@
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
-import type { StateMachine } from "../../ports/consensus.ts";
 import { soloKeyringPool } from "../../ports/keyring-pool.ts";
 import { soloPool } from "../../ports/solo-pool.ts";
 import { SoloEventPool } from "../../ports/user-events.ts";
@@ -39,7 +38,9 @@ import { openConsensus } from "./consensus.ts";
 import { bootstrapAfterFormerCluster } from "./former-cluster.ts";
 import { openPeering, peerStatesOf } from "./peering.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
-import { openQuorum } from "./quorum.ts";
+import type { DataVerifier } from "../../server/checksums/data-verifier.ts";
+import { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
+import { openQuorum, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
@@ -72,17 +73,14 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const { config, clock, log } = deps;
   const lockDelays = createLockDelays(clock);
   const store = new StateStore(lockDelays, undefined, deps.retention);
-  const consensus = await openConsensus(deps, { machine: drivenMachine(deps, store), store }, stateMachine);
+  const { consensus, checkpoints } = await openEngine(deps, store);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const autopilot = openAutopilot(deps, { consensus, store, pool }, () => quorum.isRestartWaiting());
   const coordinates = openCoordinates(deps, consensus);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(consensus, log, index) });
-  const timers = createSessionTimers({
-    clock,
-    log,
-    expire: (id) =>
-      expireSession({ rpc: server, datacenter: config.datacenter, secret: serverSecret(store) }, id),
-  });
+  const expire = (id: string): ReturnType<typeof expireSession> =>
+    expireSession({ rpc: server, datacenter: config.datacenter, secret: serverSecret(store) }, id);
+  const timers = createSessionTimers({ clock, log, expire });
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
   const authority = openAuthority(deps, { consensus, store, primary });
@@ -114,13 +112,14 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     ...wanContext(deps),
   };
   const access = openAclMaintenance(deps, context);
-  const quorum: ServerQuorum = openQuorum(deps, context);
+  const verifier = openVerifier(deps, context, { engine: consensus, checkpoints });
+  const quorum: ServerQuorum = openQuorum(deps, context, verifier);
   const leases = new LeaseStore(context);
-  const endpoints = hostedEndpoints(deps, quorum).concat(leaseEndpoints(leases), recording(accessible, deps));
+  const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
   const leadership = runLeader(deps, { context, autopilot, timers, gc, access, authority, peering, leases });
   const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
-  const bootstrap = bootstrapAfterFormerCluster(deps, consensus);
+  const tasks = [cleaner, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
   return {
     server,
     context,
@@ -130,7 +129,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     peerStreams: leadership.peerStreams,
     reload: (next) => leadership.reload(next),
     close: async () => {
-      for (const part of [leadership, autopilot, coordinates, cleaner, bootstrap]) part[Symbol.dispose]();
+      for (const part of [leadership, autopilot, coordinates, ...tasks]) part[Symbol.dispose]();
       server.close();
       gc.stop();
       timers.stopAll();
@@ -139,18 +138,38 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   };
 }
 
-/** Returns the endpoints of every server, and those that need its host's network. */
-function hostedEndpoints({ cluster, config }: ServerDeps, quorum: ServerQuorum): readonly AnyEndpoint[] {
+/** Returns the endpoints of every server, and those that need its host's network or its running parts. */
+function hostedEndpoints(
+  { cluster, config }: ServerDeps,
+  {
+    quorum,
+    verifier,
+    leases,
+  }: { readonly quorum: ServerQuorum; readonly verifier: DataVerifier; readonly leases: LeaseStore },
+): readonly AnyEndpoint[] {
   const gossip = gossipEndpoints(cluster?.gossip ?? soloGossip(config.nodeName));
-  return [...serverEndpoints(), ...loginEndpoints(loginHttp), ...gossip, quorum.endpoint];
+  return [
+    ...serverEndpoints(),
+    ...loginEndpoints(loginHttp),
+    ...gossip,
+    quorum.endpoint,
+    ...verifier.endpoints,
+    ...leaseEndpoints(leases),
+  ];
 }
 
-/** Builds the instrumented state machine that the log drives. */
-function drivenMachine(deps: ServerDeps, store: StateStore): StateMachine {
-  const machine = stateMachine(store);
-  machine.onGap((type) => deps.log.named("server").error(gapText, { type }));
-  const measured = instrumentFsm(machine, deps);
-  return deps.host?.watch(measured, store) ?? measured;
+/** Opens the log, which drives an instrumented state machine. */
+async function openEngine(
+  deps: ServerDeps,
+  store: StateStore,
+): Promise<{ readonly consensus: Engine; readonly checkpoints: StateCheckpoints }> {
+  const checkpoints = new StateCheckpoints(deps.clock);
+  const fsm = stateMachine(store);
+  fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
+  fsm.onCheckpoint(checkpoints);
+  const measured = instrumentFsm(fsm, deps);
+  const machine = deps.host?.watch(measured, store) ?? measured;
+  return { consensus: await openConsensus(deps, { machine, store }, stateMachine), checkpoints };
 }
 
 function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSources"] {

@@ -23,6 +23,7 @@ test.each([
   const saved: unknown[] = [];
   const snapshots = withSnapshotWatch(new MemorySnapshotStore(new ManualClock()), {
     committedAtRisk: () => ({ index: logIndex(50), term: term(2) }),
+    replacedChecksums: async () => [],
     save: async (from, historyId) => {
       expect(await snapshots.newest()).toBeUndefined();
       saved.push(from, historyId);
@@ -37,3 +38,28 @@ test.each([
   await snapshots.write(metadata, stateMachine(store).snapshot());
   expect<unknown>([saved, (await snapshots.newest())?.index]).toEqual([expected, index]);
 });
+
+test.each([
+  { Sum: 7, expected: [] },
+  { Sum: 8, expected: [47] },
+])(
+  "a snapshot of the same term whose checksum is $Sum instead of 7 saves $expected",
+  async ({ Sum, expected }) => {
+    const saved: number[] = [];
+    const checkpoint = { Term: 2, First: 47, Index: 50 };
+    const snapshots = withSnapshotWatch(new MemorySnapshotStore(new ManualClock()), {
+      committedAtRisk: () => undefined,
+      replacedChecksums: async () => [{ ...checkpoint, Sum: 7 }],
+      save: async (from) => void saved.push(from),
+    });
+    const metadata = {
+      index: logIndex(90),
+      term: term(2),
+      configuration: { servers: [] },
+      configurationIndex: logIndex(1),
+      checksums: [{ ...checkpoint, Sum }],
+    };
+    await snapshots.write(metadata, stateMachine(new StateStore()).snapshot());
+    expect<unknown>([saved, (await snapshots.newest())?.index]).toEqual([expected, 90]);
+  },
+);

@@ -1,4 +1,6 @@
 /** Notices when a leader's snapshot lacks entries that this server knows to be committed. */
+import { compareLogs } from "../../domain/checksums/compare-logs.ts";
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { LogEnd } from "../../raft/core/entry.ts";
 import type { Chunks, SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { findTermStarts, overwrites, type TermStarts } from "../../server/quorum/term-starts.ts";
@@ -7,6 +9,8 @@ import { RecordSplitter } from "../../wire/snapshot/record-splitter.ts";
 export interface SnapshotWatchDeps {
   /** Returns the newest committed entry, if a snapshot with this end may lack it. */
   committedAtRisk(end: LogEnd): LogEnd | undefined;
+  /** Returns the checksums of the committed log, if a snapshot with this end would replace the state. */
+  replacedChecksums(end: LogEnd): Promise<readonly LogChecksum[]>;
   /** Saves the state, unless `historyId` is given and the state has another. */
   save(from: number, historyId?: string): Promise<void>;
 }
@@ -30,7 +34,13 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
     newest: (skipped) => snapshots.newest(skipped),
     open: (end) => snapshots.open(end),
     remove: (end) => snapshots.remove(end),
-    write: (metadata, chunks, crc) => {
+    write: async (metadata, chunks, crc) => {
+      const logs = compareLogs(await deps.replacedChecksums(metadata), metadata.checksums ?? []);
+      if (logs.kind === "different") {
+        await deps.save(logs.from);
+        return snapshots.write(metadata, chunks, crc);
+      }
+      // Snapshots and logs of Consul and of older releases have no checksums.
       const committed = deps.committedAtRisk(metadata);
       return snapshots.write(
         metadata,

@@ -13,7 +13,7 @@
  */
 import { assert, must, unreachable } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
-import type { LogIndex, Term } from "../../domain/log-index.ts";
+import { term as toTerm, type LogIndex, type Term } from "../../domain/log-index.ts";
 import { compactLog, nextSnapshotMetadata, takeSnapshot } from "./compaction.ts";
 import { acceptEntries, acceptSnapshot, appendResponse, isStaleSnapshot } from "./follower.ts";
 import type { Effects, Input, Leadership, LogWrite, Role } from "./effects.ts";
@@ -414,7 +414,7 @@ export class RaftCore {
     this.#election = election;
     this.#resetElectionTimer(state.options.electionTimeoutMs);
     if (kind === "vote") {
-      state.enterTerm(state.nextTerm);
+      state.enterTerm(toTerm(state.term + 1));
       state.vote(state.address);
       this.#voteToken = 0;
     }

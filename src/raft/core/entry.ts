@@ -1,6 +1,7 @@
 /** Data types of the replicated log: entries, configurations, snapshot metadata and hard state. */
 import { assert } from "../../lib/assert.ts";
 import type { Brand } from "../../lib/brand.ts";
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 
 /** Identity of a Raft server; with protocol version 3 the node's UUID. Never an address. */
@@ -61,6 +62,8 @@ export interface SnapshotMetadata extends SnapshotEnd {
   /** Latest configuration at or before `index`. `configurationIndex` is the index of its entry. */
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
+  /** Checksums of the log through `index`. The core only passes them on. */
+  readonly checksums?: readonly LogChecksum[] | undefined;
 }
 
 /** Last index and term of a log. */

@@ -75,6 +75,11 @@ export function isStaleSnapshot(state: RaftState, message: InstallSnapshotReques
   return message.lastLogIndex <= state.commitIndex;
 }
 
+export function snapshotMetadataOf(message: InstallSnapshotRequest): SnapshotMetadata {
+  const { lastLogIndex: index, lastLogTerm: term, configuration, configurationIndex, checksums } = message;
+  return { index, term, configuration, configurationIndex, checksums };
+}
+
 /**
  * Installs a snapshot that is durable on disk.
  *
@@ -83,12 +88,7 @@ export function isStaleSnapshot(state: RaftState, message: InstallSnapshotReques
  */
 export function acceptSnapshot(state: RaftState, message: InstallSnapshotRequest): void {
   const term = state.rules.snapshotTerm(message.lastLogTerm);
-  const metadata: SnapshotMetadata = {
-    index: message.lastLogIndex,
-    term: message.lastLogTerm,
-    configuration: message.configuration,
-    configurationIndex: message.configurationIndex,
-  };
+  const metadata = snapshotMetadataOf(message);
   if (state.log.termAt(metadata.index) === metadata.term) {
     state.log.setSnapshotEnd({ index: metadata.index, term });
     state.commitThrough(metadata.index);

@@ -6,6 +6,7 @@
  *
  * Source: protocol/raft.md §2.
  */
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Configuration, Entry, ServerId } from "./entry.ts";
 
@@ -108,6 +109,8 @@ export interface InstallSnapshotRequest {
   readonly sizeBytes: number;
   /** CRC-64 of the data. Filled in by the driver; absent from Consul. */
   readonly crc?: Uint8Array;
+  /** See `SnapshotMetadata`. Filled in by the driver; absent from Consul. */
+  readonly checksums?: readonly LogChecksum[] | undefined;
 }
 
 export interface InstallSnapshotResponse {

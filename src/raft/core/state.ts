@@ -56,7 +56,6 @@ export class RaftState {
   isDiskFull = false;
   /** True while a write has stalled. */
   isDiskHung = false;
-  readonly #firstTermMin: number;
   #term: Term;
   #votedFor: string | undefined;
   #repair: Repair | undefined;
@@ -68,7 +67,6 @@ export class RaftState {
     this.id = start.id;
     this.address = start.address;
     this.wasMember = start.wasMember === true;
-    this.#firstTermMin = start.firstTermMin ?? 0;
     this.options = start.options;
     this.rules = start.rules ?? defaultRules;
     this.rng = start.rng;
@@ -106,10 +104,6 @@ export class RaftState {
   }
   get term(): Term {
     return this.#term;
-  }
-  /** The term in which this server would campaign. */
-  get nextTerm(): Term {
-    return term(Math.max(this.#term + 1, this.lastContactMs === undefined ? this.#firstTermMin : 0));
   }
   get votedFor(): string | undefined {
     return this.#votedFor;

@@ -34,8 +34,6 @@ export interface RaftStart {
   readonly snapshot: SnapshotMetadata | undefined;
   /** Something outside the stores shows that this server has had a log, even if they are empty. */
   readonly wasMember?: boolean | undefined;
-  /** Lowest term of a campaign before the first contact with a leader. Raft is safe with any increase. */
-  readonly firstTermMin?: number | undefined;
   readonly nowMs: MonotonicMs;
   /** Overrides `defaultRules`. Only for mutation tests of the simulator. */
   readonly rules?: Rules;

@@ -8,6 +8,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import { entryType, type Configuration, type Entry, type SnapshotMetadata } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
@@ -60,6 +61,7 @@ export class Applier {
   #stopError: unknown;
   /** Last applied index, with the term and configuration that a snapshot there needs. */
   #metadata: SnapshotMetadata;
+  #chains: LogChains;
   #waiters: {
     readonly index: number;
     readonly resolve: () => void;
@@ -70,6 +72,7 @@ export class Applier {
   constructor(deps: ApplierDeps, metadata: SnapshotMetadata) {
     this.#deps = deps;
     this.#metadata = metadata;
+    this.#chains = new LogChains(metadata);
   }
 
   get appliedIndex(): LogIndex {
@@ -82,6 +85,11 @@ export class Applier {
   /** Number of queued entries not yet applied. */
   get backlog(): number {
     return this.#queued;
+  }
+
+  /** Returns the checksums of the applied log. */
+  checksums(): readonly LogChecksum[] {
+    return this.#chains.all();
   }
 
   pushEntries(entries: readonly Entry[]): void {
@@ -103,9 +111,8 @@ export class Applier {
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
-    this.#assembler.clear();
     this.#deps.pending.lostThrough(metadata.index, () => new AbortedByRestoreError());
-    this.#metadata = metadata;
+    this.#continueAfter(metadata);
     this.#deps.log.info("restored user snapshot", { index: metadata.index, bytes: state.length });
     this.#wake();
     this.#serveCaptures();
@@ -180,6 +187,7 @@ export class Applier {
 
   #apply(entry: Entry): void {
     this.#assembler.enter(entry.term);
+    this.#chains.add(entry);
     this.#appliedBytes += entry.data.length;
     const metadata = this.#metadata;
     if (entry.type === entryType.configuration) {
@@ -225,11 +233,16 @@ export class Applier {
 
   #install(metadata: SnapshotMetadata, replace: () => void): void {
     replace();
-    this.#assembler.clear();
     this.#deps.pending.lostThrough(metadata.index);
-    this.#metadata = metadata;
+    this.#continueAfter(metadata);
     this.#deps.log.info("installed remote snapshot", { index: metadata.index });
     this.#serveCaptures();
+  }
+
+  #continueAfter(snapshot: SnapshotMetadata): void {
+    this.#assembler.clear();
+    this.#metadata = snapshot;
+    this.#chains = new LogChains(snapshot);
   }
 
   #serveCaptures(): void {
@@ -238,7 +251,7 @@ export class Applier {
       if (this.#metadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
       else
         waiter.resolve({
-          metadata: this.#metadata,
+          metadata: { ...this.#metadata, checksums: this.#chains.stored() },
           chunks: prime(this.#deps.machine.snapshot()),
         });
     }

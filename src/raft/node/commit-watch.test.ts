@@ -3,7 +3,7 @@ import { logIndex, term } from "../../domain/log-index.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { entryType, type Entry, type LogEnd } from "../core/entry.ts";
-import { CommitWatchingStore, unusedTermAfter } from "./commit-watch.ts";
+import { CommitWatchingStore } from "./commit-watch.ts";
 import type { LogStore } from "./log-store.ts";
 import { MemoryLogStore } from "./memory-log-store.ts";
 
@@ -31,7 +31,7 @@ async function open({ markerTerm = 1, canSave = true } = {}) {
     store: inner,
     clock,
     marker: {
-      atStart: { index: logIndex(2), term: term(markerTerm), wallMs: 0 },
+      atStart: { index: logIndex(2), term: term(markerTerm) },
       update: (end) => void recorded.push(end),
       close: async () => undefined,
     },
@@ -73,13 +73,4 @@ test("the marker follows a late commit, and names only entries of the current te
     await clock.pass(1000);
   }
   expect<unknown>(recorded).toMatchObject([{ index: 4, term: 2 }]);
-});
-
-test.each([
-  [0, 8],
-  [10_000, 58],
-  [-10_000, 8],
-  [1e15, 8 + 2 ** 26],
-])("%d ms after a commit in term 7, the first unused term is %d", (elapsedMs, wanted) => {
-  expect(unusedTermAfter({ index: logIndex(1), term: term(7), wallMs: 1e12 }, 1e12 + elapsedMs)).toBe(wanted);
 });

@@ -14,31 +14,10 @@ import type { LogCommit, LogIntegrity, LogStore } from "./log-store.ts";
 /** Time by which the marker may trail the commit index. No write waits for it. */
 const recordDelayMs = 25;
 
-/** Shorter than any election timeout, since a transfer of leadership also begins a term. */
-const termMsMin = 200;
-/** Bounds the effect of a wrong wall clock. */
-const skippedTermsMax = 2 ** 26;
-
-/** A committed entry, and the wall time at which it was recorded. */
-export interface CommitMark extends LogEnd {
-  readonly wallMs: number;
-}
-
-/**
- * Returns a term above those that the cluster can have reached since the mark.
- *
- * An old copy of a server has forgotten those terms. If it began one of them again, different entries would have the
- * same index and term, and no server could tell that the logs differ.
- */
-export function unusedTermAfter(mark: CommitMark, nowMs: number): number {
-  const skipped = Math.floor((nowMs - mark.wallMs) / termMsMin);
-  return mark.term + 1 + Math.min(Math.max(0, skipped), skippedTermsMax);
-}
-
 /** Stores the newest committed entry. An old value is safe. */
 export interface CommitMarker {
-  readonly atStart: CommitMark | undefined;
-  update(committed: CommitMark): void;
+  readonly atStart: LogEnd | undefined;
+  update(committed: LogEnd): void;
   close(): Promise<void>;
 }
 
@@ -100,6 +79,12 @@ export class CommitWatchingStore implements LogStore {
     await Promise.all([this.#deps.marker.close(), this.#store.close()]);
   }
 
+  /** The newest entry of the log that is known to be committed. */
+  get committed(): LogEnd | undefined {
+    const committed = this.#committed;
+    return committed !== undefined && this.#isCommitted(committed.index) ? committed : undefined;
+  }
+
   /** Returns the newest committed entry, if a snapshot with this end is of a later term and would replace the log. */
   committedAtRisk(end: LogEnd): LogEnd | undefined {
     const committed = this.#committed;
@@ -151,7 +136,7 @@ export class CommitWatchingStore implements LogStore {
     // A stored entry of an earlier term may be one that a pending write replaces.
     if (term === status.term && !this.#isCommitted(index)) {
       this.#committed = { index, term };
-      this.#deps.marker.update({ index, term, wallMs: this.#deps.clock.wallMs() });
+      this.#deps.marker.update(this.#committed);
     }
     return index < this.lastIndex;
   }

@@ -16,6 +16,7 @@ import {
   type FoundDamage,
 } from "../../ports/consensus.ts";
 import { must } from "../../lib/assert.ts";
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
@@ -51,8 +52,6 @@ export interface RaftNodeOptions {
   readonly bootstrap?: readonly ConsensusServer[];
   /** See `RaftStart`. */
   readonly wasMember?: boolean;
-  /** See `RaftStart`. */
-  readonly firstTermMin?: number | undefined;
   /** The damage for which the stores were replaced by empty ones, if they just were. */
   readonly damage?: string | undefined;
   /** Called when the node stops on a fatal error. */
@@ -145,6 +144,10 @@ export class RaftNode implements Consensus {
   #startDamage({ repair }: RaftStatus): FoundDamage | undefined {
     const message = this.#damageAtStart;
     return message === undefined ? undefined : { message, isRepaired: repair === undefined };
+  }
+
+  logChecksums(): readonly LogChecksum[] {
+    return this.#driver.applier.checksums();
   }
 
   /** Updates the snapshot interval, threshold and trailing log count. */
@@ -404,7 +407,6 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
     hardState: store.hardState,
     snapshot,
     wasMember: options.wasMember,
-    firstTermMin: options.firstTermMin,
     nowMs: clock.monotonicMs(),
   });
   // Only now, since the core has read the whole log: damage must leave the state machine empty.

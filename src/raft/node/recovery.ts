@@ -10,18 +10,23 @@
 import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
-import { must } from "../../lib/assert.ts";
-import { entryType, type Configuration, type Entry, type SnapshotEnd } from "../core/entry.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
+import { LogChains } from "../../domain/checksums/log-checksums.ts";
+import {
+  entryType,
+  type Configuration,
+  type Entry,
+  type SnapshotEnd,
+  type SnapshotMetadata,
+} from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
 import type { LogStore } from "./log-store.ts";
 import { parsePeersJson } from "./peers-json.ts";
 import { RaftDataError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
-import { continuesSnapshot, lastConfiguration } from "./stored-log.ts";
+import { entriesAfter, lastConfiguration, logStart } from "./stored-log.ts";
 
-const readBytesMax = 1_048_576;
 /** Nominal log index of the recovered configuration. */
 const configurationIndex = logIndex(1);
 
@@ -116,8 +121,8 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
       "recovery failed: refused to recover cluster with no initial state, this is probably an operator error. " +
         "If another server has the data, delete peers.json on this one, and start all servers that the file names",
     );
-  const start = { index: snapshot?.index ?? logIndex(0), term: snapshot?.term ?? term(0) };
-  const last = continuesSnapshot(store, snapshot) ? applyAll(deps, start) : start;
+  const last = applyAll(deps, snapshot);
+  // A plan replaces the other logs, so its snapshot has no checksums to compare with theirs.
   const end = planned?.end ?? last;
   if (last.index > end.index || last.term > end.term)
     throw new RaftDataError("recovery failed: the log is newer than the plan in recovery.json");
@@ -137,25 +142,23 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
 export async function replayAll(deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">): Promise<void> {
   const prepared = await prepareNewest(deps, deps.machine);
   prepared?.install();
-  const snapshot = prepared?.metadata;
-  if (continuesSnapshot(deps.store, snapshot))
-    applyAll(deps, snapshot ?? { index: logIndex(0), term: term(0) });
+  applyAll(deps, prepared?.metadata);
 }
 
+/** Applies the entries after the snapshot, and returns the position and the checksums of the last. */
 function applyAll(
   { store, machine }: Pick<RecoveryDeps, "store" | "machine">,
-  start: Pick<Entry, "index" | "term">,
-): Pick<Entry, "index" | "term"> {
+  snapshot: SnapshotMetadata | undefined,
+): Pick<SnapshotMetadata, "index" | "term" | "checksums"> {
   const assembler = new ChunkAssembler();
-  let end = start;
-  while (end.index < store.lastIndex) {
-    const from: LogIndex = logIndex(end.index + 1);
-    const entries = store.entries(from, store.lastIndex, readBytesMax);
-    for (const entry of entries) applyOne(machine, assembler, entry);
-    const { index, term: entryTerm } = must(entries.at(-1), "an entry that is present is read");
-    end = { index, term: entryTerm };
+  let end: SnapshotEnd = snapshot ?? logStart;
+  const chains = new LogChains(end);
+  for (const entry of entriesAfter(store, snapshot)) {
+    applyOne(machine, assembler, entry);
+    chains.add(entry);
+    end = entry;
   }
-  return end;
+  return { index: end.index, term: end.term, checksums: chains.stored() };
 }
 
 /** Applies one entry. A chunked command that is incomplete at the end of the log is discarded. */

@@ -21,10 +21,10 @@ export async function prepareNewest(
   await using snapshot = await stores.snapshots.open(meta);
   if (snapshot === undefined) throw new RaftDataError(`snapshot ${meta.id} vanished while it was opened`);
   const state = await readSnapshot(snapshot);
-  const { index, term, configuration, configurationIndex } = meta;
+  const { index, term, configuration, configurationIndex, checksums } = meta;
   try {
     return {
-      metadata: { index, term, configuration, configurationIndex },
+      metadata: { index, term, configuration, configurationIndex, checksums },
       install: machine.prepare(state),
     };
   } catch (error) {

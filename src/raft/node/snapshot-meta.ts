@@ -1,7 +1,8 @@
 /**
  * `meta.json` of a stored snapshot, as HashiCorp's FileSnapshotStore writes it. Source: protocol/raft.md §5.
  *
- * `CRC` covers only the state. A last field `MetaCRC`, which Consul ignores, covers the text before it.
+ * `CRC` covers only the state. A last field `MetaCRC` covers the text before it. Consul ignores that field
+ * and `LogChecksums`.
  */
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -14,7 +15,9 @@ import {
 } from "./configuration-codec.ts";
 import type { FileSnapshotMeta, SnapshotMetaCodec } from "./snapshot-store.ts";
 import { bytes, int, str, counter } from "../../wire/schema/scalars.ts";
-import { fromJsonValue, struct } from "../../wire/schema/struct.ts";
+import { list } from "../../wire/schema/collections.ts";
+import { field, fromJsonValue, struct } from "../../wire/schema/struct.ts";
+import { LogChecksum } from "../../wire/checksums/structs.ts";
 
 const metaVersion = 1;
 const checkedText = /^(.*),"MetaCRC":(\d+)\}\s*$/su;
@@ -30,6 +33,7 @@ const fileMetaStruct = struct("fileSnapshotMeta", {
   ConfigurationIndex: counter,
   Size: counter,
   CRC: bytes,
+  LogChecksums: field(list(LogChecksum), { omitEmptyJson: true }),
 });
 
 function renderSnapshotMeta(meta: FileSnapshotMeta): string {
@@ -43,6 +47,7 @@ function renderSnapshotMeta(meta: FileSnapshotMeta): string {
     ConfigurationIndex: meta.configurationIndex,
     Size: meta.sizeBytes,
     CRC: meta.crc,
+    LogChecksums: meta.checksums ?? null,
   });
   const fields = text.slice(0, -1);
   return `${fields},"MetaCRC":${crc32(utf8.encode(fields))}}\n`;
@@ -72,6 +77,7 @@ function parseSnapshotMeta(text: string): FileSnapshotMeta {
     configurationIndex: logIndex(value.ConfigurationIndex),
     sizeBytes: value.Size,
     crc: value.CRC,
+    checksums: value.LogChecksums ?? undefined,
   };
 }
 

@@ -9,6 +9,7 @@ import type { Rng } from "../../lib/rng.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Input, ReceiveSnapshot } from "../core/effects.ts";
 import type { SnapshotEnd, SnapshotMetadata } from "../core/entry.ts";
+import { snapshotMetadataOf } from "../core/follower.ts";
 import type { Applier } from "./applier.ts";
 import type { ViolationReporter } from "./violation-reporter.ts";
 import { checkedState, ReceivedStates } from "./received-state.ts";
@@ -133,12 +134,7 @@ export class Snapshotter {
     this.#receivedCount += 1;
     const number = this.#receivedCount;
     let replace: (() => void) | undefined;
-    const metadata: SnapshotMetadata = {
-      index: message.lastLogIndex,
-      term: message.lastLogTerm,
-      configuration: message.configuration,
-      configurationIndex: message.configurationIndex,
-    };
+    const metadata = snapshotMetadataOf(message);
     const written = this.#exclusively(() => {
       if (transfer === undefined) throw new StorageError("failed", "the snapshot's sender disconnected");
       const { message: announced } = transfer;

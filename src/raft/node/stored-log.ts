@@ -1,12 +1,15 @@
 import { must } from "../../lib/assert.ts";
-import { logIndex } from "../../domain/log-index.ts";
+import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import { entryType, type Configuration, type Entry, type Server } from "../core/entry.ts";
+import { entryType, type Configuration, type Entry, type LogEnd, type Server } from "../core/entry.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import type { LogStore } from "./log-store.ts";
 import type { SnapshotMeta, SnapshotStore } from "./snapshot-store.ts";
 
 const readBytesMax = 1_048_576;
+
+export const logStart: LogEnd = { index: logIndex(0), term: term(0) };
 
 export interface Stores {
   readonly store: LogStore;
@@ -60,15 +63,8 @@ export async function storedLogOf(stores: Stores): Promise<StoredLog> {
 export async function lastConfiguration({ store, snapshots }: Stores): Promise<Configuration | undefined> {
   const snapshot = await snapshots.newest();
   let last = snapshot?.configuration;
-  if (!continuesSnapshot(store, snapshot)) return last;
-  let next = Math.max(store.firstIndex, (snapshot?.index ?? 0) + 1);
-  while (next <= store.lastIndex) {
-    const entries = store.entries(logIndex(next), store.lastIndex, readBytesMax);
-    for (const entry of entries) {
-      if (entry.type === entryType.configuration) last = configurationCodec.decode(entry.data);
-    }
-    next = must(entries.at(-1), "an entry that is present is read").index + 1;
-  }
+  for (const entry of entriesAfter(store, snapshot))
+    if (entry.type === entryType.configuration) last = configurationCodec.decode(entry.data);
   return last;
 }
 
@@ -82,4 +78,25 @@ export function continuesSnapshot(
 ): boolean {
   if (store.lastIndex <= (snapshot?.index ?? 0)) return false;
   return snapshot === undefined || (store.termAt(snapshot.index) ?? snapshot.term) === snapshot.term;
+}
+
+/** Yields the entries that continue the snapshot. Throws `StorageError` "corrupt". */
+export function* entriesAfter(store: LogStore, snapshot: LogEnd | undefined): Generator<Entry> {
+  if (!continuesSnapshot(store, snapshot)) return;
+  for (let from = Math.max(store.firstIndex, (snapshot?.index ?? 0) + 1); from <= store.lastIndex;) {
+    const entries = store.entries(logIndex(from), store.lastIndex, readBytesMax);
+    from = must(entries.at(-1), "an entry that is present is read").index + 1;
+    yield* entries;
+  }
+}
+
+/** Returns the checksums of the stored log, through an index or its snapshot. Rejects with `StorageError` "corrupt". */
+export async function storedChecksums(stores: Stores, through: number): Promise<readonly LogChecksum[]> {
+  const snapshot = await newestUsable(stores);
+  const chains = new LogChains(snapshot ?? logStart);
+  for (const entry of entriesAfter(stores.store, snapshot)) {
+    if (entry.index > through) break;
+    chains.add(entry);
+  }
+  return chains.all();
 }

@@ -11,14 +11,14 @@ const markerName = "log-committed";
 const extension = ".snap";
 const folderOf = (raft: string): string => resolve(raft, "lost-writes");
 
-/** The file has the format of `log-end`, with the wall time as its sequence. Throws the system's error. */
+/** The file has the format of `log-end`, without a sequence. Throws the system's error. */
 export function openCommitMarker(raft: string): CommitMarker {
   const stored = readEndMarker(raft, markerName);
   const file = new EndMarkerFile(raft, markerName);
   return {
-    atStart: stored && { ...stored.end, wallMs: stored.sequence },
+    atStart: stored?.end,
     // The caller limits the rate.
-    update: (end) => file.update({ sequence: end.wallMs, end, fingerprint: undefined }, markerLagMs.onlyCopy),
+    update: (end) => file.update({ sequence: 0, end, fingerprint: undefined }, markerLagMs.onlyCopy),
     close: () => file.close(),
   };
 }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { DataComparison } from "../../wire/checksums/structs.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
@@ -114,6 +115,17 @@ describe("diagnose", () => {
     ["warning", "not-a-member", [up("a", pair), up("b", pair), idle("c")]],
     ["warning", "non-voter", [up("a", withNonVoter("ab", "c")), up("b"), up("c")]],
     ["passing", "non-voter", [up("a", withNonVoter("abc", "d")), up("b"), up("c"), up("d")]],
+    [
+      "critical",
+      "data-mismatch",
+      [
+        up("a", {
+          Mismatches: [DataComparison.make({ Name: "c", LogDifference: { FromIndex: 3, ThroughIndex: 4 } })],
+        }),
+        up("b"),
+        up("c"),
+      ],
+    ],
     ["passing", "partial", [up("a"), up("b"), up("c", {}, { Partial: true })]],
     ["critical", "election", [idle("a", { ExternalLog: "etcd" })]],
     ["critical", "external-log", [idle("a", { ExternalLog: "etcd", ExternalLogError: "timeout" })]],

@@ -1,6 +1,7 @@
 /** Finds problems of single servers and between servers, with or without a leader. Pure. */
 import { isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
+import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, newestLogFirst, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
@@ -10,6 +11,7 @@ export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
     ...lostEntriesFindings(facts),
     ...membershipFindings(facts),
+    ...mismatchFindings(facts),
     ...facts.servers.flatMap((server) => (server.Report === null ? [missingFinding(facts, server)] : [])),
     ...facts.responding.flatMap((server) => [
       ...linkFindings(facts, server),

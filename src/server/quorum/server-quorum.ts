@@ -8,6 +8,7 @@ import {
 import type { Log } from "../../lib/log.ts";
 import { getAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { statusReport } from "../../wire/rpc/status-methods.ts";
+import type { DataComparison } from "../../wire/checksums/structs.ts";
 import {
   ServerReport,
   type QuorumDiagnosis,
@@ -49,6 +50,8 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly replicationGuard?: ReplicationGuard;
   /** Lists the snapshots of overwritten committed entries. Never rejects. */
   readonly lostWrites?: () => Promise<readonly string[]>;
+  /** Compares the data with that of the peers. Never rejects. */
+  readonly findMismatches?: (timeoutMs: number) => Promise<readonly DataComparison[]>;
   /** `quorum_wait_time`. */
   readonly waitMs: number;
 }
@@ -115,9 +118,10 @@ export class ServerQuorum implements QuorumService {
   }
 
   async #probedReport(): Promise<ServerReport> {
-    const [Unreachable, LostWrites = []] = await Promise.all([
+    const [Unreachable, LostWrites = [], Mismatches = []] = await Promise.all([
       probeServers(this.#deps, this.#report(), responseTimeoutMs),
       this.#deps.lostWrites?.(),
+      this.#deps.findMismatches?.(responseTimeoutMs),
     ]);
     const report = this.#report();
     const pause = report.Role === "leader" ? this.#deps.replicationGuard?.status() : undefined;
@@ -126,6 +130,7 @@ export class ServerQuorum implements QuorumService {
       Unreachable,
       Refused: refusedServers(this.#deps),
       LostWrites,
+      Mismatches,
       PausedObjects: pause?.Count ?? 0,
     };
   }

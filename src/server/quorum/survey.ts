@@ -223,7 +223,8 @@ export async function withTimeout<T>(clock: Clock, timeoutMs: number, work: () =
   }
 }
 
-function causeOf(error: unknown): string {
+/** Returns the reason of a failed call, without the prefixes of the RPC layer. */
+export function causeOf(error: unknown): string {
   return [gettingClientPrefix, makingCallPrefix, "failed to get conn: "].reduce(
     (text, prefix) => text.replace(prefix, ""),
     messageOf(error),

@@ -32,6 +32,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   operations: "uses Consul's commands",
   format7: "changes only when the log is compacted",
   ranges: "only reads",
+  checksums: "older servers skip its command",
   activity: "older servers skip its command",
   logCompaction: "writes system metadata",
   coordination: [

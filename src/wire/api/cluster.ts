@@ -23,9 +23,11 @@ import {
   operatorSetFeatureGate,
   operatorTransferLeader,
   operatorUsage,
+  operatorVerify,
   operatorAutopilotState,
   operatorServerHealth,
 } from "../rpc/operator-methods.ts";
+import { Verification } from "../checksums/structs.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import { BackupReport, BackupStatus } from "../structs/backup.ts";
@@ -173,11 +175,22 @@ export const operatorApi = area(
         errors: [codes.replicationPauseChanged],
       }),
     },
+    "/v1/operator/verify": {
+      PUT: rpc(operatorVerify, {
+        summary:
+          "Compares the log and the state of every server with the leader's, at one index. Changes no data. See [Servers with different data](../operate/outages.md#servers-with-different-data). A Proconsul extension.",
+        query: datacenter,
+        response: Verification,
+      }),
+    },
     "/v1/operator/rollback": {
       GET: rpc(operatorCheckRollback, {
         summary:
           "Checks whether a server of Consul 1.16 or an earlier release could join now. A Proconsul extension.",
-        query: { ...datacenter, to: text("Release to go back to: `consul` (the default), `0.1` or `0.2`.") },
+        query: {
+          ...datacenter,
+          to: text("Release to go back to: `consul` (the default), `0.1`, `0.2` or `0.3`."),
+        },
         request: { To: "?to" },
         response: RollbackVerdict,
         errors: [codes.unknownRelease],

@@ -27,6 +27,7 @@ export const featureLevels = {
   clockSteps: 8,
   mirrors: 9,
   queues: 10,
+  checksums: 11,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));
@@ -36,6 +37,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["consul", 0],
   ["0.1", featureLevels.operations],
   ["0.2", featureLevels.coordination],
+  ["0.3", featureLevels.queues],
 ]);
 
 /** Returns the feature level that a member advertises; 0 for Consul. */

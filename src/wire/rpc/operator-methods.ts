@@ -1,4 +1,5 @@
 /** Operator, coordinate and gateway RPCs. Source: protocol reference, RPC section 8. */
+import { Verification, VerifyRequest } from "../checksums/structs.ts";
 import { list } from "../schema/collections.ts";
 import { bool, str } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
@@ -120,6 +121,15 @@ export const operatorCheckRollback = leaderRead("Operator.CheckRollback", {
   access: { requires: "acl:write" },
   tenancy: "cluster",
   rateClass: "write",
+});
+
+/** Only a Proconsul leader answers this. Its log entry changes no data, so a repeated call is harmless. */
+export const operatorVerify = write("Operator.Verify", {
+  request: VerifyRequest,
+  reply: Verification,
+  access: { requires: "operator:write" },
+  tenancy: "cluster",
+  isIdempotent: true,
 });
 
 /** Only Proconsul servers have these two. The names differ from Consul's, whose messages are not public. */

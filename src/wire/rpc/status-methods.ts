@@ -2,6 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
+import { ChecksumsRequest, ServerChecksums } from "../checksums/structs.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
 import { local } from "./method.ts";
 
@@ -30,6 +31,14 @@ export const statusReport = local("Status.Report", {
   request: ServerReportRequest,
   reply: ServerReport,
   access: { open: "Agents ask each other without a token." },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+/** A Proconsul extension. A checksum would confirm a guessed secret, so servers send their own management token. */
+export const statusChecksums = local("Status.Checksums", {
+  request: ChecksumsRequest,
+  reply: ServerChecksums,
+  access: { requires: "acl:write" },
   tenancy: "cluster",
   rateClass: "exempt",
 });

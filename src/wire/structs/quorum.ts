@@ -3,6 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
+import { DataComparison } from "../checksums/structs.ts";
 
 /** Kind of the finding to which the HTTP API adds the names of the objects. */
 export const replicationPausedKind = "replication-paused";
@@ -49,6 +50,7 @@ export const ServerReport = struct("ServerReport", {
   Damage: str,
   DamageRepaired: bool,
   LostWrites: list(str),
+  Mismatches: list(DataComparison),
   WasOverdue: bool,
   Stop: str,
   ShuttingDown: bool,

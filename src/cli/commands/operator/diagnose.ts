@@ -34,7 +34,7 @@ Works through any agent, and needs no leader.`,
     0: "all is well",
     1: "the agent could not be queried",
     2: "there is a leader, but a problem",
-    3: "there is no leader, or more than one cluster",
+    3: "there is no leader or more than one cluster, or servers hold different data",
   },
   flags: { ...clientFlags, format: formatFlag },
   run: async (context) => {

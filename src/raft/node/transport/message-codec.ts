@@ -5,7 +5,8 @@
  * Peers before raft 1.3.7 do not know `ID` and `Addr`. Both are omitted when empty, and messages that those peers need
  * also carry `Leader` or `Candidate`.
  *
- * `RepairID`, `Provisional`, `StateCRC` and the checksum (`message-checksum.ts`) are additions, which Consul ignores.
+ * `RepairID`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum (`message-checksum.ts`) are additions, which
+ * Consul ignores.
  *
  * Source: protocol/raft.md §1, §2.
  */
@@ -18,6 +19,7 @@ import type { Codec, Infer } from "../../../wire/schema/codec.ts";
 import { list, ptr } from "../../../wire/schema/collections.ts";
 import { bool, bytes, int, str, counter } from "../../../wire/schema/scalars.ts";
 import { field, struct } from "../../../wire/schema/struct.ts";
+import { LogChecksum } from "../../../wire/checksums/structs.ts";
 import { serverId, type Entry } from "../../core/entry.ts";
 import type {
   AppendEntriesRequest,
@@ -129,6 +131,7 @@ const snapshotRequest = struct("InstallSnapshotRequest", {
   LastLogIndex: counter,
   LastLogTerm: counter,
   Leader: byteText,
+  LogChecksums: field(list(LogChecksum), { omitEmptyWire: true }),
   Peers: bytes,
   Size: counter,
   SnapshotVersion: int,
@@ -264,6 +267,7 @@ function toSnapshot(
     LastLogIndex: message.lastLogIndex,
     LastLogTerm: message.lastLogTerm,
     Leader: message.leader,
+    LogChecksums: message.checksums ?? null,
     Peers: encodeLegacyPeers(message.configuration),
     Size: message.sizeBytes,
     SnapshotVersion: snapshotVersion,
@@ -336,6 +340,7 @@ function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequ
     configurationIndex: logIndex(value.ConfigurationIndex),
     sizeBytes: value.Size,
     ...(value.StateCRC === null ? {} : { crc: value.StateCRC.slice() }),
+    ...(value.LogChecksums === null ? {} : { checksums: value.LogChecksums }),
   };
 }
 

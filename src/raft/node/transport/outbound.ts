@@ -65,8 +65,8 @@ export class Outbound {
     if (snapshot === undefined) return this.#deps.snapshotMissing().then(() => noResponse);
     log.info("sending snapshot", { peer: send.to, id: snapshot.meta.id, bytes: snapshot.meta.sizeBytes });
     const to = { id: send.to, address: send.address, lane: "control", timeoutMs: snapshotTimeoutMs } as const;
-    const { sizeBytes, crc } = snapshot.meta;
-    const message = { ...send.message, sizeBytes, ...(crc === undefined ? {} : { crc }) };
+    const { sizeBytes, crc, checksums } = snapshot.meta;
+    const message = { ...send.message, sizeBytes, checksums, ...(crc === undefined ? {} : { crc }) };
     return await transport.sendSnapshot(to, { message, chunks: snapshot.chunks });
   }
 

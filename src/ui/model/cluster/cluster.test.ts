@@ -25,7 +25,7 @@ test("a lost voter comes first, and no other voter may restart", () => {
     Name,
     Address: `${Name}:8300`,
     ReadReplica: Name === "replica",
-    Report: LastIndex === undefined ? undefined : { LastIndex, LastContact: "20ms" },
+    Report: LastIndex === undefined ? undefined : { LastIndex, LastContact: "20ms", Mismatches: [] },
   });
   const diagnosis = {
     Leader: "b",
@@ -55,6 +55,23 @@ test("a lost voter comes first, and no other voter may restart", () => {
     ["replica", "replica", "safe", 0, ""],
   ]);
   expect(healthOfCluster(view)).toBe("critical");
+});
+
+test("a cluster whose servers hold different data is critical", () => {
+  const healthWith = (Mismatches: { Name: string }[]) => {
+    const Report = { LastIndex: 9, LastContact: "0", Mismatches };
+    const Servers = ["a", "b", "c"].map((Name) => ({ Name, Address: Name, ReadReplica: false, Report }));
+    const diagnosis = {
+      Leader: "a",
+      Voters: ["a", "b", "c"],
+      Critical: [],
+      FailureTolerance: 1,
+      Findings: [],
+      Servers,
+    };
+    return healthOfCluster(viewOfDiagnosis(diagnosis, [], undefined));
+  };
+  expect([healthWith([]), healthWith([{ Name: "b" }])]).toEqual(["passing", "critical"]);
 });
 
 const gauges = (values: Readonly<Record<string, number>>): Gauges => ({

@@ -3,7 +3,11 @@ import * as wireQuorum from "../../../wire/structs/quorum.ts";
 import { maybe, type Read } from "../../../client/json/reader.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 
-const toReport = pickOf(wireQuorum.ServerReport, { LastIndex: true, LastContact: true });
+const toReport = pickOf(wireQuorum.ServerReport, {
+  LastIndex: true,
+  LastContact: true,
+  Mismatches: { Name: true },
+});
 export const toDiagnosis = pickOf(wireQuorum.QuorumDiagnosis, {
   Leader: true,
   Voters: true,

@@ -33,6 +33,8 @@ export interface ClusterView {
   readonly failureTolerance: number;
   /** Names of the unreachable servers. */
   readonly lost: readonly string[];
+  /** True if servers hold different data. Only the diagnosis reports that. */
+  readonly hasMismatch?: boolean;
 }
 
 type Member = Pick<AgentMember, "Name" | "Addr" | "Status" | "Tags">;
@@ -110,7 +112,8 @@ export function viewOfDiagnosis(
       restart: Report === undefined ? "down" : restart,
     };
   });
-  return viewOf(rows, FailureTolerance);
+  const hasMismatch = Servers.some(({ Report }) => Report !== undefined && Report.Mismatches.length > 0);
+  return { ...viewOf(rows, FailureTolerance), hasMismatch };
 }
 
 function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): ClusterView {
@@ -128,9 +131,10 @@ function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): Clust
   };
 }
 
-/** Rates the cluster's redundancy. A single server has none by design, which is no failure. */
+/** Rates the cluster. A single server has no redundancy by design, which is no failure. */
 export function healthOfCluster(view: ClusterView): "passing" | "warning" | "critical" {
-  if (!view.hasLeader || (view.lost.length > 0 && view.failureTolerance === 0)) return "critical";
+  if (!view.hasLeader || view.hasMismatch === true || (view.lost.length > 0 && view.failureTolerance === 0))
+    return "critical";
   return view.lost.length > 0 || (view.failureTolerance === 0 && view.voterCount > 1) ? "warning" : "passing";
 }
 

@@ -4,8 +4,9 @@ import { messages, plural } from "../../text/language.ts";
 export const text = messages({
   en: {
     cluster: "Cluster",
-    summary: ({ hasLeader, lost, failureTolerance, voterCount }: ClusterView) => {
+    summary: ({ hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
       if (!hasLeader) return "no leader";
+      if (hasMismatch === true) return "servers hold different data";
       if (lost.length > 0) return `${plural(lost.length, "server", "servers")} unreachable`;
       return failureTolerance === 0 && voterCount > 1 ? "no spare server" : "healthy";
     },
@@ -54,8 +55,9 @@ export const text = messages({
   },
   zh: {
     cluster: "集群",
-    summary: ({ hasLeader, lost, failureTolerance, voterCount }: ClusterView) => {
+    summary: ({ hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
       if (!hasLeader) return "没有 Leader";
+      if (hasMismatch === true) return "服务器之间的数据不一致";
       if (lost.length > 0) return `${lost.length} 台服务器不可达`;
       return failureTolerance === 0 && voterCount > 1 ? "没有冗余的服务器" : "正常";
     },

@@ -1,7 +1,7 @@
 /** The quorum diagnosis and the restart interlock. */
 export const quorum = `
 [QuorumDiagnosis]
-Status: 'passing', 'warning', or 'critical' if no leader can write, there is more than one cluster, or etcd has lost data.
+Status: 'passing', 'warning', or 'critical' if no leader can write, there is more than one cluster, servers hold different data, or etcd has lost data.
 Leader: Name of the leader; empty if none responds.
 Voters: Names of the voters.
 Quorum: Number of voters that an election needs.
@@ -46,6 +46,7 @@ Repairing: True while the server withholds its vote until a leader has filled it
 Damage: The latest damage of stored data that the server's process has found; empty if none.
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
+Mismatches: Raft peers whose data differs from that of this server.
 WasOverdue: True if the server has returned from an outage longer than server_rejoin_age_max.
 Stop: 'waiting' or 'granted' during a request to stop.
 ShuttingDown: True after a signal or a request to leave.
@@ -77,6 +78,33 @@ Total: Number of obstacles.
 Kind: Kind of data that the release cannot read.
 Fact: The object that has this data.
 Remedy: Step that removes the obstacle.
+
+[Verification]
+Status: 'passing', 'warning' if a server could not be compared, or 'critical' if servers hold different data.
+Leader: Name of the leader, with which the others were compared.
+Index: Log index at which the states were captured.
+Tables: Number of tables that have records on the leader.
+Records: Number of records in these tables.
+Servers: The other Raft peers.
+
+[DataComparison]
+ID: Node ID of the peer.
+Name: Node name of the peer.
+LogEqualThrough: Last index at which the checksums of both logs were equal; 0 if the logs differ or have no checkpoint in common.
+LogDifference: The earliest range of entries that differs; null if there is none.
+StateIndex: Log index at which the states were last compared; 0 if they were not.
+StateDifferences: Tables that differ at that index.
+Error: Reason why the peer was not compared completely; empty if it was.
+
+[LogDifference]
+FromIndex: First index of the range.
+ThroughIndex: Last index of the range.
+
+[TableDifference]
+Table: Name of the table.
+IsOptional: True if Consul or an older release drops records of this table, so that the difference is no mismatch.
+Records: Number of its records on the peer.
+OwnRecords: Number of its records on the server that reports the difference.
 
 [ReadyVerdict]
 Ready: True if the agent should get traffic.

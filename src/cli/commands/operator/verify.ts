@@ -1,0 +1,91 @@
+import { StatusError } from "../../../client/http/errors.ts";
+import { verifyServers, type Verification } from "../../../client/operator/verify.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
+import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
+import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
+import { withProgress } from "../../output/progress.ts";
+
+type Comparison = Verification["Servers"][number];
+
+/** Exit code 1 means that the command itself failed. */
+const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
+
+export const verifyCommand = defineCommand({
+  usage: "operator verify [options]",
+  about: `Compares the log and the state of every server with the leader's, and names the tables that differ.
+
+    $ {program} operator verify
+
+The servers keep serving meanwhile, and no data is changed or repaired. States are compared only between servers of the same release.`,
+  exitCodes: {
+    0: "all servers hold the same data",
+    1: "the leader could not be queried",
+    2: "no difference was found, but a server could not be compared",
+    3: "servers hold different data",
+  },
+  flags: { ...clientFlags, datacenter: serverFlags.datacenter, format: formatFlag },
+  run: async (context) => {
+    takeArgument(context.args, "none");
+    const isJson = isJsonWanted(context.flags);
+    const client = await connect(context);
+    const result = await orFail(
+      withProgress(context.host, "Comparing the servers", () => verifyServers(client)),
+      explainFailure,
+    );
+    if (isJson) printJson(context, result);
+    else print(context, result);
+    return exitCodes[result.Status] ?? 1;
+  },
+});
+
+function explainFailure(reason: string, error: Error): string {
+  const isOlder =
+    hasCode(reason, codes.unknownMethod) || (error instanceof StatusError && error.status === 404);
+  return `Error verifying the servers: ${reason}${isOlder ? "\nThe agent and the leader must run a current Proconsul." : ""}`;
+}
+
+function print(
+  { out, table, inline }: Pick<CommandContext, "out" | "table" | "inline">,
+  result: Verification,
+): void {
+  const { Status, Leader, Index, Tables, Records, Servers } = result;
+  out(inline(`The leader ${Leader} has ${Records} records in ${Tables} tables at index ${Index}.`));
+  if (Servers.length === 0) return out("There is no other server to compare with.");
+  out("");
+  table([
+    ["Node", "Log", "State"],
+    ...Servers.map((one) => [one.Name, describeLog(one), describeState(one, Index)]),
+  ]);
+  out("");
+  for (const { Name, StateDifferences } of Servers)
+    for (const { Table, IsOptional, Records: theirs, OwnRecords } of StateDifferences) {
+      const fact = `${Table} differs, with ${theirs} records on ${Name} and ${OwnRecords} on ${Leader}`;
+      out(
+        inline(
+          IsOptional
+            ? `Note: ${fact}. This is normal if the cluster has had older servers.`
+            : `The table ${fact}.`,
+        ),
+      );
+    }
+  if (Status === "critical")
+    out('The servers hold different data. "proconsul operator diagnose" says what to do.');
+  else if (Status === "warning") out("No difference was found, but not every server was compared.");
+  else out("All servers hold the same data.");
+}
+
+function describeLog({ LogDifference, LogEqualThrough }: Comparison): string {
+  if (LogDifference === undefined)
+    return LogEqualThrough === 0 ? "not compared" : `equal through ${LogEqualThrough}`;
+  const { FromIndex, ThroughIndex } = LogDifference;
+  return FromIndex === ThroughIndex
+    ? `differs at ${FromIndex}`
+    : `differs between ${FromIndex} and ${ThroughIndex}`;
+}
+
+function describeState({ StateIndex, StateDifferences, Error: error }: Comparison, index: number): string {
+  if (StateIndex !== index) return `not compared: ${error || "it has loaded a snapshot meanwhile"}`;
+  return StateDifferences.some(({ IsOptional }) => !IsOptional) ? "differs" : "equal";
+}

@@ -1,0 +1,48 @@
+/** Compares the checksums of two servers. Pure. */
+import { compareLogs } from "../../domain/checksums/compare-logs.ts";
+import { DataComparison, type ServerChecksums, type TableChecksum } from "../../wire/checksums/structs.ts";
+
+/** Compares states only if both servers run one release and have captured the same index. */
+export function compareServers(own: ServerChecksums, other: ServerChecksums): DataComparison {
+  const logs = compareLogs(own.Log ?? [], other.Log ?? []);
+  const StateIndex =
+    own.Release === other.Release && own.State?.Index === other.State?.Index ? (own.State?.Index ?? 0) : 0;
+  return DataComparison.make({
+    ID: other.ID,
+    LogEqualThrough: logs.kind === "equal" ? logs.through : 0,
+    LogDifference: logs.kind === "different" ? { FromIndex: logs.from, ThroughIndex: logs.through } : null,
+    StateIndex,
+    StateDifferences:
+      StateIndex === 0 ? [] : compareTables(own.State?.Tables ?? [], other.State?.Tables ?? []),
+  });
+}
+
+function compareTables(
+  own: readonly TableChecksum[],
+  other: readonly TableChecksum[],
+): DataComparison["StateDifferences"] {
+  const tables = new Map([...own, ...other].map(({ Table, IsOptional }) => [Table, IsOptional]));
+  return [...tables].flatMap(([Table, IsOptional]) => {
+    const [ours, theirs] = [own, other].map((all) => all.find((one) => one.Table === Table));
+    if (ours?.Sum === theirs?.Sum && ours?.Records === theirs?.Records) return [];
+    return [{ Table, IsOptional, Records: theirs?.Records ?? 0, OwnRecords: ours?.Records ?? 0 }];
+  });
+}
+
+/** Describes the differences that call for an operator; "" if there are none. */
+export function describeMismatch({ LogDifference, StateIndex, StateDifferences }: DataComparison): string {
+  const tables = (StateDifferences ?? []).flatMap(({ Table, IsOptional }) => (IsOptional ? [] : [Table]));
+  const { FromIndex = 0, ThroughIndex = 0 } = LogDifference ?? {};
+  const where =
+    FromIndex === ThroughIndex
+      ? `at index ${FromIndex}`
+      : `between the indexes ${FromIndex} and ${ThroughIndex}`;
+  return [
+    ...(LogDifference === null ? [] : [`their logs differ ${where}`]),
+    ...(tables.length === 0 ? [] : [`their states at index ${StateIndex} differ in ${tables.join(", ")}`]),
+  ].join(", and ");
+}
+
+export function isMismatch(comparison: DataComparison): boolean {
+  return describeMismatch(comparison) !== "";
+}

@@ -1,0 +1,161 @@
+import { expect, test } from "bun:test";
+import { LogChains } from "../../domain/checksums/log-checksums.ts";
+import { kvsCommand } from "../../fsm/kv-commands.ts";
+import { encodeCommand } from "../../fsm/propose.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { noMetrics } from "../../lib/metrics.ts";
+import { silentLog } from "../../lib/log.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { kvs } from "../../state/kv/tables.ts";
+import { recordLockDelay } from "../../state/sessions/lock-delays.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { allowAll } from "../../acl/authorizer.ts";
+import type { Verification } from "../../wire/checksums/structs.ts";
+import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
+import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
+import { DataVerifier } from "./data-verifier.ts";
+import { StateCheckpoints } from "./state-checkpoints.ts";
+
+const names = ["a", "b", "c"];
+const entry = (Key: string, text: string) =>
+  DirEntry.make({ Key: Key as ByteString, Value: Buffer.from(text) });
+const set = (key: string, text: string) =>
+  encodeCommand(kvsCommand, KVSRequest.make({ Op: "set", DirEnt: entry(key, text) }));
+
+/** Three servers that apply one log, with `a` as the leader. */
+function cluster({ releaseOfC = "1", levelOfC = "11" } = {}) {
+  const clock = new ManualClock();
+  const frozen = new Set<string>();
+  const [template] = testPool.members();
+  const members = names.map((name, at) => ({
+    ...template!,
+    name,
+    address: `10.0.0.${at + 1}`,
+    tags: { ...template!.tags, id: name, ft_proconsul: name === "c" ? levelOfC : "11" },
+  }));
+  let index = 0;
+  const commit = (command: Uint8Array, atC = command): unknown => {
+    index += 1;
+    return servers.map(({ name, fsm, chains }) => {
+      const data = name === "c" ? atC : command;
+      chains.add({ index, term: 2, data });
+      return fsm.apply(index, data);
+    })[0];
+  };
+  const peers = names.map((id) => ({ id, address: id, voter: true }));
+  const consensus = new InstantConsensus(
+    { apply: (_index: number, command: Uint8Array) => commit(command) } as never,
+    peers,
+  );
+  const handle = (name: string, method: string, request: unknown): Promise<never> => {
+    const { verifier, context } = servers[names.indexOf(name)]!;
+    const found = verifier.endpoints.find((one) => one.method.name === method)!;
+    const caller = { authorizer: allowAll, signal: undefined, scope: context.store };
+    return frozen.has(name)
+      ? new Promise(() => {})
+      : (found.handle(context, request as never, caller) as Promise<never>);
+  };
+  const servers = names.map((name) => {
+    const store = new StateStore();
+    const fsm = stateMachine(store);
+    const checkpoints = new StateCheckpoints(clock);
+    fsm.onCheckpoint(checkpoints);
+    const chains = new LogChains({ index: 0, term: 0 });
+    const seen = { gauge: -1, errors: 0 };
+    const base = testContext(store, consensus);
+    const context = { ...base, settings: { ...base.settings, nodeId: name, nodeName: name } };
+    const verifier: DataVerifier = new DataVerifier({
+      ...context,
+      clock,
+      pool: { ...testPool, members: () => members, servers: () => members },
+      metrics: { ...noMetrics, gauge: (_name, value) => void (seen.gauge = value) },
+      log: { ...silentLog, error: () => void (seen.errors += 1) },
+      release: name === "c" ? releaseOfC : "1",
+      checkpoints,
+      logChecksums: () => chains.all(),
+      call: (server, { method, request }) => handle(server.name, method.name, request),
+    });
+    return { name, store, fsm, chains, verifier, context, seen };
+  });
+  commit(set("k", "1"));
+  const verify = async (): Promise<Verification> => {
+    const result = handle("a", "Operator.Verify", {});
+    await clock.pass(6_000);
+    return result;
+  };
+  const gauges = async (): Promise<number[]> => {
+    await clock.pass(20_000);
+    return servers.map(({ seen }) => seen.gauge);
+  };
+  return { servers, c: servers[2]!, frozen, peers, consensus, commit, verify, gauges };
+}
+
+test("equal servers pass", async () => {
+  const { verify, gauges } = cluster();
+  const equal = { LogEqualThrough: 2, StateIndex: 2, StateDifferences: [], Error: "" };
+  expect(await verify()).toMatchObject({ Status: "passing", Index: 2, Servers: [equal, equal] });
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test("another entry shows on both sides without a request, is logged once, and changes no data", async () => {
+  const { servers, c, commit, gauges, frozen, consensus } = cluster();
+  commit(set("k", "2"), set("k", "3"));
+  expect(await gauges()).toEqual([1, 1, 2]);
+  frozen.add("c");
+  expect(await gauges()).toEqual([1, 1, 2]);
+  expect(servers.map(({ seen }) => seen.errors)).toEqual([1, 1, 2]);
+  expect(Buffer.from(kvs.get(c.store, "k")!.Value!).toString()).toBe("3");
+  await consensus.removeServer("c");
+  expect((await gauges()).slice(0, 2)).toEqual([0, 0]);
+});
+
+test("a row that changed outside the log is named by its table, and reported until the states are equal again", async () => {
+  const { servers, c, verify, gauges } = cluster();
+  kvs.put(c.store, 1, { ...kvs.get(c.store, "k")!, Value: Buffer.from("other") });
+  expect(await gauges()).toEqual([0, 0, 0]);
+  const { Status, Servers } = await verify();
+  expect([Status, Servers?.[0]?.StateDifferences]).toEqual(["critical", []]);
+  expect(Servers?.[1]).toMatchObject({
+    LogDifference: null,
+    StateDifferences: [{ Table: "kvs", IsOptional: false, Records: 1, OwnRecords: 1 }],
+  });
+  expect(await gauges()).toEqual([1, 1, 2]);
+  c.fsm.restore(Buffer.concat([...servers[0]!.fsm.snapshot()]));
+  expect(await gauges()).toEqual([1, 1, 0]);
+  expect((await verify()).Status).toBe("passing");
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test("a difference in a table that older servers drop is no mismatch", async () => {
+  const { c, verify, gauges } = cluster();
+  recordLockDelay(c.store, { Key: "k" as ByteString, Time: 1, DelayMs: 1 });
+  expect(await verify()).toMatchObject({
+    Status: "passing",
+    Servers: [{ StateDifferences: [] }, { StateDifferences: [{ Table: "lock-delays", IsOptional: true }] }],
+  });
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test.each([
+  ["it runs another release (2)", { releaseOfC: "2" }, false],
+  ["it runs Consul or an older release", { levelOfC: "10" }, false],
+  ["no response within 5s", {}, true],
+])("the state is not compared if %s", async (Error, options, isFrozen) => {
+  const { c, verify, gauges, frozen } = cluster(options);
+  kvs.put(c.store, 1, entry("other", "1"));
+  if (isFrozen) frozen.add("c");
+  expect(await verify()).toMatchObject({
+    Status: "warning",
+    Servers: [{ StateIndex: 2 }, { StateIndex: 0, Error }],
+  });
+  expect(await gauges()).toEqual([0, 0, 0]);
+});
+
+test("the states are those at the checkpoint, whatever is written meanwhile", async () => {
+  const { c, commit, verify } = cluster();
+  const result = verify();
+  commit(set("k", "2"));
+  kvs.put(c.store, 3, entry("other", "1"));
+  expect((await result).Status).toBe("passing");
+});

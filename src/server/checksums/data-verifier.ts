@@ -1,0 +1,190 @@
+/**
+ * Compares this server's data with that of the other Raft peers, and reports a mismatch. Repairs nothing, because the
+ * minority may hold the acknowledged writes.
+ *
+ * Every server asks every peer at an interval, so that a mismatch shows on both sides, and also without a leader. The
+ * replies carry the log's checksums and those of the last `operator verify`.
+ * Design: docs/internals/checksums.md.
+ */
+import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { proposeCheckpoint } from "../../fsm/checksums/checkpoint.ts";
+import { every } from "../../lib/async/pause.ts";
+import type { ConsensusServer } from "../../ports/consensus.ts";
+import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { operatorVerify } from "../../wire/rpc/operator-methods.ts";
+import { statusChecksums } from "../../wire/rpc/status-methods.ts";
+import { DataComparison, type ServerChecksums, type Verification } from "../../wire/checksums/structs.ts";
+import { serverSecret } from "../acl/local-access.ts";
+import { endpoint, type AnyEndpoint, type RootContext } from "../context.ts";
+import { serverMembers, type ServerMember } from "../known-servers.ts";
+import { causeOf, withTimeout, type CallOneServer } from "../quorum/survey.ts";
+import { compareServers, describeMismatch, isMismatch } from "./compare.ts";
+import type { StateCheckpoints } from "./state-checkpoints.ts";
+
+const compareIntervalMs = 10_000;
+const logTimeoutMs = 5_000;
+/** With `logTimeoutMs`, this stays below the minute that a client agent waits for an RPC. */
+const stateTimeoutMs = 50_000;
+
+export interface DataVerifierDeps extends Pick<
+  RootContext,
+  "consensus" | "pool" | "store" | "settings" | "clock" | "log" | "metrics"
+> {
+  /** States are comparable only between servers with the same value. */
+  readonly release: string;
+  readonly checkpoints: StateCheckpoints;
+  readonly logChecksums: () => readonly LogChecksum[];
+  readonly call: CallOneServer;
+}
+
+interface Query {
+  readonly timeoutMs: number;
+  /** Log index of the checkpoint whose checksums the peer must compute. */
+  readonly stateIndex?: number;
+}
+
+export class DataVerifier implements Disposable {
+  readonly #deps: DataVerifierDeps;
+  readonly #timer: Disposable;
+  /** By server ID. A mismatch lasts while its peer is unreachable. */
+  readonly #mismatches = new Map<string, DataComparison>();
+  #verifying: Promise<Verification> | undefined;
+
+  constructor(deps: DataVerifierDeps) {
+    this.#deps = deps;
+    this.#timer = every(deps.clock, compareIntervalMs, () => void this.findMismatches(logTimeoutMs));
+    this.#publish();
+  }
+
+  get endpoints(): readonly AnyEndpoint[] {
+    return [
+      endpoint({
+        method: statusChecksums,
+        handle: async (_server, { StateIndex }) => {
+          if (StateIndex > 0) await this.#deps.checkpoints.checksumsAt(StateIndex);
+          return this.#own();
+        },
+      }),
+      endpoint({
+        method: operatorVerify,
+        // Callers share a run, since a second checkpoint would replace the first.
+        handle: () => (this.#verifying ??= this.#verify().finally(() => (this.#verifying = undefined))),
+      }),
+    ];
+  }
+
+  /** Compares with all peers now, and returns the known mismatches. Never rejects. */
+  async findMismatches(timeoutMs: number): Promise<readonly DataComparison[]> {
+    await Promise.all(this.#peers().map((peer) => this.#compare(peer, { timeoutMs })));
+    const peers = new Set(this.#peers().map(({ id }) => id));
+    for (const id of this.#mismatches.keys()) if (!peers.has(id)) this.#mismatches.delete(id);
+    this.#publish();
+    return [...this.#mismatches.values()];
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer[Symbol.dispose]();
+  }
+
+  async #verify(): Promise<Verification> {
+    const { consensus, checkpoints, settings } = this.#deps;
+    const Index = await proposeCheckpoint(consensus);
+    const own = checkpoints.checksumsAt(Index);
+    const compare = async (peer: ConsensusServer): Promise<DataComparison> => {
+      // A short query first, so that a frozen server costs seconds.
+      const logs = await this.#compare(peer, { timeoutMs: logTimeoutMs });
+      if (logs.Error !== "") return logs;
+      const states = await this.#compare(peer, { timeoutMs: stateTimeoutMs, stateIndex: Index });
+      return states.Error === "" ? states : { ...logs, Error: states.Error };
+    };
+    const [{ Tables }, compared] = await Promise.all([own, Promise.all(this.#peers().map(compare))]);
+    this.#publish();
+    const isComplete = compared.every(({ StateIndex }) => StateIndex === Index);
+    return {
+      Status: compared.some(isMismatch) ? "critical" : isComplete ? "passing" : "warning",
+      Leader: settings.nodeName,
+      Index,
+      Tables: (Tables ?? []).length,
+      Records: (Tables ?? []).reduce((sum, { Records }) => sum + Records, 0),
+      Servers: compared.toSorted((a, b) => (a.Name < b.Name ? -1 : 1)),
+    };
+  }
+
+  #peers(): readonly ConsensusServer[] {
+    const { consensus, settings } = this.#deps;
+    return consensus.status().servers.filter(({ id }) => id !== settings.nodeId);
+  }
+
+  #own(): ServerChecksums {
+    const { settings, release, logChecksums, checkpoints } = this.#deps;
+    return { ID: settings.nodeId, Release: release, Log: logChecksums(), State: checkpoints.latest ?? null };
+  }
+
+  /** Never rejects: a failure is the result's `Error`. */
+  async #compare({ id, address }: ConsensusServer, query: Query): Promise<DataComparison> {
+    const { pool, checkpoints, release } = this.#deps;
+    const server = serverMembers(pool).find(
+      ({ member, info }) => info.id === id && member.status === "alive",
+    );
+    const Name =
+      server?.member.name ?? serverMembers(pool).find(({ info }) => info.id === id)?.member.name ?? address;
+    try {
+      const other = await this.#fetch(server, query);
+      if (query.stateIndex !== undefined) await checkpoints.checksumsAt(query.stateIndex);
+      const Error = other.Release === release ? "" : `it runs another release (${other.Release})`;
+      return this.#record({ ...compareServers(this.#own(), other), Name, Error });
+    } catch (error) {
+      return DataComparison.make({ ...this.#mismatches.get(id), ID: id, Name, Error: causeOf(error) });
+    }
+  }
+
+  async #fetch(
+    server: ServerMember | undefined,
+    { timeoutMs, stateIndex = 0 }: Query,
+  ): Promise<ServerChecksums> {
+    const { clock, store, call } = this.#deps;
+    if (server === undefined) throw new RpcError("it is not alive in gossip");
+    if (featureLevelOf(server.member) < featureLevels.checksums)
+      throw new RpcError("it runs Consul or an older release");
+    const request = { StateIndex: stateIndex, Token: serverSecret(store) };
+    const reply = await withTimeout(clock, timeoutMs, () =>
+      call(server.info, { method: statusChecksums, request, timeoutMs }),
+    );
+    if (reply.ID !== server.info.id)
+      throw new RpcError(`its address belongs to the server with the ID ${reply.ID}`);
+    return reply;
+  }
+
+  /** Logs each change. A difference of the states lasts until they are compared again, or this server's is replaced. */
+  #record(fresh: DataComparison): DataComparison {
+    const { ID, Name: peer } = fresh;
+    const { log, checkpoints } = this.#deps;
+    const known = this.#mismatches.get(ID);
+    const keepsState = known !== undefined && fresh.StateIndex === 0 && checkpoints.latest !== undefined;
+    const comparison = keepsState
+      ? { ...fresh, StateIndex: known.StateIndex, StateDifferences: known.StateDifferences }
+      : fresh;
+    const difference = describeMismatch(comparison);
+    if (difference === "") {
+      if (this.#mismatches.delete(ID)) log.info("the data mismatch with a peer has ended", { peer });
+      return comparison;
+    }
+    if (
+      known === undefined ||
+      (known.LogDifference === null) !== (comparison.LogDifference === null) ||
+      known.StateIndex < comparison.StateIndex
+    )
+      log.error("data mismatch: this server and a peer hold different data", {
+        peer,
+        difference,
+        remedy: "proconsul operator diagnose",
+      });
+    this.#mismatches.set(ID, comparison);
+    return comparison;
+  }
+
+  #publish(): void {
+    this.#deps.metrics.gauge("raft.data.mismatches", this.#mismatches.size);
+  }
+}

@@ -1,0 +1,21 @@
+/** Explains to an operator which servers hold different data. Pure. */
+import type { QuorumFinding } from "../../wire/structs/quorum.ts";
+import type { ClusterFacts } from "../quorum/cluster-facts.ts";
+import { finding } from "../quorum/finding.ts";
+import { describeMismatch } from "./compare.ts";
+
+/** Returns one finding, which names each pair of servers once. */
+export function mismatchFindings({ responding }: ClusterFacts): readonly QuorumFinding[] {
+  const pairs = new Map<string, string>();
+  for (const { Name, Report } of responding)
+    for (const other of Report.Mismatches ?? [])
+      pairs.set([Name, other.Name].toSorted().join(" and "), describeMismatch(other));
+  if (pairs.size === 0) return [];
+  const facts = [...pairs].map(([names, difference]) => `${names}: ${difference}.`);
+  return [
+    finding("critical", "data-mismatch", [
+      `The servers hold different data, so reads depend on which one responds. ${facts.toSorted().join(" ")}`,
+      'Nothing is repaired automatically, because the minority may hold acknowledged writes. Wipe no server yet. Run "proconsul snapshot save -stale FILE" on each of them, and compare the files with "proconsul snapshot diff". Then follow "Servers with different data" on the outage page of the manual.',
+    ]),
+  ];
+}

@@ -1,0 +1,68 @@
+/** Structs with which servers compare their logs and states. Proconsul extensions. */
+import type { Infer } from "../schema/codec.ts";
+import { list, ptr } from "../schema/collections.ts";
+import { bool, counter, str, uint } from "../schema/scalars.ts";
+import { struct } from "../schema/struct.ts";
+
+/** See `domain/checksums/log-checksums.ts`. */
+export const LogChecksum = struct("LogChecksum", {
+  Term: counter,
+  First: counter,
+  Index: counter,
+  Sum: counter,
+});
+
+export const TableChecksum = struct("TableChecksum", {
+  Table: str,
+  IsOptional: bool,
+  Records: uint,
+  Sum: uint,
+});
+export type TableChecksum = Infer<typeof TableChecksum>;
+
+/** The state at the log index of one `operator verify`. */
+export const StateChecksums = struct("StateChecksums", { Index: uint, Tables: list(TableChecksum) });
+export type StateChecksums = Infer<typeof StateChecksums>;
+
+/** With `StateIndex`, the server first computes the checksums of the state that it has captured at that index. */
+export const ChecksumsRequest = struct("ChecksumsRequest", { StateIndex: uint, Token: str });
+
+export const ServerChecksums = struct("ServerChecksums", {
+  ID: str,
+  Release: str,
+  Log: list(LogChecksum),
+  State: ptr(StateChecksums),
+});
+export type ServerChecksums = Infer<typeof ServerChecksums>;
+
+const LogDifference = struct("LogDifference", { FromIndex: uint, ThroughIndex: uint });
+const TableDifference = struct("TableDifference", {
+  Table: str,
+  IsOptional: bool,
+  Records: uint,
+  OwnRecords: uint,
+});
+
+/** The result of comparing one server's data with that of the server which reports it. */
+export const DataComparison = struct("DataComparison", {
+  ID: str,
+  Name: str,
+  LogEqualThrough: uint,
+  LogDifference: ptr(LogDifference),
+  StateIndex: uint,
+  StateDifferences: list(TableDifference),
+  Error: str,
+});
+export type DataComparison = Infer<typeof DataComparison>;
+
+export const VerifyRequest = struct("VerifyRequest", { Datacenter: str, Token: str });
+
+export const Verification = struct("Verification", {
+  Status: str,
+  Leader: str,
+  Index: uint,
+  Tables: uint,
+  Records: uint,
+  Servers: list(DataComparison),
+});
+export type Verification = Infer<typeof Verification>;
