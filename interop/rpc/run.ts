@@ -37,7 +37,13 @@ const consensus = new InstantConsensus(new Fsm(store, kvCommands, [kvSnapshotPar
 const context = { ...testContext(store, consensus), clock: systemClock };
 const listener = new RpcListener({
   service: new Server(context, [...kvEndpoints, ...statusEndpoints]),
-  snapshots: new Snapshots({ consensus, tools: systemArchiveTools, clock: systemClock, datacenter: "dc1" }),
+  snapshots: new Snapshots({
+    consensus,
+    store,
+    tools: systemArchiveTools,
+    clock: systemClock,
+    datacenter: "dc1",
+  }),
   clock: systemClock,
   log: silentLog,
   metrics: noMetrics,

@@ -19,20 +19,3 @@ export function term(value: number): Term {
   assert(Number.isSafeInteger(value) && value >= 0, "a term must be an integer of at most 53 bits");
   return value as Term;
 }
-
-/** 2024-01-01T00:00:00Z. */
-const indexEpochMs = 1_704_067_200_000;
-const indexesPerMs = 10;
-/** Leaves room below 10^13, the limit of sequence keys, even if the clock is far ahead. */
-const clockIndexMax = 9e12;
-
-/**
- * Returns the index after which a log continues once its end is lost, so that no fencing token is issued twice.
- *
- * A fixed leap would give two restores of one backup the same indexes, so the index follows the wall clock. It is ahead
- * of every cluster that has averaged under 10,000 writes per second since its last restore.
- */
-export function indexAfterLoss(knownIndex: number, wallMs: number): LogIndex {
-  const clockIndex = Math.min(clockIndexMax, Math.floor(wallMs - indexEpochMs) * indexesPerMs);
-  return logIndex(Math.max(knownIndex, clockIndex));
-}

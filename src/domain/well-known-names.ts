@@ -26,3 +26,6 @@ export const historyIdKey = "proconsul-history-id";
 
 /** System metadata entry with the indexes at which the latest Raft terms began: `HISTORY,TERM:INDEX,…`. */
 export const termStartsKey = "proconsul-term-starts";
+
+/** System metadata entry with the indexes that a restore has skipped: `AFTER,THROUGH,HISTORY`. */
+export const skippedIndexesKey = "proconsul-skipped-indexes";

@@ -79,7 +79,7 @@ const context: HttpContext = {
     save: () =>
       Promise.resolve({ archive: new Uint8Array(0), index: 1, knownLeader: true, lastContactMs: 0 }),
     authorize: () => Promise.resolve(),
-    restore: () => Promise.resolve(),
+    restore: () => Promise.resolve(undefined),
   },
 };
 

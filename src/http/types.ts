@@ -3,6 +3,7 @@
  *
  * The path stays undecoded, since a KV key may contain `%2F`, `//` and `..`. `decodePath` returns its bytes.
  */
+import type { IndexRaise, RestoreOptions } from "../domain/index-raise.ts";
 import type { Agent } from "../agent/agent.ts";
 import type { AgentCache } from "../agent/cache/cache.ts";
 import { byteString, type ByteString } from "../lib/bytes/byte-string.ts";
@@ -108,15 +109,14 @@ export interface SnapshotService {
   }>;
   /** Rejects unless the token may restore. */
   authorize(request: SnapshotTarget): Promise<void>;
-  restore(archive: Uint8Array, request: SnapshotTarget): Promise<void>;
+  restore(archive: Uint8Array, request: SnapshotTarget): Promise<IndexRaise | undefined>;
 }
 
 /** Target datacenter of a snapshot, and whether a follower may serve it. */
-export interface SnapshotTarget {
+export interface SnapshotTarget extends RestoreOptions {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
-  readonly raisesIndex?: boolean;
 }
 
 /** Repeated parameters, such as `tag`, multiply the work on each row. */

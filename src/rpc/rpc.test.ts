@@ -438,7 +438,7 @@ describe("snapshots", () => {
         authorize: () => Promise.resolve(),
         restore: (bytes, requested) => {
           seen.push(requested, Buffer.compare(bytes, archive));
-          return Promise.resolve();
+          return Promise.resolve({ from: 57, to: 60 });
         },
       },
     });
@@ -451,8 +451,9 @@ describe("snapshots", () => {
     const saved = await client.save(rpcServer.server, target);
     expect(Buffer.compare(saved.archive, archive)).toBe(0);
     expect({ ...saved, archive: 0 }).toEqual({ archive: 0, index: 57, knownLeader: true, lastContactMs: 3 });
-    await client.restore(rpcServer.server, archive, { ...target, allowStale: false });
-    expect(seen).toEqual([target, { ...target, allowStale: false }, 0]);
+    const restore = { ...target, allowStale: false, raiseIndexBy: 0 };
+    expect(await client.restore(rpcServer.server, archive, restore)).toEqual({ from: 57, to: 60 });
+    expect(seen).toEqual([target, restore, 0]);
     const small = new SnapshotClient({
       pool: rpcServer.pool,
       clock: rpcServer.clock,

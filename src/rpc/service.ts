@@ -1,4 +1,5 @@
 /** Interfaces between the RPC layer and the server behind it. */
+import type { IndexRaise, RestoreOptions } from "../domain/index-raise.ts";
 import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
 
 /** A server whose methods can be looked up by name. `call` stops blocking when the signal fires. */
@@ -20,11 +21,10 @@ export interface RpcServer {
 }
 
 /** Options of a snapshot request. `allowStale` lets a follower serve it. */
-export interface SnapshotTarget {
+export interface SnapshotTarget extends RestoreOptions {
   readonly datacenter: string;
   readonly allowStale: boolean;
   readonly token?: string;
-  readonly raisesIndex?: boolean;
 }
 
 export interface SavedSnapshot {
@@ -39,5 +39,5 @@ export interface SnapshotService {
   save(target: SnapshotTarget): Promise<SavedSnapshot>;
   /** Rejects unless the token may restore. Call it before accepting an archive. */
   authorize(target: SnapshotTarget): Promise<void>;
-  restore(archive: Uint8Array, target: SnapshotTarget): Promise<void>;
+  restore(archive: Uint8Array, target: SnapshotTarget): Promise<IndexRaise | undefined>;
 }

@@ -1,6 +1,7 @@
 /** Client side of the snapshot RPC. Source: protocol reference, RPC section 6. */
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode, isDenial } from "../domain/errors/match.ts";
+import type { IndexRaise } from "../domain/index-raise.ts";
 import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError } from "../lib/errors.ts";
@@ -64,8 +65,13 @@ export class SnapshotClient {
   }
 
   /** Rejects as `save` does. */
-  async restore(server: RpcServer, archive: Uint8Array, target: MonitoredTarget): Promise<void> {
-    await this.#exchange(server, target, archive);
+  async restore(
+    server: RpcServer,
+    archive: Uint8Array,
+    target: MonitoredTarget,
+  ): Promise<IndexRaise | undefined> {
+    const { RaisedFrom: from, RaisedTo: to } = (await this.#exchange(server, target, archive)).response;
+    return to === 0 ? undefined : { from, to };
   }
 
   async #exchange(
@@ -103,7 +109,7 @@ export class SnapshotClient {
 }
 
 function requestOf(
-  { datacenter, allowStale, token, raisesIndex = false }: SnapshotTarget,
+  { datacenter, allowStale, token, raisesIndex = false, raiseIndexBy }: SnapshotTarget,
   op: number,
 ): SnapshotRequest {
   return {
@@ -112,6 +118,8 @@ function requestOf(
     Token: token ?? "",
     Op: op,
     RaisesIndex: raisesIndex,
+    HasAmount: raiseIndexBy !== undefined,
+    RaiseIndexBy: raiseIndexBy ?? 0,
   };
 }
 

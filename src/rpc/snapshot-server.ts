@@ -3,6 +3,7 @@
  * restore. The server sends a response, followed by the archive for a save. EOF ends an archive. Source: protocol
  * reference, RPC section 6.
  */
+import type { IndexRaise } from "../domain/index-raise.ts";
 import type { Clock } from "../lib/clock.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
@@ -25,6 +26,11 @@ export interface SnapshotServing {
   readonly clock: Clock;
   readonly log: Log;
   readonly archiveBytesMax: number;
+}
+
+interface Outcome {
+  readonly saved?: SavedSnapshot;
+  readonly raise?: IndexRaise | undefined;
 }
 
 /** Serves one connection until it ends. */
@@ -96,17 +102,17 @@ class SnapshotConnection {
     if (this.#hasResponse) return;
     this.#hasResponse = true;
     const { connection, log } = this.#serving;
-    let saved: SavedSnapshot | undefined;
+    let outcome: Outcome = {};
     let failure = "";
     try {
-      saved = await this.#execute(request);
+      outcome = await this.#execute(request);
     } catch (error) {
       failure = messageOf(error);
       if (!(error instanceof ProconsulError)) log.error("a snapshot failed unexpectedly", { error: failure });
     }
-    connection.write(encodeMsgpack(SnapshotResponse, responseOf(saved, failure)));
-    if (saved !== undefined) {
-      await sendArchive(connection, saved.archive, {
+    connection.write(encodeMsgpack(SnapshotResponse, responseOf(outcome, failure)));
+    if (outcome.saved !== undefined) {
+      await sendArchive(connection, outcome.saved.archive, {
         isClosed: () => this.#isClosed,
         onWake: (wake) => (this.#wake = wake),
       });
@@ -114,35 +120,38 @@ class SnapshotConnection {
     connection.end();
   }
 
-  async #execute(request: SnapshotRequest): Promise<SavedSnapshot | undefined> {
+  async #execute(request: SnapshotRequest): Promise<Outcome> {
     const { snapshots } = this.#serving;
     const { Op } = request;
     const target = targetOf(request);
     switch (Op) {
       case snapshotOp.save:
-        return snapshots.save(target);
+        return { saved: await snapshots.save(target) };
       case snapshotOp.restore:
         await this.#authorized;
-        await snapshots.restore(this.#archive?.take() ?? new Uint8Array(), target);
-        return undefined;
+        return { raise: await snapshots.restore(this.#archive?.take() ?? new Uint8Array(), target) };
       default:
         throw new RpcError(`unrecognized snapshot op '${Op}'`);
     }
   }
 }
 
-function targetOf({ Datacenter, AllowStale, Token, RaisesIndex }: SnapshotRequest): SnapshotTarget {
+function targetOf(request: SnapshotRequest): SnapshotTarget {
+  const { Datacenter, AllowStale, Token, RaisesIndex, HasAmount, RaiseIndexBy } = request;
   return {
     datacenter: Datacenter,
     allowStale: AllowStale,
     token: Token,
     ...(RaisesIndex && { raisesIndex: true }),
+    ...(HasAmount && { raiseIndexBy: RaiseIndexBy }),
   };
 }
 
-function responseOf(saved: SavedSnapshot | undefined, failure: string): SnapshotResponse {
+function responseOf({ saved, raise }: Outcome, failure: string): SnapshotResponse {
   return SnapshotResponse.make({
     Error: failure,
+    RaisedFrom: raise?.from ?? 0,
+    RaisedTo: raise?.to ?? 0,
     ...(saved === undefined
       ? {}
       : {

@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { allowAll } from "../acl/authorizer.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { skippedIndexesKey } from "../domain/well-known-names.ts";
+import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { kvGet, kvSet } from "../state/kv/kv.ts";
 import { StateStore } from "../state/store/store.ts";
 import { DirEntry } from "../wire/structs/kv.ts";
@@ -91,4 +93,22 @@ test("a query with an index that a restore has discarded returns, however late i
   }
   await clock.pass(1000);
   expect(returned).toEqual([9]);
+});
+
+test("a query with an index that a rebuilt cluster has skipped returns at once", async () => {
+  const store = new StateStore();
+  const clock = new ManualClock();
+  const server = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
+  kvSet(store, 5, DirEntry.make({ Key: key }));
+  setSystemMetadata(store, 5, { Key: skippedIndexesKey, Value: "7,100,history" });
+  store.commit();
+  const returned: number[] = [];
+  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  for (const MinQueryIndex of [5, 7, 8, 100, 101]) {
+    const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
+    const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });
+    void blockingRead({ server, caller }, options, read).then(({ value }) => returned.push(value));
+  }
+  await clock.pass(100);
+  expect(returned).toEqual([8, 100]);
 });

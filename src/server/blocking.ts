@@ -9,12 +9,13 @@ import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { slicerOf } from "../lib/async/time-slicer.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
+import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 const afterRestoreMs = 2000;
-/** Wait for an index that a restore has discarded. Not 0, since a client that never lowers its index would spin. */
+/** Wait for an index that a restore has discarded or skipped. With 0, a client that keeps its index would spin. */
 const undoneWaitMs = 100;
 
 /** The QueryOptions fields that affect reads. */
@@ -172,7 +173,8 @@ export async function waitForChange(
  */
 function deadlineOf({ server, scope }: ScopedContext, options: ReadOptions): number {
   const nowMs = server.clock.monotonicMs();
-  if (scope.changes.isUndone(options.MinQueryIndex)) return nowMs + undoneWaitMs;
+  const { MinQueryIndex: index } = options;
+  if (scope.changes.isUndone(index) || isSkippedIndex(scope, index)) return nowMs + undoneWaitMs;
   const settledMs = server.restores.lastMs(scope, server.clock) + afterRestoreMs;
   return Math.min(nowMs + waitMs(server, options), settledMs > nowMs ? settledMs : Infinity);
 }

@@ -93,7 +93,7 @@ class Cluster {
     const snapshots = {
       save: () => Promise.reject(new RpcError("no")),
       authorize: () => Promise.resolve(),
-      restore: () => Promise.resolve(),
+      restore: () => Promise.resolve(undefined),
     };
     const rpcListener = new RpcListener({
       service: server,
@@ -345,13 +345,14 @@ describe("snapshots", () => {
     authorize: () => Promise.resolve(),
     restore: (archive) => {
       seen.push([leader, archive]);
-      return Promise.resolve();
+      return Promise.resolve(undefined);
     },
   });
   const snapshotsOf = (role: Partial<ConsensusStatus>): Snapshots => {
     const consensus = new RoleConsensus(stateMachine(new StateStore()));
     consensus.role = role;
     return new Snapshots({
+      store: new StateStore(),
       consensus,
       tools: archiveTools,
       clock: new ManualClock(),
@@ -383,6 +384,7 @@ describe("snapshots", () => {
       return Promise.reject(new RpcAbandonedError({ mayHaveArrived: true }));
     };
     const snapshots = new Snapshots({
+      store: new StateStore(),
       consensus,
       tools: archiveTools,
       clock: new ManualClock(),

@@ -247,7 +247,7 @@ test.each([
   ["leader", open().consensus],
   ["follower", follower],
 ])("a %s checks a snapshot before it is restored", async (_name, consensus) => {
-  const options = { tools, clock: stoppedClock, datacenter: "dc1" };
+  const options = { tools, store: new StateStore(), clock: stoppedClock, datacenter: "dc1" };
   const target = { datacenter: "dc1", allowStale: false };
   const { archive } = await new Snapshots({ ...options, consensus: open().consensus }).save(target);
   const stateCheck = () => (): never => {

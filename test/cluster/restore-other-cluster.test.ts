@@ -52,20 +52,24 @@ test("new nodes take over the names in a snapshot, with their own addresses and 
   };
   let lostIndex = await write(lost);
   // The cluster's own snapshot raises its index only on request.
-  for (const flags of [[], [], ["-raise-index"]]) {
-    expect((await lostClient.cli("snapshot", "restore", ...flags, file)).code).toBe(0);
+  for (const [flags, amount] of [
+    [[], 0],
+    [["-raise-index-by=5000"], 5000],
+  ] as const) {
+    const { stdout } = await lostClient.cli("snapshot", "restore", ...flags, file);
+    expect(stdout).toContain("Restored snapshot");
+    expect(Number(/Raised the index by (\d+)/u.exec(stdout)?.[1] ?? 0)).toBe(amount);
     const index = await write(lost);
-    expect(index).toBeGreaterThan(lostIndex);
-    expect(index > 2 ** 32).toBe(flags.length > 0);
+    expect(index - lostIndex).toBeWithin(amount + 1, amount + 1000);
     lostIndex = index;
   }
   await Promise.all([lost.end("SIGKILL"), lostClient.end("SIGKILL")]);
 
   const [server, client] = await start([3, 4], 81);
   expect(await idOf(client)).not.toBe(lostId);
-  expect((await server.cli("snapshot", "restore", file)).code).toBe(0);
+  expect((await server.cli("snapshot", "restore", file)).stdout).toContain("Raised the index by 100000000,");
   // Fencing tokens are indexes.
-  expect(await write(server)).toBeGreaterThan(lostIndex);
+  expect(await write(server)).toBeWithin(100_000_000, 100_001_000);
   // The leader notifies the agents, which re-register their services without waiting for periodic anti-entropy.
   await until(
     "the new machine has the name",

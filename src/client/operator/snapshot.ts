@@ -1,6 +1,7 @@
 /** Saves and restores the servers' state as a streamed snapshot archive (see `snapshot-archive.ts`). */
+import type { IndexRaise, RestoreOptions } from "../../domain/index-raise.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { readQuery, readRequest } from "../http/http-client.ts";
+import { readQuery, readRequest, readText } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 
 /** Takes a snapshot. `index` is the last Raft index that it includes. */
@@ -16,16 +17,22 @@ export async function snapshotSave(
   return { index: reply.index ?? 0, archive: reply.body };
 }
 
-/** Replaces the servers' state with a snapshot. */
+/** Replaces the servers' state with a snapshot. Returns `undefined` unless the servers report a raised index. */
 export async function snapshotRestore(
   client: HttpClient,
   archive: AsyncIterable<Uint8Array>,
-  options: Pick<ReadOptions, "signal"> & { readonly raisesIndex?: boolean } = {},
-): Promise<void> {
-  await client.send({
+  options: Pick<ReadOptions, "signal"> & RestoreOptions = {},
+): Promise<IndexRaise | undefined> {
+  const reply = await client.request({
     ...apiRoute("PUT /v1/snapshot"),
-    query: { "raise-index": options.raisesIndex === true ? "" : undefined },
+    query: {
+      "raise-index": options.raisesIndex === true ? "" : undefined,
+      "raise-index-by": options.raiseIndexBy?.toString(),
+    },
     body: archive,
     ...readRequest(options),
   });
+  await readText(reply.body);
+  const [from, to] = [reply.header("x-proconsul-raised-from"), reply.header("x-proconsul-raised-to")];
+  return to === undefined ? undefined : { from: Number(from), to: Number(to) };
 }

@@ -5,7 +5,12 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { DecodeError } from "../../lib/errors.ts";
 import { at, textAt } from "../../lib/text/json-path.ts";
-import { termStartsKey, backupRecordKey, historyIdKey } from "../../domain/well-known-names.ts";
+import {
+  termStartsKey,
+  backupRecordKey,
+  historyIdKey,
+  skippedIndexesKey,
+} from "../../domain/well-known-names.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
 import { unwrapRecord } from "../../wire/namespaces/envelope.ts";
 import { renderRecord } from "../../wire/snapshot/record-json.ts";
@@ -93,6 +98,9 @@ export function* eachRecord(state: Uint8Array): Generator<RawRecord> {
   yield* splitter.end();
 }
 
+/** Backups, restores and elections renew these entries, which hold no data of users. */
+const renewedMetadata = new Set([backupRecordKey, historyIdKey, termStartsKey, skippedIndexesKey]);
+
 /**
  * Returns the items of one namespace; the default one also has those of the cluster. With all namespaces, a key outside
  * the default one ends in the name of its namespace. Throws `DecodeError`.
@@ -106,8 +114,7 @@ export function itemsOf(records: Iterable<RawRecord>, selected = anyNamespace): 
     const namespace = record.namespace ?? foldNamespace(named);
     if (selected !== anyNamespace && selected !== namespace) continue;
     const key = selected === anyNamespace && namespace !== "" ? `${name} (namespace ${namespace})` : name;
-    // Backups, restores and elections renew these entries, which hold no data of users.
-    if (kind === "system-metadata" && [backupRecordKey, historyIdKey, termStartsKey].includes(key)) continue;
+    if (kind === "system-metadata" && renewedMetadata.has(key)) continue;
     items.set(kind, (items.get(kind) ?? new Map<string, RawRecord>()).set(key, record));
   }
   return items;

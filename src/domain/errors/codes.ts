@@ -167,6 +167,7 @@ export const unknownTopic: StatusCode = { text: "Unknown topic", status: 400 };
 export const tooManyTopics: StatusCode = { text: "Too many topics", status: 400 };
 export const invalidActivity: StatusCode = { text: "Invalid activity query", status: 400 };
 export const staleRestore: ErrorCode = { text: "stale not allowed for restore" };
+export const invalidIndexRaise: StatusCode = { text: "Invalid amount to raise the index by", status: 400 };
 export const unknownRelease: StatusCode = { text: "Unknown release", status: 400 };
 export const replicationPauseChanged: StatusCode = {
   text: "the ID does not match the paused objects: list them again",

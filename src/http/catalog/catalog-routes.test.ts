@@ -60,6 +60,7 @@ beforeEach(() => {
         rate: defaultCacheRate,
       }),
       snapshots: new Snapshots({
+        store,
         consensus,
         tools: archiveTools,
         clock: stoppedClock,

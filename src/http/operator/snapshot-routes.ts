@@ -1,4 +1,6 @@
 /** `/v1/snapshot`: saves and restores snapshot archives. Source: Consul's HTTP API. */
+import * as codes from "../../domain/errors/codes.ts";
+import { raisedIndexMax } from "../../domain/index-raise.ts";
 import { snapshotApi } from "../../wire/api/cluster.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { plainResponse } from "../respond.ts";
@@ -32,9 +34,22 @@ function targetOf(request: RoutedRequest, context: HttpContext): Target {
 async function restore(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const { snapshots, target } = targetOf(request, context);
   await snapshots.authorize(target);
-  const raisesIndex = request.query.has("raise-index");
-  await snapshots.restore(await request.body(archiveBytesMax), { ...target, raisesIndex });
-  return plainResponse(200, "");
+  const options = { raisesIndex: request.query.has("raise-index"), raiseIndexBy: parseAmount(request) };
+  const raise = await snapshots.restore(await request.body(archiveBytesMax), { ...target, ...options });
+  const response = plainResponse(200, "");
+  if (raise === undefined) return response;
+  const headers = {
+    "X-Proconsul-Raised-From": String(raise.from),
+    "X-Proconsul-Raised-To": String(raise.to),
+  };
+  return { ...response, headers: { ...response.headers, ...headers } };
+}
+
+function parseAmount({ query }: RoutedRequest): number | undefined {
+  if (!query.has("raise-index-by")) return undefined;
+  const text = query.get("raise-index-by");
+  if (/^\d+$/u.test(text) && Number(text) <= raisedIndexMax) return Number(text);
+  throw new HttpError(400, `${codes.invalidIndexRaise.text}: use an integer from 0 to ${raisedIndexMax}`);
 }
 
 async function save(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

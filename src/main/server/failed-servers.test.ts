@@ -65,7 +65,7 @@ async function cluster(route: "client" | "remote") {
       }),
     );
     const service = testService([...stubs, testMethod(statusLeader, async () => `${state.leader}:8300`)]);
-    const restore = async (): Promise<void> => {
+    const restore = async (): Promise<undefined> => {
       received.push(host);
       if (host === state.slow) await pause(clock, state.delayMs);
     };

@@ -53,7 +53,7 @@ import {
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
-import { ownFeatureLevel, parseServer } from "../../wire/gossip/agent-tags.ts";
+import { featureLevels, ownFeatureLevel, parseServer } from "../../wire/gossip/agent-tags.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
@@ -224,6 +224,7 @@ function usersSnapshots(
   return new Snapshots({
     consensus,
     store: context.store,
+    log: context.log,
     tools: archiveTools,
     unpackedBytesMax: unpackedBytesMax(memoryLimitBytes()),
     clock,
@@ -231,6 +232,11 @@ function usersSnapshots(
     access: context.access,
     remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
+    requireAmountSupport: () =>
+      clusterLevel(context).require({
+        subject: "An amount to raise the index by",
+        level: featureLevels.indexRaise,
+      }),
     stateCheck: () => {
       if (clusterLevel(context).supports(ownFeatureLevel)) return undefined;
       return (state) => {

@@ -20,17 +20,18 @@ import {
   type ArchiveTools,
   type SnapshotPosition,
 } from "../../wire/snapshot/archive.ts";
-import { indexAfterLoss } from "../../domain/log-index.ts";
+import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
+import type { Log } from "../../lib/log.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { mayHaveLostIndexes } from "../quorum/lost-indexes.ts";
+import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
 
 export interface SnapshotOptions {
   readonly consensus: Consensus;
-  /** Without it, every restore raises the index. */
-  readonly store?: Scope;
+  readonly store: Scope;
+  readonly log?: Log;
   readonly tools: ArchiveTools;
   readonly clock: Clock;
   readonly datacenter: string;
@@ -44,6 +45,8 @@ export interface SnapshotOptions {
   readonly forwarder?: SnapshotForwarder;
   /** Returns a check while a server of this datacenter cannot hold every state. The check throws `RpcError`. */
   readonly stateCheck?: () => ((state: Uint8Array) => void) | undefined;
+  /** Throws `RpcError` if a server of this datacenter would ignore `raiseIndexBy`. */
+  readonly requireAmountSupport?: () => void;
 }
 
 /** Returns a service that forwards to the leader, and rejects with its errors. */
@@ -94,36 +97,43 @@ export class Snapshots {
   }
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
-  async restore(archive: Uint8Array, target: SnapshotTarget): Promise<void> {
-    const { consensus, tools, datacenter, stateCheck, unpackedBytesMax } = this.#options;
+  async restore(archive: Uint8Array, target: SnapshotTarget): Promise<IndexRaise | undefined> {
+    const { tools, datacenter, stateCheck, requireAmountSupport, unpackedBytesMax } = this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(codes.staleRestore.text);
     }
     const leader = this.#leaderFor(target);
-    const forward = leader && (() => leader.restore(archive, target));
+    const isLocal = target.datacenter === datacenter;
+    if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
-    const check = target.datacenter === datacenter ? stateCheck?.() : undefined;
-    if (forward !== undefined && check === undefined) return forward();
+    const check = isLocal ? stateCheck?.() : undefined;
+    if (leader !== undefined && check === undefined) return leader.restore(archive, target);
     await this.#authorize(target);
-    try {
-      const { meta, state } = await readFullArchive(tools, archive, unpackedBytesMax);
+    // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
+    const plan = readFullArchive(tools, archive, unpackedBytesMax).then(({ meta, state }) => {
       check?.(state);
-      await (forward === undefined
-        ? consensus.restore(state, this.#indexAfter(state, meta.Index, target))
-        : forward());
+      const { store, consensus } = this.#options;
+      const { lastIndex } = consensus.status();
+      return leader ? undefined : planRestore({ store, lastIndex }, { state, index: meta.Index }, target);
+    });
+    try {
+      const local = await plan;
+      return await (local === undefined ? leader?.restore(archive, target) : this.#install(local));
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
       throw error;
     }
   }
 
-  #indexAfter(state: Uint8Array, index: number, { raisesIndex = false }: SnapshotTarget): number {
-    const { consensus, store, clock } = this.#options;
-    const { lastIndex } = consensus.status();
-    const isLost =
-      raisesIndex || store === undefined || mayHaveLostIndexes({ store, lastIndex }, { state, index });
-    return isLost ? indexAfterLoss(index, clock.wallMs()) : index;
+  async #install({ state, index, raise }: RestorePlan): Promise<IndexRaise | undefined> {
+    const { consensus, log } = this.#options;
+    await consensus.restore(state, index);
+    if (raise === undefined) return undefined;
+    log?.info("raised the index, so that fencing tokens keep rising", { ...raise });
+    const warning = overflowWarning(raise);
+    if (warning !== undefined) log?.warn(warning);
+    return raise;
   }
 
   /** A snapshot contains all tokens, so both save and restore require `acl:write`. */

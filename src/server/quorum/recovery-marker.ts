@@ -6,7 +6,7 @@ import { RecoveryMarker } from "../../wire/structs/quorum.ts";
 import { setSystemMetadata, getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
-const key = "proconsul-recovery";
+export const recoveryMarkerKey = "proconsul-recovery";
 
 /** Throws `DecodeError`. */
 export function parseRecoveryMarker(text: string): RecoveryMarker {
@@ -17,7 +17,7 @@ export function parseRecoveryMarker(text: string): RecoveryMarker {
 }
 
 export function readRecoveryMarker(scope: Scope): RecoveryMarker | undefined {
-  const text = getSystemMetadata(scope, key);
+  const text = getSystemMetadata(scope, recoveryMarkerKey);
   try {
     return text === undefined ? undefined : parseRecoveryMarker(text);
   } catch (error) {
@@ -28,7 +28,7 @@ export function readRecoveryMarker(scope: Scope): RecoveryMarker | undefined {
 }
 
 export function writeRecoveryMarker(scope: Scope, index: number, marker: RecoveryMarker): void {
-  setSystemMetadata(scope, index, { Key: key, Value: JSON.stringify(marker) });
+  setSystemMetadata(scope, index, { Key: recoveryMarkerKey, Value: JSON.stringify(marker) });
 }
 
 /** Reports whether a server was declared lost and still has the log from before the recovery. */

@@ -35,6 +35,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   checksums: "older servers skip its command",
   activity: "older servers skip its command",
   logCompaction: "writes system metadata",
+  indexRaise: "a restore is no command",
   coordination: [
     encodeCommand(extendedTxnCommand, TxnRequest.make({})),
     Uint8Array.of(coordinationCommand.type, emptyMap),

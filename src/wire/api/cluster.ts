@@ -274,7 +274,13 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
       query: {
         ...datacenter,
         "raise-index": flag("Raises indexes as in a rebuilt cluster, after a loss of log entries."),
+        "raise-index-by": integerParameter(
+          "Raises indexes by this amount instead of 100,000,000, whatever the snapshot. 0 never raises them.",
+        ),
       },
+      errors: [codes.invalidIndexRaise],
+      details: `If the restore raises the index, \`X-Proconsul-Raised-From\` has the higher of the cluster's and the snapshot's
+index. The log continues after the index in \`X-Proconsul-Raised-To\`.`,
       body: { media: "application/x-gzip", description: "The snapshot archive." },
       response: nothing,
       example: "curl -X PUT --data-binary @backup.snap 'http://127.0.0.1:8500/v1/snapshot'",

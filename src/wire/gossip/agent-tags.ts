@@ -28,6 +28,7 @@ export const featureLevels = {
   mirrors: 9,
   queues: 10,
   checksums: 11,
+  indexRaise: 11,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

@@ -264,10 +264,13 @@ describe("traffic captured from Consul", () => {
     expect(decodeMsgpack(SnapshotRequest, request.subarray(1))).toEqual({
       ...(vector?.request as SnapshotRequest),
       RaisesIndex: false,
+      HasAmount: false,
+      RaiseIndexBy: 0,
     });
     const response = decodeMsgpack(SnapshotResponse, Buffer.from(vector?.response_header_hex ?? "", "hex"));
     // Added in a later release than the capture.
-    const { ResultsFilteredByACLs: _, ...recorded } = response;
+    const { ResultsFilteredByACLs: _, RaisedFrom, RaisedTo, ...recorded } = response;
+    expect([RaisedFrom, RaisedTo]).toEqual([0, 0]);
     expect(vector?.response).toMatchObject(recorded);
   });
 });

@@ -1,6 +1,6 @@
 /** Snapshot save and restore over RPC. Source: protocol reference, RPC section 6. */
 import type { Infer } from "../schema/codec.ts";
-import { bool, int, str } from "../schema/scalars.ts";
+import { bool, int, str, uint } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import { queryMeta } from "./common.ts";
 
@@ -13,9 +13,18 @@ export const SnapshotRequest = struct("SnapshotRequest", {
   AllowStale: bool,
   Op: int,
   RaisesIndex: field(bool, { omitEmptyWire: true }),
+  /** `RaiseIndexBy` applies, even if it is 0. */
+  HasAmount: field(bool, { omitEmptyWire: true }),
+  RaiseIndexBy: field(uint, { omitEmptyWire: true }),
 });
 export type SnapshotRequest = Infer<typeof SnapshotRequest>;
 
 /** Precedes the archive, unless `Error` is set. */
-export const SnapshotResponse = struct("SnapshotResponse", { Error: str, ...queryMeta });
+export const SnapshotResponse = struct("SnapshotResponse", {
+  Error: str,
+  ...queryMeta,
+  /** Both are 0 unless a restore has raised the index. */
+  RaisedFrom: field(uint, { omitEmptyWire: true }),
+  RaisedTo: field(uint, { omitEmptyWire: true }),
+});
 export type SnapshotResponse = Infer<typeof SnapshotResponse>;

@@ -1,7 +1,8 @@
 /** Replaces the servers' state with a snapshot, or restores a part of it. */
 import { snapshotRestore } from "../../../client/operator/snapshot.ts";
 import { withoutUnknownRecords } from "../../../client/operator/snapshot-records.ts";
-import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
+import { overflowWarning, type IndexRaise } from "../../../domain/index-raise.ts";
+import { boolFlag, listFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
@@ -32,6 +33,13 @@ async function openUpload(host: CliHost, file: string, skipsUnknown: boolean): P
   return { archive: chunks(), size: archive.length, skipped };
 }
 
+function reportRaise(output: Record<"out" | "err", (line: string) => void>, raise: IndexRaise): void {
+  const { from, to } = raise;
+  output.out(`Raised the index by ${to - from}, from ${from} to ${to}, so that fencing tokens keep rising`);
+  const warning = overflowWarning(raise);
+  if (warning !== undefined) output.err(`Warning: ${warning}`);
+}
+
 export const snapshotRestoreCommand = defineCommand({
   usage: "snapshot restore [options] FILE",
   about: `Replaces the servers' state with a snapshot.
@@ -40,6 +48,9 @@ export const snapshotRestoreCommand = defineCommand({
 
 Intended for disaster recovery into a fresh cluster: a server that fails during the restore may be left
 behind. With ACLs enabled, requires a management token.
+
+A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. A snapshot from Consul
+keeps its indexes.
 
 With -prefix or -kind, restores only that part, through the ordinary API of a running cluster. It lists
 the changes and asks before it writes. Items that change in the meantime are left alone. It restores one
@@ -60,6 +71,9 @@ Enterprise namespace or partition.`,
     "raise-index": boolFlag(
       "Raise indexes as in a rebuilt cluster, so that fencing tokens keep rising after a loss of log entries.",
     ),
+    "raise-index-by": optionalUintFlag(
+      "Raise indexes by this amount instead of 100,000,000, whatever the snapshot. 0 never raises them.",
+    ),
     prefix: listFlag("Restore only the KV keys that start with this. May be repeated."),
     kind: listFlag(
       "Restore only this kind: kv, config or one kind of config entry, intentions, prepared-query, acl, " +
@@ -74,9 +88,12 @@ Enterprise namespace or partition.`,
     const file = takeArgument(context.args, "one", "FILE");
     const client = await connect(context);
     const { host, flags } = context;
+    const raiseIndexBy = flags["raise-index-by"] === undefined ? undefined : Number(flags["raise-index-by"]);
     if (flags.prefix.length + flags.kind.length > 0) {
-      if (flags["raise-index"])
-        throw new CommandFailure("-raise-index needs a whole restore. Nothing was restored.");
+      if (flags["raise-index"] || raiseIndexBy !== undefined) {
+        const name = flags["raise-index"] ? "raise-index" : "raise-index-by";
+        throw new CommandFailure(`-${name} needs a whole restore. Nothing was restored.`);
+      }
       const { restorePart } = await import("./partial-restore.ts");
       return restorePart(context, { ...flags, client, file });
     }
@@ -85,7 +102,7 @@ Enterprise namespace or partition.`,
       throw new CommandFailure(`-${stray} needs -prefix or -kind. Nothing was restored.`);
     const { archive, size, skipped } = await openUpload(host, file, flags["skip-unknown-records"]);
     let isSent = false;
-    await longWork(
+    const raise = await longWork(
       host,
       ({ progress, stop }) => {
         async function* sending(): AsyncGenerator<Uint8Array> {
@@ -95,7 +112,11 @@ Enterprise namespace or partition.`,
           progress.begin("Restoring the snapshot", "time");
         }
         return orFail(
-          snapshotRestore(client, sending(), { signal: stop, raisesIndex: flags["raise-index"] }),
+          snapshotRestore(client, sending(), {
+            signal: stop,
+            raisesIndex: flags["raise-index"],
+            raiseIndexBy,
+          }),
           (reason) => `Error restoring snapshot: ${reason}`,
         );
       },
@@ -105,6 +126,9 @@ Enterprise namespace or partition.`,
           : "the servers did not receive the whole snapshot, and their state is unchanged",
     );
     context.out("Restored snapshot");
+    if (raise !== undefined) reportRaise(context, raise);
+    else if ((raiseIndexBy ?? 0) > 0)
+      context.err("Warning: the agent or the leader runs an older release, which ignores -raise-index-by");
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);
     return 0;
   },

@@ -92,6 +92,19 @@ describe("snapshot restore", () => {
     expect(outcome.sent).toMatchObject([{ method: "PUT", target: "/v1/snapshot", body: "bytes" }]);
   });
 
+  test("sends the amount, prints the raise, and warns beyond 31 bits or if it was ignored", async () => {
+    const run = (headers: Record<string, string>): ReturnType<typeof runFake> =>
+      runFake(["snapshot", "restore", "-raise-index-by=3000000000", "f"], {
+        respond: () => ({ headers }),
+        files: { f: "bytes" },
+      });
+    const raised = await run({ "x-proconsul-raised-from": "7", "x-proconsul-raised-to": "3000000007" });
+    expect(raised.sent).toMatchObject([{ target: "/v1/snapshot?raise-index-by=3000000000" }]);
+    expect(raised.stdout).toContain("Raised the index by 3000000000, from 7 to 3000000007");
+    expect(raised.stderr).toContain("Warning: indexes now exceed 2^31");
+    expect((await run({})).stderr).toContain("ignores -raise-index-by");
+  });
+
   test("reports errors", async () => {
     const missing = await runFake(["snapshot", "restore", "f"], { respond: () => ({}) });
     expect(missing.stderr).toBe("Error opening snapshot file: open f: no such file or directory\n");

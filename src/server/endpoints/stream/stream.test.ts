@@ -4,6 +4,8 @@ import { allowAll, type Authorizer } from "../../../acl/authorizer.ts";
 import { mayOnly } from "../../../acl/testing/kit.ts";
 import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 import { settled } from "../../../lib/testing/manual-clock.ts";
+import { skippedIndexesKey } from "../../../domain/well-known-names.ts";
+import { setSystemMetadata } from "../../../state/cluster/system-metadata.ts";
 import { ensureNode } from "../../../state/catalog/nodes.ts";
 import { ChangeLog } from "../../../state/store/change-log.ts";
 import { StateStore } from "../../../state/store/store.ts";
@@ -150,6 +152,15 @@ describe("a stream", () => {
     // A later request with a pre-restore index also gets a snapshot.
     await world.put("c", "after");
     expect((await world.read(["kv:"], 2)).Snapshot).toBe(true);
+  });
+
+  test("sends a new snapshot for an index that a restore has skipped", async () => {
+    const world = await opened();
+    await world.put("a", "old");
+    setSystemMetadata(world.store, 1, { Key: skippedIndexesKey, Value: "1,100,history" });
+    world.store.commit();
+    const reset = await world.read(["kv:"], 50);
+    expect([keys(reset), reset.Snapshot]).toEqual([["put a@1"], true]);
   });
 
   test("is computed and rendered once for all subscribers at the same index", async () => {

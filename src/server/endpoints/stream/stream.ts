@@ -8,6 +8,7 @@
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { fnv64, hexOf64 } from "../../../lib/bytes/fnv64.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
+import { isSkippedIndex } from "../../../state/cluster/skipped-indexes.ts";
 import { watchTopic } from "../../../state/events/change-events.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { streamRead } from "../../../wire/rpc/stream-methods.ts";
@@ -64,7 +65,7 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     knownEpoch ||= Epoch;
     if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
     const Events = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
-    if (Events === undefined || scope.changes.epoch !== restores)
+    if (Events === undefined || scope.changes.epoch !== restores || isSkippedIndex(scope, from))
       return { ...(await snapshot(context, request, subscription)), IsLate: true };
     const leftMs = deadlineMs - clock.monotonicMs();
     if (Events.length > 0 || leftMs <= 0 || caller.signal?.aborted === true) {

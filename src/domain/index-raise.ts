@@ -1,0 +1,26 @@
+/** A restore may raise the index, so that fencing tokens keep rising. Source: etcd's `--bump-revision`. */
+
+export const defaultIndexRaise = 100_000_000;
+/** Highest index to which a restore raises. Leaves room below 10^13, the limit of sequence keys. */
+export const raisedIndexMax = 9_900_000_000_000;
+
+export interface IndexRaise {
+  /** The higher of the cluster's and the snapshot's index. */
+  readonly from: number;
+  /** The log continues after this index. */
+  readonly to: number;
+}
+
+export interface RestoreOptions {
+  /** Raises the index even if the cluster restores its own snapshot, or one from Consul. */
+  readonly raisesIndex?: boolean;
+  /** Raises the index by this amount, whatever the snapshot and `raisesIndex`. 0 never raises it. */
+  readonly raiseIndexBy?: number | undefined;
+}
+
+/** Returns a warning if the raise crosses 2^31. */
+export function overflowWarning({ from, to }: IndexRaise): string | undefined {
+  return from < 2 ** 31 && to + 1 >= 2 ** 31
+    ? "indexes now exceed 2^31 - 1, so clients that read them as 32-bit integers will fail"
+    : undefined;
+}
