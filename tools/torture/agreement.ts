@@ -1,7 +1,6 @@
 import { until } from "../../src/runtime/testing/until.ts";
 import type { Verification } from "../../src/wire/checksums/structs.ts";
-import { exchange } from "./http.ts";
-import { httpPort } from "./recorder.ts";
+import { exchange, httpPort } from "./http.ts";
 import type { Servers } from "./servers.ts";
 
 const timeoutMs = 60_000;

@@ -1,10 +1,9 @@
 /** Connects the workload of locks, queues and counters to real servers. */
 import { CoordinationClients, type CoordinationTransport } from "../../sim/histories/coordination-clients.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { exchange } from "./http.ts";
+import { exchange, httpPort } from "./http.ts";
 import type { Servers } from "./servers.ts";
 
-const httpPort = 8500;
 const timeoutMs = 4_000;
 
 /** Starts the clients, which use the servers' default token. */

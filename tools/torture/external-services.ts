@@ -1,9 +1,8 @@
 /** Workload of services without an agent: renewed and abandoned leases, and external checks that the servers run. */
 import type { TestNetwork } from "../../test/support/test-network.ts";
-import { exchange, type Exchange, type Request } from "./http.ts";
+import { exchange, httpPort, type Exchange, type Request } from "./http.ts";
 import type { Servers } from "./servers.ts";
 
-const httpPort = 8500;
 const timeoutMs = 3_000;
 const stepMs = 500;
 const settleMsMax = 90_000;

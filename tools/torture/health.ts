@@ -8,10 +8,9 @@ import {
   type SeenTransition,
 } from "../../sim/histories/health-clients.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { exchange, type Answer, type Request } from "./http.ts";
+import { exchange, httpPort, type Answer, type Request } from "./http.ts";
 import type { Servers } from "./servers.ts";
 
-const httpPort = 8500;
 const timeoutMs = 3_000;
 const thinkMs = 150;
 

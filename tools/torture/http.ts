@@ -6,6 +6,9 @@
  */
 import { connect } from "node:net";
 
+/** Each server has a host of its own, so all use the default port. */
+export const httpPort = 8500;
+
 export interface Answer {
   readonly status: number;
   /** The status line and the headers. */

@@ -10,11 +10,10 @@ import {
   type RunRecord,
   type Seen,
 } from "../../sim/histories/history.ts";
-import { exchange, type Exchange, type Request } from "./http.ts";
+import { exchange, httpPort, type Exchange, type Request } from "./http.ts";
 
 /** Lines are buffered for this long. */
 const flushMs = 200;
-const httpPort = 8500;
 
 /** A server as clients know it. */
 export interface Endpoint {

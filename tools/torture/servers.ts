@@ -6,11 +6,10 @@ import { must } from "../../src/lib/assert.ts";
 import { Cluster, type ClusterAgent } from "../../test/support/cluster.ts";
 import type { TestNetwork } from "../../test/support/test-network.ts";
 import { Clocks, clockLibrary } from "./clocks.ts";
-import { exchange } from "./http.ts";
+import { exchange, httpPort } from "./http.ts";
 import type { Endpoint } from "./recorder.ts";
 import { zoneFlags, zonesProblem } from "./zones.ts";
 
-const httpPort = 8500;
 const probeTimeoutMs = 2_000;
 const readyTimeoutMs = 90_000;
 const pollMs = 100;

@@ -1,11 +1,10 @@
 /** ACL workload: users with limited tokens, and an administrator who grants and revokes their permissions. */
 import type { Rng } from "../../src/lib/rng.ts";
 import { AclClients, type AclRequest, type UserToken } from "../../sim/histories/acl-clients.ts";
-import { exchange, type Request } from "./http.ts";
+import { exchange, httpPort, type Request } from "./http.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Servers } from "./servers.ts";
 
-const httpPort = 8500;
 const timeoutMs = 3_000;
 const refusal = /Permission denied|ACL not found/u;
 

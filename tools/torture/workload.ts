@@ -6,11 +6,10 @@
  */
 import type { Rng } from "../../src/lib/rng.ts";
 import type { Action, Operation, ReadMode } from "../../sim/histories/history.ts";
-import { exchange } from "./http.ts";
+import { exchange, httpPort } from "./http.ts";
 import { lockPrefix } from "../../sim/histories/check-history.ts";
 import type { Endpoint, Recorder } from "./recorder.ts";
 
-const httpPort = 8500;
 const keysAtOnce = 4;
 const operationsPerKey = 120;
 const operationsPerLock = 80;
