@@ -50,7 +50,8 @@ export function runDampingSeed(seed: number): number {
     rpc: servers.connect(clock),
   };
   const files = new SimDisk(rng.fork("disk"), plan).open(clock);
-  const { agent, send } = createProcess({ ...deps, files, config: { services: [], checks: [] } });
+  const config = { services: [], checks: [] };
+  const { agent, send } = createProcess({ ...deps, updates: deps.rpc, files, config });
   const act = (ms: number, action: () => Promise<unknown>): void => {
     scheduler.after(0, undefined, () => void action());
     scheduler.run(scheduler.nowMs + ms);

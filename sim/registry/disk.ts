@@ -1,5 +1,5 @@
 /** Simulated data directory: real write lanes over slow, failing files. A crash keeps only completed changes. */
-import type { AgentFileKind, AgentFiles } from "../../src/agent/files.ts";
+import type { AgentFileKind, AgentFiles, PrivateFile } from "../../src/agent/files.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { WriteBatcher, type PendingWrites } from "../../src/runtime/data/write-batcher.ts";
@@ -38,6 +38,12 @@ export class SimDisk {
       close: () => Promise.resolve(),
     };
   }
+
+  /** The file of the sequence numbers. It never fails, since the order across a restart is then not guaranteed. */
+  readonly sequenceFile: PrivateFile = {
+    read: () => Promise.resolve(this.#files.get("update-sequence")),
+    write: (text) => Promise.resolve(void this.#files.set("update-sequence", text)),
+  };
 
   async #carryOut(
     wanted: PendingWrites,

@@ -3,6 +3,8 @@ import { CommandQueue, type Command } from "../../src/agent/registry/command-que
 import { DefinitionFiles } from "../../src/agent/registry/definition-files.ts";
 import { configurationKey } from "../../src/agent/registry/keys.ts";
 import { sameCheck, sameService } from "../../src/agent/same.ts";
+import { UpdateSequencer } from "../../src/agent/update-sequencer.ts";
+import { UpdateOrder } from "../../src/server/endpoints/update-order.ts";
 import type { Agent } from "../../src/agent/agent.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import type { NodeService } from "../../src/wire/definitions/service.ts";
@@ -13,7 +15,7 @@ export interface Mutation {
   readonly name: string;
   /** Matches the violation that the bug causes. */
   readonly harm: RegExp;
-  /** Patches a class of the agent until it is disposed. */
+  /** Patches a class until it is disposed. */
   readonly patch?: () => Disposable;
   readonly options?: RunOptions;
 }
@@ -46,6 +48,16 @@ export const registryMutations: readonly Mutation[] = [
             return commit.call(this, []);
           },
       ),
+  },
+  {
+    name: "the leader ignores sequence numbers",
+    harm: /abandoned .* lands after a later update/,
+    patch: () => patched(UpdateOrder.prototype, "admit", () => () => undefined),
+  },
+  {
+    name: "each run of the agent begins a sequence of its own",
+    harm: /abandoned .* lands after a later update/,
+    patch: () => patched(UpdateSequencer, "open", (open) => (deps) => open({ ...deps, file: undefined })),
   },
   {
     name: "a lagging server's answer marks a changed check as in sync",

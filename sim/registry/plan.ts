@@ -4,6 +4,8 @@ import type { Rng } from "../../src/lib/rng.ts";
 
 const topics = ["services", "shared", "checks", "roaming", "ttl", "maintenance"] as const;
 
+export const lateMsMax = 1_500;
+
 export interface Plan {
   /** Most runs have few topics and services, so that their calls collide often. */
   readonly topics: readonly (typeof topics)[number][];
@@ -18,6 +20,8 @@ export interface Plan {
   readonly lagMs: number;
   /** Calls to the servers that fail, before or after they took effect. */
   readonly serverErrorPercent: number;
+  /** Writes that the agent abandons, and that reach the leader up to `lateMsMax` later. */
+  readonly latePercent: number;
   /** Chance of a crash or a shutdown after each call. */
   readonly restartPercent: number;
   readonly syncIntervalMs: number;
@@ -30,6 +34,7 @@ const laggingOnly = {
   lagMs: 1_000,
   syncIntervalMs: 5,
   serverErrorPercent: 0,
+  latePercent: 0,
   restartPercent: 0,
 };
 
@@ -44,10 +49,16 @@ export function drawPlan(rng: Rng): Plan {
     networkMsMax: pick(rng, [3, 20, 50]),
     lagMs: pick(rng, [50, 300, 2_000]),
     serverErrorPercent: pick(rng, [0, 0, 0, 15]),
+    latePercent: pick(rng, [0, 0, 20]),
     restartPercent: pick(rng, [0, 4, 12]),
     syncIntervalMs: pick(rng, [50, 400, 60_000]),
   };
   return rng.chance(1, 4) ? { ...plan, ...laggingOnly } : plan;
+}
+
+/** Tests whether a sync may fail, so that the catalog lags behind an acknowledged call. */
+export function losesSyncs({ serverErrorPercent, latePercent }: Plan): boolean {
+  return serverErrorPercent + latePercent > 0;
 }
 
 export function pick<T>(rng: Rng, choices: readonly T[]): T {

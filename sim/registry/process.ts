@@ -27,6 +27,7 @@ export interface ProcessDeps {
   readonly clock: Clock;
   readonly rng: Rng;
   readonly rpc: Rpc;
+  readonly updates: Rpc;
   readonly files: AgentFiles;
   readonly log: Log;
 }
@@ -37,7 +38,8 @@ export interface SimProcess {
   send(call: HttpCall, token: string, signal: AbortSignal): Promise<number>;
 }
 
-export function createProcess({ plan, config, clock, rng, rpc, files, log }: ProcessDeps): SimProcess {
+export function createProcess(deps: ProcessDeps): SimProcess {
+  const { plan, config, clock, rng, rpc, updates, files, log } = deps;
   const access = {
     authorizerNow: (secret: string) => (secret === slowToken ? undefined : allowAll),
     authorizer: async (secret: string) => {
@@ -55,6 +57,7 @@ export function createProcess({ plan, config, clock, rng, rpc, files, log }: Pro
       checks: { ...testSettings.checks, deregisterMinMs: 0, reapIntervalMs: 250 },
     },
     rpc,
+    updates,
     access,
     clock,
     files,

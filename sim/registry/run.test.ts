@@ -18,6 +18,7 @@ test(
       "restarts",
       "diskErrors",
       "staleReads",
+      "lateUpdates",
     ] as const) {
       expect(verdicts.reduce((sum, { counts }) => sum + counts[kind], 0)).toBeGreaterThan(seedCount);
     }

@@ -1,11 +1,12 @@
 /**
- * Runs one seed: an agent under overlapping calls, reloads, crashes, disk errors and lagging servers.
+ * Runs one seed: an agent under overlapping calls, reloads, crashes, disk errors, lagging servers and late updates.
  *
  * The last acknowledged call must win: in memory at each answer, in the catalog at its own answer, and after each
  * restart. In the end the faults stop, and memory, catalog and disk must agree. See docs/internals/registry.md.
  */
 import type { Agent } from "../../src/agent/agent.ts";
 import type { AgentReload } from "../../src/agent/settings.ts";
+import { UpdateSequencer } from "../../src/agent/update-sequencer.ts";
 import { silentLog, type Log } from "../../src/lib/log.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
@@ -13,7 +14,7 @@ import { Scheduler } from "../cluster/scheduler.ts";
 import { Violation } from "../raft/checkers.ts";
 import { SimDisk } from "./disk.ts";
 import { absent, History, settle, type Values, type Write } from "./history.ts";
-import { drawPlan, pick, type Plan } from "./plan.ts";
+import { drawPlan, lateMsMax, losesSyncs, pick, type Plan } from "./plan.ts";
 import { createProcess, slowToken, type SimProcess } from "./process.ts";
 import { SimServers } from "./servers.ts";
 import {
@@ -34,7 +35,7 @@ export interface RunOptions {
 }
 
 export type Counts = Record<
-  "acknowledged" | "hungUp" | "reloads" | "restarts" | "diskErrors" | "staleReads",
+  "acknowledged" | "hungUp" | "reloads" | "restarts" | "diskErrors" | "staleReads" | "lateUpdates",
   number
 >;
 
@@ -93,7 +94,8 @@ class World {
   }
 
   counts(): Counts {
-    return { ...this.#counts, diskErrors: this.#disk.errorCount, staleReads: this.#servers.staleReadCount };
+    const { staleReadCount: staleReads, lateCount: lateUpdates } = this.#servers;
+    return { ...this.#counts, diskErrors: this.#disk.errorCount, staleReads, lateUpdates };
   }
 
   run(): void {
@@ -110,9 +112,9 @@ class World {
     this.#servers.isHealthy = true;
     this.#passUntil(drainMs, () => this.#openCount === 0);
     if (this.#openCount > 0) throw new Violation(`${this.#openCount} calls are never answered`);
-    this.#pass(plan.diskErrorPercent > 0 ? drainMs : reapMs);
+    this.#pass(plan.diskErrorPercent > 0 ? drainMs : Math.max(reapMs, lateMsMax));
     const isSynced = (): boolean => differenceOf(this.#catalog(), this.#memory()) === undefined;
-    this.#passUntil(plan.serverErrorPercent > 0 ? syncRetryMs : drainMs, isSynced);
+    this.#passUntil(losesSyncs(plan) ? syncRetryMs : drainMs, isSynced);
     const memory = this.#memory();
     assertSame("in the catalog in the end", this.#catalog(), memory);
     const hasShared = this.#config.services.some(({ Name }) => Name === sharedId);
@@ -132,6 +134,7 @@ class World {
   #pass(ms: number): void {
     this.#scheduler.run(this.#scheduler.nowMs + ms);
     if (this.#failure !== undefined) throw this.#failure.error;
+    if (this.#servers.overwrite !== undefined) throw new Violation(this.#servers.overwrite);
   }
 
   #passUntil(maxMs: number, isDone: () => boolean, stepMs = 50): void {
@@ -163,13 +166,15 @@ class World {
           this.#mayBeRemoved("the reaper", String(fields?.["service"]));
       },
     };
+    const rpc = this.#options.rpc?.(direct, () => this.#process.agent) ?? direct;
     this.#process = createProcess({
       plan: this.#plan,
       config: this.#config,
       clock,
       log,
       rng: this.#rng.fork(`process ${this.#counts.restarts}`),
-      rpc: this.#options.rpc?.(direct, () => this.#process.agent) ?? direct,
+      rpc,
+      updates: this.#openSequencer(rpc),
       files: this.#disk.open(clock),
     });
     const configured = this.#config.services.map(
@@ -180,6 +185,14 @@ class World {
     this.#finish("start", () => agent.start());
     this.#hasSynced = false;
     this.#act(() => agent.synced().then(() => void (this.#hasSynced ||= agent === this.#process.agent)));
+  }
+
+  #openSequencer(rpc: Rpc): Rpc {
+    const uuid = (): string => String(this.#counts.restarts).padStart(36, "0");
+    const deps = { rpc, uuid, log: silentLog, file: this.#disk.sequenceFile, isSupported: () => true };
+    let opened = rpc;
+    this.#finish("start", async () => void (opened = await UpdateSequencer.open(deps)));
+    return opened;
   }
 
   #restart({ isGraceful }: { readonly isGraceful: boolean }): void {
@@ -203,7 +216,6 @@ class World {
 
   async #call(): Promise<void> {
     const rng = this.#rng;
-    const { serverErrorPercent } = this.#plan;
     const call = drawCall(rng, this.#plan);
     const token = pick(rng, ["", "", slowToken]);
     const label = this.#label(`${call.path} ${JSON.stringify(call.writes)} ${token}`);
@@ -213,7 +225,7 @@ class World {
     this.#history.begin(label, call.mayWrite ?? {});
     // A TTL update does not wait for the sync that follows a start or a registration.
     const isAhead = !this.#hasSynced || this.#history.isOpen(`check ${ttlId}`);
-    const isInCatalog = serverErrorPercent === 0 && !(isAhead && ttlStatus in call.writes);
+    const isInCatalog = !losesSyncs(this.#plan) && !(isAhead && ttlStatus in call.writes);
     const hangUp = new AbortController();
     if (rng.chance(1, 10)) this.#scheduler.after(rng.below(20), undefined, () => hangUp.abort());
     const status = await this.#awaitResponse(label, this.#process.send(call, token, hangUp.signal));

@@ -40,6 +40,8 @@ const flushMaxMs = 5_000;
 export interface AgentDeps {
   readonly settings: AgentSettings;
   readonly rpc: Rpc;
+  /** Sends the writes of anti-entropy; see `UpdateSequencer`. Default: `rpc`, without sequence numbers. */
+  readonly updates?: Rpc;
   /** Default: no tokens. */
   readonly tokens?: AgentTokens;
   /** Resolves tokens. Absent if ACLs are disabled. */
@@ -122,6 +124,7 @@ export class Agent {
     });
     this.#sync = new AntiEntropy({
       rpc,
+      updates: deps.updates ?? rpc,
       clock,
       random,
       log: withPlainIds(deps.log),

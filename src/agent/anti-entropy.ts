@@ -19,20 +19,28 @@ import type { NodeService } from "../wire/definitions/service.ts";
 import { isTransient } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { catalogNodeServiceList, catalogRegister, healthNodeChecks } from "../wire/rpc/methods.ts";
-import { RegisterRequest, type HealthCheck, type Node } from "../wire/structs/catalog.ts";
+import { RegisterRequest, type HealthCheck } from "../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../wire/structs/common.ts";
-import { markDifferences, overridesTags, type CatalogCopy } from "./catalog-comparison.ts";
+import {
+  markDifferences,
+  overridesTags,
+  sameNode,
+  type CatalogCopy,
+  type NodeFacts,
+} from "./catalog-comparison.ts";
 import { FirstSync } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, LocalState, Row, ServiceRow } from "./registry/local-state.ts";
 import { sameRecord } from "./same.ts";
 import {
+  catchDenied,
   checkAttempt,
   checkRemoval,
   nodeAttempt,
   serviceAttempt,
   serviceRemoval,
   type Attempt,
+  type Denial,
 } from "./sync-attempts.ts";
 import { markSynced, selectRows, sendEach, type Selection } from "./sync-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
@@ -41,21 +49,13 @@ const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
 
-/** Node fields of a catalog registration. */
-export interface NodeFacts {
-  readonly datacenter: string;
-  readonly nodeName: string;
-  readonly nodeId: string;
-  readonly address: string;
-  readonly taggedAddresses: Readonly<Record<string, string>>;
-  readonly meta: Readonly<Record<string, string>>;
-}
-
 /** The agent token, and the fallbacks for registrations without a token. */
 type OwnTokens = Pick<AgentTokens, "agent" | "registration" | "user">;
 
 export interface AntiEntropyDeps {
   readonly rpc: Rpc;
+  /** Sends the writes. */
+  readonly updates: Rpc;
   readonly clock: Clock;
   readonly random: (limit: number) => number;
   readonly log: Log;
@@ -70,8 +70,6 @@ export interface AntiEntropyDeps {
   readonly resume?: (checks: readonly HealthCheck[]) => void;
   readonly onFullSync?: (() => void) | undefined;
 }
-
-type Denial = PermissionDeniedError | undefined;
 
 interface ReadMode {
   readonly allowStale: boolean;
@@ -110,7 +108,7 @@ export class AntiEntropy {
 
   constructor(deps: AntiEntropyDeps) {
     this.#deps = deps;
-    this.#fallback = new OlderServerFallback(deps);
+    this.#fallback = new OlderServerFallback({ rpc: deps.updates, log: deps.log });
     this.#node = deps.node;
   }
 
@@ -239,6 +237,7 @@ export class AntiEntropy {
     // A freshly started server may not have applied its log yet. Disallowing stale reads makes the first comparison
     // wait for the leader, so that it misses no earlier registration.
     const isFirst = !this.#hasCompared;
+    if (isFirst && !state.nodeInSync) await this.#supersedePreviousRun();
     let copy = await this.#readCatalog({ allowStale: !isFirst });
     // A lagging server may return tags that this agent has since replaced.
     if (copy.isStale && overridesTags(state, copy)) copy = await this.#readCatalog({ allowStale: false });
@@ -250,6 +249,17 @@ export class AntiEntropy {
       if (row?.inSync === true && row.value !== undefined) this.#fallback.compare(row.value, remote);
     }
     markDifferences(state, copy, { isFirst });
+  }
+
+  /** Sends the node first, so that no late update of the previous run changes a row that was compared (A11). */
+  async #supersedePreviousRun(): Promise<void> {
+    const refusal = await this.#syncNode().catch((error: unknown) => {
+      if (isTransient(error)) throw error;
+      return error;
+    });
+    if (refusal === undefined) this.#deps.log.info(nodeAttempt.done, {});
+    // The pass sends it again, and reports the refusal.
+    else this.#deps.state.nodeInSync = false;
   }
 
   async #readCatalog(mode: ReadMode): Promise<CatalogCopy> {
@@ -344,17 +354,6 @@ export class AntiEntropy {
     }
   }
 
-  /** As in Consul, an ACL denial counts as synced until the next full sync. */
-  async #catchDenied(call: () => Promise<unknown>): Promise<Denial> {
-    try {
-      await call();
-      return undefined;
-    } catch (error) {
-      if (error instanceof PermissionDeniedError) return error;
-      throw error;
-    }
-  }
-
   /** Skips the node update, because concurrent RPCs may commit in any order. Only `#syncNode` updates the node. */
   #registration(token: string): RegisterRequest {
     const node = this.#node;
@@ -372,9 +371,9 @@ export class AntiEntropy {
 
   async #syncNode(): Promise<Denial> {
     const node = this.#node;
-    const { rpc, state, tokens } = this.#deps;
+    const { updates, state, tokens } = this.#deps;
     const request = { ...this.#registration(tokens().agent), SkipNodeUpdate: false };
-    const refusal = await this.#catchDenied(() => rpc.call(catalogRegister, request));
+    const refusal = await catchDenied(() => updates.call(catalogRegister, request));
     if (node === this.#node) state.nodeInSync = true;
     return refusal;
   }
@@ -405,7 +404,7 @@ export class AntiEntropy {
         : { Checks: checks.length === 0 ? null : checks }),
     };
     for (const [checkId] of batchedChecks) this.#sending.add(checkId);
-    const refusal = await this.#catchDenied(() => this.#fallback.register(request)).finally(() => {
+    const refusal = await catchDenied(() => this.#fallback.register(request)).finally(() => {
       for (const [checkId] of batchedChecks) this.#sending.delete(checkId);
     });
     if (row.value?.Namespace && refusal === undefined)
@@ -425,7 +424,7 @@ export class AntiEntropy {
         Service,
       });
     const sendWithService = (): Promise<unknown> => send(state.service(serviceId) ?? null);
-    const refusal = await this.#catchDenied(() => {
+    const refusal = await catchDenied(() => {
       if (!state.catalogOwnsTags(serviceId)) return sendWithService();
       // Sending the service would reset its overridden tags, so it is sent only if the catalog has lost it.
       return send(null).catch((error: unknown) => {
@@ -471,18 +470,8 @@ export class AntiEntropy {
     localId: string,
     { removalToken }: Row<unknown>,
   ): Promise<Denial> {
-    const { rpc, tokens } = this.#deps;
+    const { updates, tokens } = this.#deps;
     const removal = { node: this.#node, field, localId, removalToken, agentToken: tokens().agent };
-    return this.#catchDenied(() => deregisterRow(rpc, removal));
+    return catchDenied(() => deregisterRow(updates, removal));
   }
-}
-
-function sameNode(remote: Node | null, local: NodeFacts): boolean {
-  return (
-    remote !== null &&
-    remote.ID === local.nodeId &&
-    remote.Address === local.address &&
-    sameRecord(remote.TaggedAddresses, local.taggedAddresses) &&
-    sameRecord(remote.Meta, local.meta)
-  );
 }

@@ -9,9 +9,19 @@ import { consulService, gossipCheckId } from "../domain/well-known-names.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import type { HealthCheck, Node } from "../wire/structs/catalog.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
-import { sameCheck, sameService } from "./same.ts";
+import { sameCheck, sameRecord, sameService } from "./same.ts";
 
 const reservedPrefix = "consul-";
+
+/** Node fields of a catalog registration. */
+export interface NodeFacts {
+  readonly datacenter: string;
+  readonly nodeName: string;
+  readonly nodeId: string;
+  readonly address: string;
+  readonly taggedAddresses: Readonly<Record<string, string>>;
+  readonly meta: Readonly<Record<string, string>>;
+}
 
 export interface CatalogCopy {
   readonly node: Node | null;
@@ -44,6 +54,16 @@ export function overridesTags(state: LocalState, { services }: CatalogCopy): boo
     const row = state.services.get(localServiceId(remote));
     return row?.value !== undefined && row.inSync && hasOverriddenTags(row.value, remote);
   });
+}
+
+export function sameNode(remote: Node | null, local: NodeFacts): boolean {
+  return (
+    remote !== null &&
+    remote.ID === local.nodeId &&
+    remote.Address === local.address &&
+    sameRecord(remote.TaggedAddresses, local.taggedAddresses) &&
+    sameRecord(remote.Meta, local.meta)
+  );
 }
 
 export function markDifferences(state: LocalState, copy: CatalogCopy, comparison: Comparison): void {

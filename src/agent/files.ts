@@ -1,4 +1,4 @@
-/** Persistence interface for registrations. The runtime implements it in the data directory. */
+/** Persistence interfaces of an agent. The runtime implements them in the data directory. */
 
 /** Subdirectories of the data directory: definitions, and the last state of TTL checks. */
 export type AgentFileKind = "services" | "checks" | "checks/state";
@@ -38,6 +38,14 @@ export interface AgentFiles {
   remove(kind: AgentFileKind, id: string): Promise<void>;
   /** Ends background work, after the last write has settled. Never rejects. */
   close(): Promise<void>;
+}
+
+/** A small file with secrets. */
+export interface PrivateFile {
+  /** Returns `undefined` if the file does not exist. Rejects if it is unreadable. */
+  read(): Promise<string | undefined>;
+  /** Replaces the file atomically and durably. Only its owner can read it. */
+  write(text: string): Promise<void>;
 }
 
 /** Persists nothing, for dev mode. */

@@ -1,4 +1,18 @@
-/** Log messages and counters for anti-entropy operations. */
+/** Log messages, counters and ACL denials of anti-entropy operations. */
+import { PermissionDeniedError } from "../wire/rpc/method.ts";
+
+export type Denial = PermissionDeniedError | undefined;
+
+/** As in Consul, an ACL denial counts as synced until the next full sync. */
+export async function catchDenied(call: () => Promise<unknown>): Promise<Denial> {
+  try {
+    await call();
+    return undefined;
+  } catch (error) {
+    if (error instanceof PermissionDeniedError) return error;
+    throw error;
+  }
+}
 
 /** Messages for success and for an ACL denial. */
 export interface Attempt {

@@ -82,6 +82,7 @@ const agentFiles: ReadonlySet<string> = new Set([
   "node-id",
   "proconsul.lock",
   "server_metadata.json",
+  "update-sequence",
 ]);
 
 /** Skips the agent's state files if the directory is also a data directory. Every agent writes `node-id` first. */

@@ -8,7 +8,7 @@ import type { Config } from "../config/config.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Retention } from "../lib/retention/retention.ts";
-import { openTokenFile } from "../runtime/data/token-file.ts";
+import { openPrivateFile } from "../runtime/data/private-file.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 
 /** Returns `undefined` if ACLs are disabled. */
@@ -44,7 +44,7 @@ export async function openTokens(config: Config, log: Log): Promise<AgentTokens>
   const isPersisted = config.acl.tokenPersistence && config.dataDir !== undefined;
   const tokens = new AgentTokens(
     configuredTokens(config),
-    isPersisted ? openTokenFile(config.dataDir) : undefined,
+    isPersisted ? openPrivateFile(config.dataDir, "acl-tokens.json") : undefined,
   );
   await tokens.load(log);
   return tokens;

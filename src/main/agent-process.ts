@@ -50,6 +50,7 @@ import { openClientListeners, type ClientListeners } from "./listeners/listeners
 import { dnsDomains } from "./listeners/dns.ts";
 import { joinPools } from "./gossip/join-pools.ts";
 import { announceSynced, startsUnsynced } from "./gossip/unsynced.ts";
+import { openUpdateSequencer } from "./update-sequencer.ts";
 import { ProcessProfiles } from "./process-profiles.ts";
 import { reportProcess } from "./process-metrics.ts";
 import { sendCoordinates } from "./gossip/send-coordinates.ts";
@@ -127,9 +128,11 @@ async function startCore(
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
     tokens.onChange(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
+    const servers = ClusterLevel.ofServers(core.pools.lan, config.datacenter);
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
+      updates: await openUpdateSequencer(config, { rpc: core.rpc, servers, log }),
       tokens,
       ...(access === undefined ? {} : { access: new AgentAccess(access, tokens) }),
       clock: systemClock,

@@ -216,10 +216,12 @@ export class RequestStream {
     );
   }
 
-  #methodOf({ ServiceMethod, Tenants, FollowUp }: RequestHeader): RpcMethod<unknown, unknown> | undefined {
+  #methodOf(header: RequestHeader): RpcMethod<unknown, unknown> | undefined {
+    const { ServiceMethod, Tenants, FollowUp, Update: sequence } = header;
     const { Name: name, Namespace: namespace } = splitQualifiedMethod(ServiceMethod);
     const method = this.#methodNamed(name);
-    return method && asFollowUp(inNamespace(method, namespace ?? Tenants), FollowUp);
+    const addressed = method && asFollowUp(inNamespace(method, namespace ?? Tenants), FollowUp);
+    return addressed && sequence !== null ? { ...addressed, sequence } : addressed;
   }
 
   #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {

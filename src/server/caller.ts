@@ -9,6 +9,7 @@ import type { Caller } from "./context.ts";
 import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
+import type { UpdateSequence } from "../wire/rpc/method.ts";
 
 /** The state of a token at one moment. A `pending` one needs a leader, a remote call or a compilation of its rules. */
 export type Resolution =
@@ -29,6 +30,7 @@ interface CallerDeps {
   readonly access: Access | undefined;
   readonly signal: AbortSignal | undefined;
   readonly scope: Scope;
+  readonly sequence?: UpdateSequence | undefined;
 }
 
 /** Reads `Token`, which some request types lack, such as those for a server's own status. */
@@ -40,6 +42,7 @@ export class TokenCaller implements Caller {
   readonly secret: string;
   readonly signal: AbortSignal | undefined;
   readonly scope: Scope;
+  readonly sequence: UpdateSequence | undefined;
   /** The request counted against a rate, so its reply must not be served again. */
   isMetered = false;
   readonly #access: Access | undefined;
@@ -49,10 +52,11 @@ export class TokenCaller implements Caller {
   /** The permissions that the endpoint has checked. */
   #firstAuthorizer: Authorizer | undefined;
 
-  constructor(request: unknown, { access, signal, scope }: CallerDeps) {
+  constructor(request: unknown, { access, signal, scope, sequence }: CallerDeps) {
     this.secret = secretOfRequest(request);
     this.signal = signal;
     this.scope = scope;
+    this.sequence = sequence;
     this.#access = access;
   }
 

@@ -9,7 +9,7 @@ import type { Log } from "../lib/log.ts";
 import type { Member, MemberPool } from "../ports/members.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Locality } from "../wire/definitions/service.ts";
-import type { Rpc, RpcMethod } from "../wire/rpc/method.ts";
+import type { Rpc, RpcMethod, UpdateSequence } from "../wire/rpc/method.ts";
 import type { CaConfiguration, IssuedCert } from "../wire/structs/connect-ca.ts";
 import type { AutopilotConfig, Coordinate } from "../wire/structs/operator.ts";
 import type { DatacenterMap } from "../wire/structs/operator-state.ts";
@@ -192,6 +192,8 @@ export interface Caller {
   readonly signal: AbortSignal | undefined;
   /** The state that the request addresses. It records the dependencies of a reply that will be retained. */
   readonly scope: Scope;
+  /** Present if the request is an agent's own catalog update. */
+  readonly sequence?: UpdateSequence | undefined;
   /**
    * Admits the request to a namespace, and counts it against that one's rate. Present for endpoints with
    * `spansNamespaces`. Throws `RpcError` or `PermissionDeniedError`.

@@ -14,9 +14,11 @@ import { archiveTools } from "../client/operator/archive-tools.ts";
 import { StateStore } from "../state/store/store.ts";
 import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { RpcError } from "../wire/rpc/method.ts";
-import { kvsApply, kvsGet, statusLeader } from "../wire/rpc/methods.ts";
+import { catalogRegister, kvsApply, kvsGet, statusLeader } from "../wire/rpc/methods.ts";
+import { RegisterRequest } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { DirEntry, KeyRequest, KVSRequest } from "../wire/structs/kv.ts";
+import { catalogWriteEndpoints } from "./endpoints/catalog-writes.ts";
 import { kvEndpoints } from "./endpoints/kv/kv.ts";
 import { RateLimitedError } from "./request-limits.ts";
 import { Server } from "./server.ts";
@@ -45,6 +47,7 @@ class RoleConsensus extends InstantConsensus {
   role: Partial<ConsensusStatus> = leaderStatus;
   /** If set, proposals fail with this error. */
   failure: Error | undefined;
+  readonly commands: Uint8Array[] = [];
   #listener: ((leading: boolean, term: number) => void) | undefined;
 
   override status(): ConsensusStatus {
@@ -52,6 +55,7 @@ class RoleConsensus extends InstantConsensus {
   }
 
   override propose(command: Uint8Array): Promise<unknown> {
+    this.commands.push(command);
     return this.failure === undefined ? super.propose(command) : Promise.reject(this.failure);
   }
 
@@ -87,7 +91,7 @@ class Cluster {
     const context = { ...testContext(store, consensus), clock, random };
     const server = new Server(
       context,
-      [...kvEndpoints, ...statusEndpoints],
+      [...kvEndpoints, ...statusEndpoints, ...catalogWriteEndpoints],
       new LeaderForwarder({ pool, timeouts, clock, leaderId: () => consensus.status().leaderId }),
     );
     const snapshots = {
@@ -124,6 +128,18 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 describe("a follower", () => {
+  test("forwards an update's sequence number, which stays out of the log", async () => {
+    const cluster = new Cluster();
+    const { consensus } = await cluster.add("10.0.0.1", leaderStatus);
+    const { server } = await cluster.add("10.0.0.2", followerStatus);
+    const request = RegisterRequest.make({ Node: "n1", Address: "192.0.2.1" });
+    const update = (Number: number): Promise<unknown> =>
+      server.call({ ...catalogRegister, sequence: { Sender: "sender-id", Run: 1, Number } }, request);
+    await update(2);
+    expect(String(await failure(update(1)))).toContain(codes.supersededUpdate.text);
+    expect(consensus.commands.map((bytes) => Buffer.from(bytes).includes("sender-id"))).toEqual([false]);
+  });
+
   test("forwards reads and writes to the leader, and reports the requested consistency", async () => {
     const cluster = new Cluster();
     await cluster.add("10.0.0.1", leaderStatus);

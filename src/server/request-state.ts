@@ -8,6 +8,7 @@ import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
+import { UpdateOrder } from "./endpoints/update-order.ts";
 
 export interface RequestState {
   readonly waitingQueries: WaitingQueries;
@@ -18,6 +19,7 @@ export interface RequestState {
   readonly expiryClock: ExpiryClock;
   readonly mirrorStatuses: MirrorStatuses;
   readonly restores: RestoreTracker;
+  readonly updateOrder: UpdateOrder;
 }
 
 export function newRequestState(): RequestState {
@@ -30,6 +32,7 @@ export function newRequestState(): RequestState {
     expiryClock: new ExpiryClock(),
     mirrorStatuses: new MirrorStatuses(),
     restores: new RestoreTracker(),
+    updateOrder: new UpdateOrder(),
   };
 }
 

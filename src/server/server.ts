@@ -275,7 +275,7 @@ export class Server implements RpcService {
   }
 
   #callerOf(
-    { name }: { readonly name: string },
+    { name, sequence }: Pick<RpcMethod<unknown, unknown>, "name" | "sequence">,
     request: unknown,
     { signal, watch }: { readonly signal?: AbortSignal | undefined; readonly watch?: WatchSet },
   ): TokenCaller {
@@ -285,6 +285,7 @@ export class Server implements RpcService {
     return new TokenCaller(request, {
       access,
       signal,
+      sequence,
       scope: watch === undefined ? scope : scope.recording(watch),
     });
   }

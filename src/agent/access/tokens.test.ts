@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
-import { openTokenFile } from "../../runtime/data/token-file.ts";
+import { openPrivateFile } from "../../runtime/data/private-file.ts";
 import { AgentTokens } from "./tokens.ts";
 
 const inFolder = async (run: (folder: string, file: string) => Promise<void>): Promise<void> => {
@@ -17,13 +17,16 @@ const inFolder = async (run: (folder: string, file: string) => Promise<void>): P
 
 test("a token set through the API overrides the configured one across restart and reload", async () => {
   await inFolder(async (folder, file) => {
-    const first = new AgentTokens({ agent: "configured", default: "user" }, openTokenFile(folder));
+    const first = new AgentTokens(
+      { agent: "configured", default: "user" },
+      openPrivateFile(folder, "acl-tokens.json"),
+    );
     await first.load(silentLog);
     expect([first.agent, first.registration]).toEqual(["configured", ""]);
     await first.set("agent", "set");
     expect(JSON.parse(readFileSync(file, "utf8"))).toEqual({ agent: "set" });
     expect(statSync(file).mode & 0o777).toBe(0o600);
-    const second = new AgentTokens({ agent: "configured" }, openTokenFile(folder));
+    const second = new AgentTokens({ agent: "configured" }, openPrivateFile(folder, "acl-tokens.json"));
     await second.load(silentLog);
     second.reload({ agent: "another" });
     expect(second.agent).toBe("set");
@@ -36,8 +39,8 @@ test("the agent token falls back to the default token", () => {
 
 test("the DNS token is persisted, and falls back to the default token when cleared", async () => {
   await inFolder(async (folder) => {
-    await new AgentTokens({}, openTokenFile(folder)).set("dns", "set");
-    const tokens = new AgentTokens({ default: "user" }, openTokenFile(folder));
+    await new AgentTokens({}, openPrivateFile(folder, "acl-tokens.json")).set("dns", "set");
+    const tokens = new AgentTokens({ default: "user" }, openPrivateFile(folder, "acl-tokens.json"));
     await tokens.load(silentLog);
     expect([tokens.dns, tokens.user]).toEqual(["set", "user"]);
     await tokens.set("dns", "");
@@ -48,11 +51,11 @@ test("the DNS token is persisted, and falls back to the default token when clear
 test("reads legacy names and a byte order mark, and leaves an invalid file untouched", async () => {
   await inFolder(async (folder, file) => {
     writeFileSync(file, '\ufeff{"agent_master":"old","default":"d"}\r\n');
-    const tokens = new AgentTokens({}, openTokenFile(folder));
+    const tokens = new AgentTokens({}, openPrivateFile(folder, "acl-tokens.json"));
     await tokens.load(silentLog);
     expect([tokens.of("agent_recovery"), tokens.user]).toEqual(["old", "d"]);
     writeFileSync(file, "{");
-    const others = new AgentTokens({ default: "configured" }, openTokenFile(folder));
+    const others = new AgentTokens({ default: "configured" }, openPrivateFile(folder, "acl-tokens.json"));
     await others.load(silentLog);
     expect(others.user).toBe("configured");
     expect(readFileSync(file, "utf8")).toBe("{");

@@ -6,6 +6,7 @@
  */
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import type { PrivateFile } from "../files.ts";
 import { parseJsonDocument } from "../../wire/schema/json-document.ts";
 
 /** Names used in `/v1/agent/token/…` and in the token file. */
@@ -21,14 +22,6 @@ export type TokenKind = (typeof tokenKinds)[number];
 
 export type TokenSecrets = Readonly<Partial<Record<TokenKind, string>>>;
 
-/** Persists tokens set through the HTTP API. */
-export interface TokenFile {
-  /** Returns `undefined` if the file does not exist. Rejects if it is unreadable. */
-  read(): Promise<string | undefined>;
-  /** Replaces the file atomically. Only its owner can read it. */
-  write(text: string): Promise<void>;
-}
-
 /** Legacy token names. */
 const oldNames: ReadonlyMap<string, TokenKind> = new Map([
   ["acl_token", "default"],
@@ -43,14 +36,14 @@ function kindNamed(name: string): TokenKind | undefined {
 }
 
 export class AgentTokens {
-  readonly #file: TokenFile | undefined;
+  readonly #file: PrivateFile | undefined;
   #configured: TokenSecrets;
   /** Tokens set through the API. "" masks a configured token. */
   #fromApi: TokenSecrets = {};
   readonly #listeners = new Set<(kind: TokenKind) => void>();
 
   /** Without a file, tokens set over HTTP last as long as the process. */
-  constructor(configured: TokenSecrets, file?: TokenFile) {
+  constructor(configured: TokenSecrets, file?: PrivateFile) {
     this.#configured = configured;
     this.#file = file;
   }

@@ -13,6 +13,7 @@ export const leadershipLost: ErrorCode = { text: "leadership lost while committi
 export const leaderNotTracked: ErrorCode = { text: "Raft leader not found in server lookup mapping" };
 export const notReady: ErrorCode = { text: "Not ready to serve consistent reads" };
 export const resubmit: ErrorCode = { text: "please resubmit call for rechunking" };
+export const supersededUpdate: ErrorCode = { text: "the agent has sent a later update" };
 export const noServers: ErrorCode = { text: "No known Consul servers" };
 export const noPathToDatacenter: ErrorCode = { text: "No path to datacenter" };
 /** The datacenter is known but down. DNS answers SERVFAIL for this, and NXDOMAIN for `noPathToDatacenter`. */

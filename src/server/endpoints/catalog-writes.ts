@@ -6,7 +6,7 @@ import { propose } from "../../fsm/propose.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { authorizeDeregistration, authorizeRegistration } from "../catalog-authorization.ts";
-import { endpoint, type AnyEndpoint } from "../context.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { proposeDeregistration, storeUncompared } from "../exact-writes.ts";
 import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
@@ -14,11 +14,14 @@ import { changeStamp } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
+import { delegateConsensus } from "../mixed-cluster.ts";
+import { consensusIn } from "../namespaces/binding.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
   isUnmetered: reportsFailure,
-  handle: async (server, request, { authorizer, scope }) => {
+  handle: async (server, request, caller) => {
+    const { authorizer, scope } = caller;
     checkRegisteredChecks(scope, request);
     const given = stamped(completeRegistration(request, server.settings.datacenter), server.clock.wallMs());
     checkServicesOfChecks(scope, given);
@@ -26,17 +29,18 @@ const register = endpoint({
     const body = limitRegistration(scope, given);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
     const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
-    const refusal = await propose(server.consensus, registerCommand, logged).catch((error: unknown) => {
+    const consensus = inSequence(server, caller);
+    const refusal = await propose(consensus, registerCommand, logged).catch((error: unknown) => {
       // The exemption enters the log only where it is needed, since an older server would not apply it.
       const isExempt =
         isNamespaceFull(error) &&
         startsMaintenance(body, scope) &&
         clusterLevel(server).supports(featureLevels.quotaExemption);
       if (!isExempt) throw error;
-      return propose(server.consensus, registerCommand, { ...logged, IsMaintenance: true });
+      return propose(consensus, registerCommand, { ...logged, IsMaintenance: true });
     });
     if (refusal !== undefined) throw new RpcError(refusal.text);
-    await storeUncompared({ server, scope }, body);
+    await storeUncompared({ server: { consensus }, scope }, body);
     return {};
   },
 });
@@ -44,7 +48,8 @@ const register = endpoint({
 const deregister = endpoint({
   method: methods.catalogDeregister,
   isUnmetered: removesInstance,
-  handle: async (server, request, { authorizer, scope }) => {
+  handle: async (server, request, caller) => {
+    const { authorizer, scope } = caller;
     if (request.Node === "") throw new RpcError("Must provide node");
     if (request.PeerName !== "") throw new RpcError(importedRemovalText);
     authorizeDeregistration(scope, authorizer, request);
@@ -53,11 +58,29 @@ const deregister = endpoint({
       Stamp: changeStamp(server, { caller: { authorizer } }),
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
-    const refusal = await proposeDeregistration({ server, scope }, body);
+    const consensus = inSequence(server, caller);
+    const refusal = await proposeDeregistration({ server: { consensus }, scope }, body);
     if (refusal !== undefined) throw new RpcError(refusal.text);
     return {};
   },
 });
+
+/**
+ * Returns the consensus for one request, which checks its sequence number as each command joins the log. A request may
+ * propose several, and a later update can arrive between them, or while a namespace wraps a large one.
+ */
+function inSequence(server: ServerContext, { sequence, scope }: Caller): ServerContext["consensus"] {
+  if (sequence === undefined) return server.consensus;
+  const { consensus, clock, updateOrder } = server.unbound ?? server;
+  const checked: ServerContext["consensus"] = {
+    ...delegateConsensus(consensus),
+    propose: async (command, decoded) => {
+      updateOrder.admit(sequence);
+      return consensus.propose(command, decoded);
+    },
+  };
+  return consensusIn({ consensus: checked, store: scope.cluster, clock }, scope.namespace);
+}
 
 const importedRemovalText =
   "cannot deregister data imported from a peer: it is removed when the peer stops exporting it, or when the peering is deleted";

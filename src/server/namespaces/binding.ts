@@ -83,6 +83,10 @@ export class BoundCaller implements Caller {
     return this.#caller.authorizer.in(this.#scope.namespace);
   }
 
+  get sequence(): Caller["sequence"] {
+    return this.#caller.sequence;
+  }
+
   watchToken(scope: Scope): void {
     this.#caller.watchToken?.(scope);
   }

@@ -29,6 +29,7 @@ export const featureLevels = {
   queues: 10,
   checksums: 11,
   indexRaise: 11,
+  updateSequences: 11,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

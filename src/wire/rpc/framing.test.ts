@@ -228,6 +228,7 @@ describe("traffic captured from Consul", () => {
       Retain: false,
       Tenants: "",
       FollowUp: false,
+      Update: null,
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

@@ -11,10 +11,13 @@ import { ownFeatureLevel } from "../gossip/agent-tags.ts";
 import type { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import type { Infer } from "../schema/codec.ts";
+import { ptr } from "../schema/collections.ts";
 import { bool, counter, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
 import { wireNameOf, selectorOf } from "./namespaces.ts";
+
+const Sequence = struct("UpdateSequence", { Number: counter, Run: counter, Sender: str });
 
 export const RequestHeader = struct("RequestHeader", {
   Seq: counter,
@@ -27,6 +30,8 @@ export const RequestHeader = struct("RequestHeader", {
   Tenants: field(str, { omitEmptyWire: true }),
   /** Proconsul's addition; see `RpcMethod.isFollowUp`. */
   FollowUp: field(bool, { omitEmptyWire: true }),
+  /** Proconsul's addition; see `UpdateSequence`. */
+  Update: field(ptr(Sequence), { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -55,6 +60,7 @@ const followUpKey = wireText("FollowUp");
 const retainKey = wireText("Retain");
 const tenantsKey = wireText("Tenants");
 const ticketKey = wireText("Ticket");
+const updateKey = wireText("Update");
 
 interface Exchange<Q, R> {
   readonly seq: number;
@@ -73,9 +79,9 @@ export function writeRequest<Q, R>(
   const selector = selectorOf(method);
   const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
   const isFollowUp = method.isFollowUp === true;
-  writer.mapHeader(
-    2 + Number(isFollowUp) + Number(retains) + Number(selector !== undefined) + Number(namesLevel),
-  );
+  const { sequence } = method;
+  const optionCount = Number(isFollowUp) + Number(retains) + Number(namesLevel);
+  writer.mapHeader(2 + optionCount + Number(selector !== undefined) + Number(sequence !== undefined));
   if (namesLevel) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
@@ -95,6 +101,10 @@ export function writeRequest<Q, R>(
   if (selector !== undefined) {
     writer.raw(tenantsKey);
     writer.text(selector);
+  }
+  if (sequence !== undefined) {
+    writer.raw(updateKey);
+    Sequence.encode(writer, sequence);
   }
   // A server decodes each argument into a new struct, and most fields of a query are zero.
   writer.isSparse = method.isRetainable === true;

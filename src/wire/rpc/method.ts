@@ -62,6 +62,17 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
   readonly isFollowUp?: true;
+  /** Set for an agent's own catalog updates. */
+  readonly sequence?: UpdateSequence;
+}
+
+/** Orders the catalog updates of one agent: by `Run`, then by `Number`. It never enters the log. */
+export interface UpdateSequence {
+  /** Random ID that no API reveals, so a token cannot take part in another agent's sequence. */
+  readonly Sender: string;
+  /** Rises with each start of the agent. */
+  readonly Run: number;
+  readonly Number: number;
 }
 
 function declare(kind: MethodKind) {

@@ -18,7 +18,7 @@ export function inNamespace<Q, R>(method: RpcMethod<Q, R>, namespace: string | u
   return (namespace ?? "") === (method.namespace ?? "") ? method : { ...method, namespace: namespace ?? "" };
 }
 
-type Addressing = Pick<RpcMethod<unknown, unknown>, "namespace" | "isFollowUp">;
+type Addressing = Pick<RpcMethod<unknown, unknown>, "namespace" | "isFollowUp" | "sequence">;
 
 export function asFollowUp<Q, R>(method: RpcMethod<Q, R>, isFollowUp: boolean | undefined): RpcMethod<Q, R> {
   return isFollowUp === true ? { ...method, isFollowUp } : method;
@@ -27,9 +27,10 @@ export function asFollowUp<Q, R>(method: RpcMethod<Q, R>, isFollowUp: boolean | 
 /** Returns an endpoint's own method with the addressing of the called one. */
 export function addressedLike<Q, R>(
   method: RpcMethod<Q, R>,
-  { namespace, isFollowUp }: Addressing,
+  { namespace, isFollowUp, sequence }: Addressing,
 ): RpcMethod<Q, R> {
-  return asFollowUp(inNamespace(method, namespace), isFollowUp);
+  const addressed = asFollowUp(inNamespace(method, namespace), isFollowUp);
+  return sequence === undefined ? addressed : { ...addressed, sequence };
 }
 
 /** Addresses the calls of one HTTP request or DNS query, so that it counts once toward a namespace's rate. */

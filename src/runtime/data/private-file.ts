@@ -1,13 +1,13 @@
-/** Persists tokens set through the HTTP API in `acl-tokens.json` in the data directory, as Consul does. */
+/** Persists a small file with secrets in the data directory. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { TokenFile } from "../../agent/access/tokens.ts";
+import type { PrivateFile } from "../../agent/files.ts";
 import { DurableDirectory } from "./durable-folder.ts";
 import { ignoreMissing } from "./missing-file.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 
-export function openTokenFile(dataDir: string): TokenFile {
-  const path = join(dataDir, "acl-tokens.json");
+export function openPrivateFile(dataDir: string, name: "acl-tokens.json" | "update-sequence"): PrivateFile {
+  const path = join(dataDir, name);
   const folder = new DurableDirectory(dataDir);
   // Concurrent replacements could end in any order.
   const writer = new Semaphore(1);
