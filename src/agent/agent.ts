@@ -62,6 +62,8 @@ export interface AgentDeps {
   readonly userEvents?: UserEventPool;
   /** Called after each full sync that reached the servers. */
   readonly onFullSync?: () => void;
+  /** Tests whether a server would revive this node before its first sync. Default: none would. */
+  readonly ignoresUnsynced?: (() => boolean) | undefined;
   /** The agent's budget. Defaults to a separate one. */
   readonly retention?: Retention | undefined;
   /** Runs remote exec jobs. Absent if remote exec is disabled. */
@@ -135,7 +137,8 @@ export class Agent {
       tokens: () => this.tokens,
       onFullSync: deps.onFullSync,
       access: deps.access,
-      resume: (checks) => this.registrar.resume(checks),
+      ignoresUnsynced: deps.ignoresUnsynced ?? (() => false),
+      resume: (checks, held) => this.registrar.resume(checks, held),
     });
     this.registrar = new Registrar({
       clock,

@@ -28,7 +28,7 @@ import {
   type CatalogCopy,
   type NodeFacts,
 } from "./catalog-comparison.ts";
-import { FirstSync } from "./first-sync.ts";
+import { FirstSync, lastResults } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, LocalState, Row, ServiceRow } from "./registry/local-state.ts";
 import { sameRecord } from "./same.ts";
@@ -66,8 +66,10 @@ export interface AntiEntropyDeps {
   readonly tokens: () => OwnTokens;
   /** A synced service may belong to a new namespace with the name of a deleted one, whose tokens are still cached. */
   readonly access?: Pick<Access, "expire"> | undefined;
-  /** Receives the catalog's checks before the first comparison. */
-  readonly resume?: (checks: readonly HealthCheck[]) => void;
+  /** See `FirstSyncDeps`. */
+  readonly ignoresUnsynced: () => boolean;
+  /** Receives the catalog's checks, and those whose results still hold, before the first comparison. */
+  readonly resume?: (checks: readonly HealthCheck[], held: readonly HealthCheck[]) => void;
   readonly onFullSync?: (() => void) | undefined;
 }
 
@@ -120,7 +122,7 @@ export class AntiEntropy {
     };
     if (ready === undefined) return begin();
     const readChecks = (): Promise<readonly HealthCheck[]> => this.#readChecks({ allowStale: false });
-    this.#first = new FirstSync({ clock: this.#deps.clock, readChecks, begin }, ready);
+    this.#first = new FirstSync({ ...this.#deps, readChecks, begin }, ready);
   }
 
   stop(): void {
@@ -241,7 +243,7 @@ export class AntiEntropy {
     let copy = await this.#readCatalog({ allowStale: !isFirst });
     // A lagging server may return tags that this agent has since replaced.
     if (copy.isStale && overridesTags(state, copy)) copy = await this.#readCatalog({ allowStale: false });
-    if (isFirst) this.#deps.resume?.(copy.checks);
+    if (isFirst) this.#deps.resume?.(copy.checks, lastResults(copy.checks, this.#deps));
     this.#hasCompared = true;
     if (!sameNode(copy.node, this.#node)) state.nodeInSync = false;
     for (const remote of copy.services) {

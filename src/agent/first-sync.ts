@@ -1,8 +1,8 @@
 /**
- * Decides when a starting agent first syncs.
+ * Decides when a starting agent first syncs, and which results of its previous run still count.
  *
- * Checks start as critical, so waiting for their results keeps healthy services in discovery across a restart. A node
- * that had failed must not wait: a leader that ignores `unsyncedTag` revives it with the results from before.
+ * Checks start as critical, so the agent waits briefly for their results. A check that takes longer keeps its last
+ * result until its first probe ends. A node that had failed has no results to keep, and does not wait.
  */
 import { gossipCheckId } from "../domain/well-known-names.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -17,6 +17,8 @@ export interface FirstSyncDeps {
   readonly clock: Clock;
   /** Reads the node's checks from the leader. */
   readChecks(): Promise<readonly HealthCheck[]>;
+  /** Tests whether a server, once it leads, would ignore `unsyncedTag`. */
+  ignoresUnsynced(): boolean;
   begin(): void;
 }
 
@@ -37,7 +39,7 @@ export class FirstSync implements Disposable {
     if (this.#timer === undefined) return;
     // The sync itself reports unreachable servers.
     const checks = await this.#deps.readChecks().catch(() => []);
-    if (hadFailed(checks, this.#deps.clock.wallMs())) this.#begin();
+    if (isFailed(checks, this.#deps)) this.#begin();
   }
 
   [Symbol.dispose](): void {
@@ -52,12 +54,24 @@ export class FirstSync implements Disposable {
   }
 }
 
-/** Tests whether the node is marked as failed, or has just recovered and synced no check since. */
-function hadFailed(checks: readonly HealthCheck[], nowMs: number): boolean {
+type FailureDeps = Pick<FirstSyncDeps, "clock" | "ignoresUnsynced">;
+
+/** Selects the catalog's checks whose results hold until their first probe. A failure always does (A10). */
+export function lastResults(checks: readonly HealthCheck[], deps: FailureDeps): readonly HealthCheck[] {
+  return isFailed(checks, deps) ? checks.filter(({ Status }) => Status === "critical") : checks;
+}
+
+/** The leader keeps a failed node marked until its first sync. One that ignores `unsyncedTag` leaves only a guess. */
+function isFailed(checks: readonly HealthCheck[], deps: FailureDeps): boolean {
   const gossip = checks.find(({ CheckID }) => CheckID === gossipCheckId);
   if (gossip === undefined) return false;
-  const { Status, CreateIndex, ModifyIndex, LastTransition } = gossip;
-  if (Status === "critical") return true;
+  if (gossip.Status === "critical") return true;
+  return deps.ignoresUnsynced() && hadFailed(gossip, checks, deps.clock.wallMs());
+}
+
+/** Tests whether the node has just recovered, and synced no check since. */
+function hadFailed(gossip: HealthCheck, checks: readonly HealthCheck[], nowMs: number): boolean {
+  const { CreateIndex, ModifyIndex, LastTransition } = gossip;
   // Consul servers record no time.
   const isRecent = LastTransition === 0 || nowMs - LastTransition < recentMs;
   return isRecent && ModifyIndex > CreateIndex && checks.every((one) => one.ModifyIndex <= ModifyIndex);

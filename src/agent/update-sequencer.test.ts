@@ -16,7 +16,10 @@ const senderId = (n: number): string => String(n).padStart(36, "0");
 /** The disk and servers of an agent, across its runs. The test answers each call. */
 class Host {
   stored: string | undefined;
-  readonly calls: { readonly reject: (error: Error) => void; readonly sequence: UpdateSequence | undefined }[] = [];
+  readonly calls: {
+    readonly reject: (error: Error) => void;
+    readonly sequence: UpdateSequence | undefined;
+  }[] = [];
   #idCount = 0;
 
   async start(changed: Partial<UpdateSequencerDeps> = {}): Promise<() => Promise<unknown>> {

@@ -144,6 +144,7 @@ async function startCore(
       retention,
       userEvents: core.pools.lan,
       onFullSync: () => announceSynced(core.pools.lan, log),
+      ignoresUnsynced: () => !servers.supports(featureLevels.unsyncedTag),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
       io: checkIo(certificates),

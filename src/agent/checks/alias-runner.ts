@@ -67,6 +67,11 @@ class LocalAlias implements CheckRunner {
     this.#timer[Symbol.dispose]();
   }
 
+  refresh(): void {
+    this.#timer[Symbol.dispose]();
+    this.#evaluate();
+  }
+
   /** Defers the evaluation out of the notifying change, and coalesces notifications. */
   #scheduleEvaluation(): void {
     if (this.#pending || this.#stopped) return;

@@ -1,11 +1,12 @@
 import { expect, test } from "bun:test";
+import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { addService, FakeCatalog, MemoryFiles, testAgent } from "../testing/kit.ts";
 
 test.each([
   { answer: "passes", told: "passing" },
   { answer: "takes its time", told: "critical" },
 ])(
-  "after a restart, a check that $answer is first synced as $told",
+  "after a restart, a check that the catalog lacks and that $answer is first synced as $told",
   async ({ answer: response, told: synced }) => {
     const files = new MemoryFiles();
     const catalog = new FakeCatalog();
@@ -24,3 +25,41 @@ test.each([
     await agent.stop();
   },
 );
+
+/** Runs an agent with a passing TCP check and its alias, and restarts it with a probe that the test ends. */
+async function restarted(change: (catalog: FakeCatalog) => void = () => undefined) {
+  const stores = { files: new MemoryFiles(), catalog: new FakeCatalog() };
+  const before = testAgent({ ...stores, io: { tcp: () => Promise.resolve() } });
+  await before.agent.start();
+  await addService(before, "web", [{ TCP: "127.0.0.1:80", Interval: 60e9, FailuresBeforeCritical: 3 }]);
+  await addService(before, "proxy", [{ AliasService: "web" }]);
+  await before.clock.pass(1_000);
+  await before.agent.stop();
+  change(stores.catalog);
+  stores.catalog.calls.length = 0;
+  const probe = Promise.withResolvers<void>();
+  const { agent, clock, catalog } = testAgent({ ...stores, io: { tcp: () => probe.promise } });
+  await agent.start();
+  await clock.pass(9_000);
+  const published = (): readonly string[] =>
+    catalog.calls.flatMap(({ request }) => {
+      const { Check, Checks } = request as Partial<RegisterRequest>;
+      return [Check, ...(Checks ?? [])].flatMap((one) => (one ? `${one.ServiceID} ${one.Status}` : []));
+    });
+  return { clock, probe, published };
+}
+
+test("a slow check and its alias keep their last result until the first probe, whose failure counts", async () => {
+  const { clock, probe, published } = await restarted();
+  expect(published()).toEqual([]);
+  probe.reject(new Error("connection refused"));
+  await clock.pass(1);
+  expect(published()).toEqual(["web critical", "proxy critical"]);
+});
+
+test("the result of another kind of probe does not hold", async () => {
+  const { published } = await restarted(({ checks }) => {
+    for (const [id, one] of checks) if (one.Type === "tcp") checks.set(id, { ...one, Type: "http" });
+  });
+  expect(published()).toContain("web critical");
+});

@@ -1,7 +1,9 @@
 /** The running checks. Each has one runner, which only a changed definition replaces. */
+import { localCheckId } from "../../domain/local-ids.ts";
 import { renderDuration, millisecondNs } from "../../lib/duration.ts";
 import { CheckType } from "../../wire/definitions/check.ts";
 import { checkKind, type CheckKind } from "../../wire/definitions/check-kinds.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { LocalState } from "../registry/local-state.ts";
 import { DampedChecks } from "./damped-checks.ts";
@@ -110,6 +112,16 @@ export class RunnerTable {
       if (one.kind === "alias" && one.wanted.token === "") this.#replace(one.wanted, one);
   }
 
+  /** Replaces the initial status of checks that have no result yet with their last result before the restart. */
+  resume(lastResults: readonly HealthCheck[]): void {
+    for (const last of lastResults) {
+      if (last.Status === "critical") this.resumeFailure(localCheckId(last), last.Output);
+      else this.#resumeHealthy(last);
+    }
+    // An alias would otherwise publish the initial status of its target.
+    for (const { runner } of this.#running.values()) runner?.refresh?.();
+  }
+
   /** Replaces a check's configured initial status with its failure from before the restart. A result wins. */
   resumeFailure(checkId: string, output: string): void {
     const { state } = this.#deps;
@@ -117,6 +129,17 @@ export class RunnerTable {
     const runner = this.#running.get(checkId)?.runner;
     if (runner instanceof PollRunner) runner.counter.assumeCritical();
     state.updateCheck(checkId, "critical", output);
+  }
+
+  /** Requires the same kind of probe, which will replace the result. A TTL check resumes from its own file. */
+  #resumeHealthy(last: HealthCheck): void {
+    const { state } = this.#deps;
+    const checkId = localCheckId(last);
+    const own = state.check(checkId);
+    const runner = this.#running.get(checkId)?.runner;
+    if (!this.#unconfirmed.has(checkId) || runner === undefined || runner instanceof TtlRunner) return;
+    if (own?.Type === last.Type && own.ServiceID === last.ServiceID)
+      state.updateCheck(checkId, last.Status, last.Output);
   }
 
   stop(checkId: string): void {

@@ -7,6 +7,8 @@ import type { LocalState } from "../registry/local-state.ts";
 
 export interface CheckRunner {
   stop(): void;
+  /** Derives the status from other local checks now, without waiting for their notification. */
+  refresh?(): void;
 }
 
 export interface RunnerDeps {

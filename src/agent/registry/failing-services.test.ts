@@ -177,15 +177,18 @@ describe("after a restart", () => {
   );
 
   test.each([
-    { node: "is marked as failed", gossip: { Status: "critical" }, status: "critical" },
-    { node: "has just recovered", gossip: { ModifyIndex: 9 }, status: "critical" },
-    { node: "recovered long ago", gossip: { ModifyIndex: 9, LastTransition: 1 }, status: "passing" },
-    { node: "never failed", gossip: { CreateIndex: 9, ModifyIndex: 9 }, status: "passing" },
-  ])("a check without a result is $status in the catalog if the node $node", async ({ gossip, status }) => {
+    ["critical", "is marked as failed", "current", { Status: "critical" }],
+    ["critical", "is marked as failed", "older", { Status: "critical" }],
+    ["passing", "has just recovered", "current", { ModifyIndex: 9 }],
+    ["critical", "has just recovered", "older", { ModifyIndex: 9 }],
+    ["passing", "recovered long ago", "older", { ModifyIndex: 9, LastTransition: 1 }],
+    ["passing", "never failed", "older", { CreateIndex: 9, ModifyIndex: 9 }],
+  ] as const)("a check without a result is %s if the node %s, with %s servers", async (...row) => {
+    const [status, , servers, gossip] = row;
     const catalog = new FakeCatalog();
     catalog.checks.set(
       "c",
-      HealthCheck.make({ CheckID: "c", ServiceID: "web", Status: "passing", ModifyIndex: 5 }),
+      HealthCheck.make({ CheckID: "c", ServiceID: "web", Type: "tcp", Status: "passing", ModifyIndex: 5 }),
     );
     catalog.checks.set(
       "serfHealth",
@@ -196,11 +199,14 @@ describe("after a restart", () => {
       catalog,
       settings: { definitions: web({ tcp: "web:1", interval: "1s" }) },
       io: { tcp: hangs },
+      ignoresUnsynced: () => servers === "older",
     });
     catalog.failure = undefined;
     agent.serverUp();
     await clock.pass(0);
     expect(catalog.checks.get("c")?.Status).toBe(status);
+    await clock.pass(10_000);
+    expect([catalog.checks.get("c")?.Status, agent.state.check("c")?.Status]).toEqual([status, status]);
   });
 });
 

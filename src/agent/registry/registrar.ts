@@ -128,11 +128,10 @@ export class Registrar {
   }
 
   /** Completes the start with the catalog's checks of this node, before the first sync overwrites them (A10). */
-  resume(checks: readonly HealthCheck[]): void {
+  resume(checks: readonly HealthCheck[], held: readonly HealthCheck[]): void {
     this.#background("failed to resume the checks", () => {
       identifyDamaged(this.#restoreDeps(), checks);
-      for (const one of checks)
-        if (one.Status === "critical") this.#writer.runners.resumeFailure(localCheckId(one), one.Output);
+      this.#writer.runners.resume(held);
     });
   }
 

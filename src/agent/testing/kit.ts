@@ -170,6 +170,7 @@ export interface TestAgentOptions {
   readonly host?: Partial<AgentHost>;
   readonly log?: Log;
   readonly onFullSync?: () => void;
+  readonly ignoresUnsynced?: () => boolean;
   /** Default: always 0. */
   readonly random?: (limit: number) => number;
   readonly metrics?: Metrics;
@@ -193,6 +194,7 @@ export function testAgent(options: TestAgentOptions = {}): TestAgent {
     metrics: options.metrics ?? noMetrics,
     registry: new MetricsRegistry(clock),
     onFullSync: () => options.onFullSync?.(),
+    ignoresUnsynced: options.ignoresUnsynced,
     files: options.files ?? noFiles,
     ...(options.access === undefined ? {} : { access: options.access }),
     io: {

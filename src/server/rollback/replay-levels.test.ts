@@ -33,6 +33,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   format7: "changes only when the log is compacted",
   ranges: "only reads",
   checksums: "older servers skip its command",
+  unsyncedTag: "only delays a registration",
   updateSequences: "never enters the log",
   activity: "older servers skip its command",
   logCompaction: "writes system metadata",

@@ -29,6 +29,7 @@ export const featureLevels = {
   queues: 10,
   checksums: 11,
   indexRaise: 11,
+  unsyncedTag: 10,
   updateSequences: 11,
 } as const;
 /** The level that this release advertises. */
