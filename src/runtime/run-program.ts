@@ -2,8 +2,9 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { addAbortSignal } from "node:stream";
 import type { RunProgram } from "../agent/remote-exec/remote-exec.ts";
-import { terminate, type ProcessTree } from "../lib/async/terminate.ts";
+import { terminate } from "../lib/async/terminate.ts";
 import { errnoOf } from "../lib/errors.ts";
 import { ChildError } from "../lib/errors/child-error.ts";
 import { systemClock } from "./clock.ts";
@@ -20,40 +21,45 @@ const notExecutableCode = 126;
 interface Job {
   readonly print: (bytes: Uint8Array) => Promise<void>;
   readonly cancel: AbortSignal;
-  /** Processes of all running jobs. */
-  readonly trees: Set<ProcessTree>;
+  /** Kills each running job. */
+  readonly killers: Set<() => void>;
 }
 
 /** Kills the running jobs when `stopped` resolves. */
 export function programRunner(stopped?: Promise<unknown>): RunProgram {
-  const trees = new Set<ProcessTree>();
+  const killers = new Set<() => void>();
   void stopped?.then(() => {
-    for (const tree of trees) tree.kill();
-    trees.clear();
+    for (const kill of killers) kill();
   });
-  return (program, print, cancel) => runProgram(program, { print, cancel, trees });
+  return (program, print, cancel) => runProgram(program, { print, cancel, killers });
 }
 
-async function runToExit(argv: readonly string[], { print, cancel, trees }: Job): Promise<number> {
-  const { tree, exited, output } = await startProcess({
-    argv,
-    stdin: "ignore",
-    output: "merged",
-    isDetached: true,
-  });
+async function runToExit(argv: readonly string[], { print, cancel, killers }: Job): Promise<number> {
+  const { tree, exited, output } = await startProcess({ argv, stdin: "ignore", output: "merged" });
+  // A daemon outside the job's process group may hold the output open after the job was ended.
+  const ended = new AbortController();
   let terminating: Promise<unknown> | undefined;
-  const stop = (): void => void (terminating = terminate(tree, { clock: systemClock }));
-  trees.add(tree);
+  const stop = (): void => {
+    terminating = terminate(tree, { clock: systemClock }).then(() => ended.abort());
+  };
+  const kill = (): void => {
+    tree.kill();
+    ended.abort();
+  };
+  killers.add(kill);
   cancel.addEventListener("abort", stop);
   if (cancel.aborted) stop();
   try {
-    for await (const chunk of output) await print(chunk as Uint8Array);
+    for await (const chunk of addAbortSignal(ended.signal, output)) await print(chunk as Uint8Array);
     const { code } = await exited;
-    return code === null || cancel.aborted || !trees.has(tree) ? -1 : code;
+    return code === null || cancel.aborted || ended.signal.aborted ? -1 : code;
+  } catch (error) {
+    if (!ended.signal.aborted) throw error;
+    return -1;
   } finally {
     cancel.removeEventListener("abort", stop);
     await terminating;
-    trees.delete(tree);
+    killers.delete(kill);
   }
 }
 

@@ -5,7 +5,7 @@ import { pause } from "./pause.ts";
 /** Signals that ask a process to stop. */
 export type StopSignal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGQUIT";
 
-/** A child process with its descendants, including those that outlive it. */
+/** A child process with its process group, or with all its descendants. Includes those that outlive it. */
 export interface ProcessTree {
   /** Sends the signals to the processes that run now, and so spares those that a signal handler starts. */
   signal(...names: readonly StopSignal[]): void;

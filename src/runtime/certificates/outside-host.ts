@@ -47,7 +47,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
     },
     readFile: (path) => readAs(path, decodeTextFile),
     environment: (name) => environmentValue(env, name),
-    run: (program) => runCredentialHelper(program, env, new AbortController().signal),
+    run: (program) => runCredentialHelper(program, { env }),
   };
 }
 

@@ -9,7 +9,7 @@ const lastOutputMs = 1_000;
 /**
  * Resolves when the program has exited and no process holds its output open. Rejects with `ChildError`.
  *
- * At the timeout it kills the program with its descendants and resolves at once: a process can hang in the kernel.
+ * At the timeout it kills the program's process group and resolves at once: a process can hang in the kernel.
  */
 export async function runCommand(probe: CommandProbe, signal: AbortSignal): Promise<CommandResult> {
   const { tree, exited, output } = await startProcess({
@@ -17,7 +17,6 @@ export async function runCommand(probe: CommandProbe, signal: AbortSignal): Prom
     env: { ...process.env, ...probe.env },
     stdin: probe.stdin ?? "ignore",
     output: "merged",
-    isDetached: true,
   });
   const tail = new TailBuffer(probe.outputBytesMax);
   output.on("data", (chunk: Uint8Array) => tail.write(chunk));

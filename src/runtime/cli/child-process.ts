@@ -41,6 +41,7 @@ export async function spawnChild(spec: ChildSpec): Promise<RunningChild> {
     env: { ...process.env, ...env },
     stdin: stdin.kind === "bytes" ? stdin.bytes : stdin.kind === "none" ? "ignore" : "inherit",
     output: isApart ? "ignore" : relay === undefined ? "inherit" : "stderr",
+    tracksDescendants: true,
     // In our process group, a child keeps the terminal and job control. Under `nohup` it must miss the group's SIGHUP,
     // since the runtimes reset ignored signals in a child.
     isDetached: isApart || hasOwnGroup || ignoresHangup(),
@@ -80,7 +81,7 @@ async function relayUntil(
 
 /** Returns a program's standard output. Rejects with `ChildError` if it cannot be started or fails. */
 export function outputOf(argv: readonly string[]): Promise<string> {
-  return readOutput({ argv, outputBytesMax });
+  return readOutput({ argv, outputBytesMax, tracksDescendants: true });
 }
 
 /** See `CliHost.become`. */

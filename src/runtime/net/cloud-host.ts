@@ -47,7 +47,7 @@ export function cloudHost({ clock, log, signal, env }: CloudHostDeps): CloudHost
           signal,
         },
       ),
-    run: (program) => runCredentialHelper(program, env, signal),
+    run: (program) => runCredentialHelper(program, { env, signal }),
     sleeper: sleeperOf(clock, systemRng(), signal),
     wallMs: () => clock.wallMs(),
     log,
@@ -69,6 +69,7 @@ export function storageHost(deps: CloudHostDeps): StorageHost {
   };
   return {
     ...cloudHost(deps),
+    run: (program) => runCredentialHelper(program, { ...deps, keepsTerminal: true }),
     partBytes,
     transfer: ({ authority = "", ...call }) =>
       transferOutside(

@@ -7,7 +7,8 @@ import { startProcess, type StartedProcess } from "./start-process.ts";
 
 /** Resolves at the first output. The output ends when the last descendant has exited. */
 async function start(line: string): Promise<StartedProcess> {
-  const started = await startProcess({ argv: ["sh", "-c", line], stdin: "ignore", output: "merged" });
+  const argv = ["sh", "-c", line];
+  const started = await startProcess({ argv, stdin: "ignore", output: "merged", tracksDescendants: true });
   await once(started.output, "data");
   return started;
 }

@@ -1,5 +1,6 @@
 /**
- * Signals a child process together with its descendants.
+ * Signals the child of a command such as `lock` together with its descendants. Each signal reads the host's whole
+ * process table, so an agent uses `ProcessGroup` instead.
  *
  * A process group is not enough: `setsid`, `timeout` and shells with job control leave it, and a child with a terminal
  * must stay in ours. A process belongs to the tree if its parent does, if it is in the child's own group, if it
@@ -8,6 +9,7 @@
 import type { ChildProcess } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ProcessTree, StopSignal } from "../../lib/async/terminate.ts";
+import { sendSignal } from "./process-group.ts";
 import { listProcesses, readProcess, readVariable, type ProcessRow } from "./process-table.ts";
 
 /** Environment variable with the IDs of all trees that a process belongs to, separated by commas. */
@@ -17,7 +19,7 @@ const pollMs = { first: 10, most: 500 } as const;
 /** Bounds the search for processes that were forked during a kill. */
 const killRoundsMax = 20;
 
-interface TreeOptions {
+export interface TreeOptions {
   readonly id: string;
   readonly hasOwnGroup: boolean;
   readonly adoptsOrphans: boolean;
@@ -39,7 +41,7 @@ export class SystemProcessTree implements ProcessTree {
   signal(...names: readonly StopSignal[]): void {
     const targets = this.#scan();
     // A stopped process handles no signal until it continues.
-    for (const name of [...names, "SIGCONT"]) for (const pid of targets) send(pid, name);
+    for (const name of [...names, "SIGCONT"]) for (const pid of targets) sendSignal(pid, name);
   }
 
   kill(): void {
@@ -49,11 +51,11 @@ export class SystemProcessTree implements ProcessTree {
       const found = this.#scan().filter((pid) => !stopped.has(pid));
       if (found.length === 0) break;
       for (const pid of found) {
-        send(pid, "SIGSTOP");
+        sendSignal(pid, "SIGSTOP");
         stopped.add(pid);
       }
     }
-    for (const pid of stopped) send(pid, "SIGKILL");
+    for (const pid of stopped) sendSignal(pid, "SIGKILL");
   }
 
   async gone(): Promise<void> {
@@ -93,16 +95,7 @@ export class SystemProcessTree implements ProcessTree {
   #targetsWithoutTable(): readonly number[] {
     const { pid } = this.#child;
     if (pid === undefined) return [];
-    if (this.#options.hasOwnGroup && send(-pid, 0)) return [-pid];
+    if (this.#options.hasOwnGroup && sendSignal(-pid, 0)) return [-pid];
     return this.#isChildRunning ? [pid] : [];
-  }
-}
-
-/** Returns false if the target is gone or belongs to another user. */
-function send(target: number, signal: string | 0): boolean {
-  try {
-    return process.kill(target, signal);
-  } catch {
-    return false;
   }
 }

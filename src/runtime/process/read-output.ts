@@ -3,9 +3,9 @@ import { addAbortSignal } from "node:stream";
 import { ChildError } from "../../lib/errors/child-error.ts";
 import { startProcess, type ProcessSpec } from "./start-process.ts";
 
-export interface OutputRequest extends Pick<ProcessSpec, "argv" | "env"> {
+export interface OutputRequest extends Pick<ProcessSpec, "argv" | "env" | "tracksDescendants"> {
   readonly outputBytesMax: number;
-  /** Kills the program and its descendants. */
+  /** Kills the program's process group, or its tracked descendants. */
   readonly signal?: AbortSignal;
 }
 

@@ -8,7 +8,8 @@ import { finished } from "node:stream/promises";
 import type { ProcessTree } from "../../lib/async/terminate.ts";
 import { ChildError } from "../../lib/errors/child-error.ts";
 import { openPipe, readPipe, writePipe, type Pipe } from "./pipe.ts";
-import { SystemProcessTree, treeVariable } from "./process-tree.ts";
+import { ProcessGroup } from "./process-group.ts";
+import { SystemProcessTree, treeVariable, type TreeOptions } from "./process-tree.ts";
 import { findProgram, lacksInterpreterLine, notFoundError, startError } from "./start-error.ts";
 import { adoptOrphans } from "./subreaper.ts";
 import { commandLine } from "../windows/command-line.ts";
@@ -24,9 +25,14 @@ export interface ProcessSpec {
   readonly stdin: "ignore" | "inherit" | Uint8Array;
   /** "merged" captures both streams in the order of writing; "stdout" discards stderr; "stderr" inherits stdout. */
   readonly output: "ignore" | "inherit" | "merged" | "stdout" | "stderr";
-  /** Starts it in a session and process group of its own. */
+  /**
+   * Finds the descendants that leave the child's process group, by reading the host's process table. Without it, the
+   * child is detached and its `tree` is its process group. On Windows, the tree is always a job object.
+   */
+  readonly tracksDescendants?: boolean;
+  /** Starts a tracked child in a session and process group of its own too. */
   readonly isDetached?: boolean;
-  /** Promises that this process starts no other child meanwhile, so every orphan below it belongs to this one. */
+  /** Promises that this process starts no other child meanwhile, so every orphan belongs to this tracked one. */
   readonly isOnlyChild?: boolean;
 }
 
@@ -61,15 +67,14 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     input: typeof spec.stdin === "string" ? undefined : await openPipe(),
     output: isCaptured ? await openPipe() : undefined,
   };
-  const { env = process.env, isDetached = false } = spec;
-  const id = randomUUID();
-  const outerIds = process.env[treeVariable];
+  const { env = process.env } = spec;
+  const id = spec.tracksDescendants === true ? randomUUID() : undefined;
   let pid: number | undefined;
   const adopting = spec.isOnlyChild === true ? adoptOrphans(() => pid) : undefined;
   try {
     const child = spawn(file, args, {
       ...options,
-      env: { ...env, [treeVariable]: outerIds === undefined ? id : `${outerIds},${id}` },
+      env: id === undefined ? env : { ...env, [treeVariable]: treeIds(id) },
       stdio: stdioOf(spec, pipes),
     });
     pid = child.pid;
@@ -81,13 +86,7 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
     if (child.pid === undefined) await once(child, "spawn");
     return {
       child,
-      tree: isWindows
-        ? new JobTree(child)
-        : new SystemProcessTree(child, {
-            id,
-            hasOwnGroup: isDetached,
-            adoptsOrphans: adopting !== undefined,
-          }),
+      tree: treeOf(child, { id, hasOwnGroup: hasOwnGroup(spec), adoptsOrphans: adopting !== undefined }),
       exited,
       // A child may exit without reading its input.
       inputWritten: writeInput(spec.stdin, child, pipes.input).catch(() => undefined),
@@ -100,6 +99,24 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
   } finally {
     closeAll([pipes.input?.readFd, pipes.output?.writeFd]);
   }
+}
+
+function hasOwnGroup({ tracksDescendants = false, isDetached = false }: ProcessSpec): boolean {
+  return isDetached || !tracksDescendants;
+}
+
+function treeIds(id: string): string {
+  const outerIds = process.env[treeVariable];
+  return outerIds === undefined ? id : `${outerIds},${id}`;
+}
+
+/** Only a tracked child has an `id`. */
+function treeOf(
+  child: ChildProcess,
+  { id, ...options }: Omit<TreeOptions, "id"> & { readonly id: string | undefined },
+): ProcessTree {
+  if (isWindows) return new JobTree(child);
+  return id === undefined ? new ProcessGroup(child) : new SystemProcessTree(child, { id, ...options });
 }
 
 function executablePath({ argv: [program], env = process.env }: ProcessSpec): string {
@@ -120,7 +137,8 @@ interface Invocation {
 }
 
 function invocationOf(path: string, spec: ProcessSpec): Invocation {
-  const { argv, env = process.env, isDetached = false, output } = spec;
+  const { argv, env = process.env, output } = spec;
+  const isDetached = hasOwnGroup(spec);
   if (!isWindows)
     return { file: path, args: argv.slice(1), options: { argv0: argv[0], detached: isDetached } };
   const { file, args, isVerbatim } = commandLine(path, argv, env);

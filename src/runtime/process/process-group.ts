@@ -1,0 +1,53 @@
+/**
+ * Signals a child process through its own process group, at a cost that does not depend on the host's other processes.
+ *
+ * A descendant that moves to another group or session is not reached. Source: Consul's agent/exec.
+ */
+import type { ChildProcess } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ProcessTree, StopSignal } from "../../lib/async/terminate.ts";
+
+const pollMs = 50;
+
+export class ProcessGroup implements ProcessTree {
+  readonly #child: ChildProcess;
+  /** `undefined` once the group is empty or killed, since the system may then reuse its ID. */
+  #id: number | undefined;
+
+  /** The child must lead a group of its own. */
+  constructor(child: ChildProcess) {
+    this.#child = child;
+    this.#id = child.pid;
+    child.once("exit", () => this.#send(0));
+  }
+
+  signal(...names: readonly StopSignal[]): void {
+    // A stopped process handles no signal until it continues.
+    for (const name of [...names, "SIGCONT"]) this.#send(name);
+  }
+
+  kill(): void {
+    this.#send("SIGKILL");
+    this.#id = undefined;
+  }
+
+  /** After `kill`, waits only for the child: the others may stay zombies, if the host's init reaps no orphans. */
+  async gone(): Promise<void> {
+    const child = this.#child;
+    while ((child.exitCode === null && child.signalCode === null) || this.#send(0)) await sleep(pollMs);
+  }
+
+  #send(signal: string | 0): boolean {
+    if (this.#id !== undefined && !sendSignal(-this.#id, signal)) this.#id = undefined;
+    return this.#id !== undefined;
+  }
+}
+
+/** Calls kill(2). Returns false if the target is gone or belongs to another user. */
+export function sendSignal(target: number, signal: string | 0): boolean {
+  try {
+    return process.kill(target, signal);
+  } catch {
+    return false;
+  }
+}
