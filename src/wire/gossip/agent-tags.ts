@@ -27,9 +27,9 @@ export const featureLevels = {
   clockSteps: 8,
   mirrors: 9,
   queues: 10,
+  unsyncedTag: 10,
   checksums: 11,
   indexRaise: 11,
-  unsyncedTag: 10,
   updateSequences: 11,
 } as const;
 /** The level that this release advertises. */
