@@ -1,4 +1,4 @@
-/** Unmodified third-party DNS clients against the agent: dig, dnsmasq and HAProxy. */
+/** Unmodified third-party DNS clients against the agent: dig, dnsmasq and HAProxy, also with its HTTP checks. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -27,6 +27,7 @@ const instance = (node: string, address: string, service: object): Promise<void>
 beforeAll(async () => {
   if (!hasDig && !hasHaproxy) return;
   agent = await startAgent(undefined, {
+    https: "open",
     extra: ["-hcl", 'dns_config { enable_truncate = true service_ttl { few = "7s" } }'],
   });
   await instance("w1", "10.7.0.1", { Service: "few", Port: 8001, Tags: ["v1"] });
@@ -165,6 +166,41 @@ function serversOf(socketPath: string): Promise<readonly string[]> {
 }
 
 describe.skipIf(!hasHaproxy)("HAProxy", () => {
+  test("checks the HTTPS port over either protocol", async () => {
+    const checks = [
+      "check-alpn h2",
+      "alpn h2,http/1.1 check-alpn h2,http/1.1",
+      "alpn h2,http/1.1 check-alpn http/1.1",
+    ];
+    const servers = checks.map(
+      (settings, at) =>
+        `  server s${at} 127.0.0.1:${agent.httpsPort} ssl verify none check inter 200ms ${settings}`,
+    );
+    const statsPort = await freePortRun(1);
+    await using _ = new Daemon("haproxy", (folder) => {
+      const file = join(folder, "haproxy.cfg");
+      writeFileSync(
+        file,
+        `defaults
+  mode http
+  timeout connect 5s
+  timeout client 5s
+  timeout server 5s
+listen agents
+  bind 127.0.0.1:${statsPort}
+  stats uri /
+  option httpchk GET /v1/status/leader
+${servers.join("\n")}
+`,
+      );
+      return ["-db", "-f", file];
+    });
+    const statistics = async (): Promise<string> =>
+      (await fetch(`http://127.0.0.1:${statsPort}/;csv`)).text();
+    const passed = await eventually(statistics, (text) => text.match(/L7OK,200/gu)?.length === checks.length);
+    expect(passed).not.toContain("DOWN");
+  }, 180_000);
+
   test("fills its server template from SRV records and follows a change", async () => {
     const frontPort = await freePortRun(1);
     await using proxy = new Daemon("haproxy", (folder) => {

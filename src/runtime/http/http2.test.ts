@@ -154,6 +154,22 @@ test("refuses a large head or body, and keeps the connection", async () => {
   await until("the refusal", () => refusals.join() === "head");
 });
 
+test("serves requests without an authority, as HAProxy's checks send them", async () => {
+  const hosts: (string | undefined)[] = [];
+  const { openSocket } = await serve((request) => {
+    hosts.push(request.header("host"));
+    return ok("up");
+  });
+  const socket = await openSocket();
+  const bare = { ":authority": undefined };
+  const requests = [bare, bare, { ...bare, host: "named" }, {}];
+  socket.write(
+    Buffer.concat([preface(), ...requests.map((one, at) => requestFrame(2 * at + 1, "GET /", one))]),
+  );
+  await until("the requests", () => hosts.length === requests.length);
+  expect(hosts).toEqual(["invalid", "invalid", "named", "agent"]);
+});
+
 const declared = { "content-length": "3" };
 test.each<[string, Record<string, string>]>([
   ["cancel", {}],

@@ -1,8 +1,10 @@
 /** Runs `node:http2` on TLS connections that negotiated `h2`. Loaded for the first HTTPS client. */
 import { createServer, type ServerHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { must } from "../../../lib/assert.ts";
 import { headerFieldsMax } from "../../../wire/http/header-fields.ts";
+import { DefaultHost } from "../../../wire/http/http2-default-host.ts";
 import { widenWindow, windowBytes } from "../../net/http2-window.ts";
 import type { OpenChannel } from "../channel.ts";
 import { Http2Connection, resetLimit } from "./connection.ts";
@@ -37,9 +39,31 @@ export function createHttp2Acceptor(options: Http2Options): Http2Acceptor {
   });
   return (socket, openChannel) => {
     let opened: ServerHttp2Session | undefined;
-    server.once("session", (session) => (opened = session)).emit("connection", socket);
+    server.once("session", (session) => (opened = session)).emit("connection", withDefaultHost(socket));
     const session = must(opened, "a connection opens its session at once");
     widenWindow(session);
     return new Http2Connection({ socket, session, openChannel }, options);
   };
+}
+
+/** The runtimes read a socket natively, so the session needs a stream of its own to get changed input. */
+function withDefaultHost(socket: Socket): Duplex {
+  const defaultHost = new DefaultHost();
+  const stream = new Duplex({
+    read: () => void socket.resume(),
+    writev: (parts, done) =>
+      void socket.write(Buffer.concat(parts.map(({ chunk }) => chunk as Buffer)), done),
+    write: (bytes: Buffer, _, done) => void socket.write(bytes, done),
+    final: (done) => void socket.end(done),
+    // `Http2Connection` destroys the socket, after the client has had time to read GOAWAY.
+    destroy: (_, done) => {
+      socket.pause().end();
+      done(null);
+    },
+  });
+  socket.on("data", (bytes: Buffer) => {
+    if (!stream.push(defaultHost.push(bytes))) socket.pause();
+  });
+  socket.on("close", () => stream.destroy());
+  return stream;
 }

@@ -67,16 +67,18 @@ export function preface(windowBytes = 2 ** 30): Buffer {
   ]);
 }
 
-/** `line` is like `GET /a`. Names and values must be under 127 bytes. Only a GET ends its stream. */
+/** `line` is like `GET /a`. Names and values must be under 127 bytes. `undefined` omits a field. Only a GET ends its stream. */
 export function requestFrame(
   id: number,
   line: string,
-  headers: Readonly<Record<string, string>> = {},
+  headers: Readonly<Record<string, string | undefined>> = {},
 ): Buffer {
   const [method = "", path = ""] = line.split(" ");
   const fields = { ":method": method, ":scheme": "https", ":authority": "agent", ":path": path, ...headers };
   const literal = (text: string): string => String.fromCharCode(text.length) + text;
-  const block = Object.entries(fields).map(([name, value]) => `\0${literal(name)}${literal(value)}`);
+  const block = Object.entries(fields).map(([name, value]: [string, string | undefined]) =>
+    value === undefined ? "" : `\0${literal(name)}${literal(value)}`,
+  );
   return frame("headers", Buffer.from(block.join("")), {
     id,
     flags: endHeaders | (method === "GET" ? endStream : 0),
