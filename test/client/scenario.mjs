@@ -20,6 +20,19 @@ async function rawValues() {
   }
 }
 
+/** The keyring takes a body with each method. An unframed one would also spoil the next request. */
+async function bodiesOfEachMethod() {
+  const path = "/v1/operator/keyring";
+  const keys = async () => Object.keys((await consul.get(path))[0].Keys);
+  const [primary] = await keys();
+  const body = { Key: btoa(prefix.padEnd(32)) };
+  await consul.post(path, { body });
+  await consul.put(path, { body: { Key: primary } });
+  assert.equal((await keys()).length, 2);
+  await consul.delete(path, { body });
+  assert.deepEqual(await keys(), [primary]);
+}
+
 async function exceedBudget(caller, count) {
   const kv = caller.kv.prefix(`${prefix}/many/`);
   const lock = await caller.lock(`${prefix}/held`);
@@ -53,6 +66,7 @@ const small = new client.Consul({ ...options, maxConnections: 4 });
 const [seen] = await Promise.all([
   tour(client, options, `tour-${prefix}`),
   rawValues(),
+  bodiesOfEachMethod(),
   isFullSize ? exceedBudget(consul, 210) : exceedBudget(small, 8),
   repeatWrites(),
   pollStreams(small),

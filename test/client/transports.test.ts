@@ -43,7 +43,11 @@ async function startNginx(): Promise<void> {
 }
 
 beforeAll(async () => {
-  const extra = ["-log-level=error", `-hcl=addresses { http = "127.0.0.1 ${socket}" }`];
+  const extra = [
+    "-log-level=error",
+    `-encrypt=${btoa("k".repeat(32))}`,
+    `-hcl=addresses { http = "127.0.0.1 ${socket}" }`,
+  ];
   [agent] = await Promise.all([
     startAgent(undefined, { https: "open", extra }),
     buildSdk(join(folder, "sdk")),

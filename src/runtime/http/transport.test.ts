@@ -92,11 +92,13 @@ describe("the transport over sockets", () => {
     transport.close();
   });
 
-  test("sends a stream in chunks", async () => {
+  test.each(["PUT", "POST", "DELETE"] as const)("frames the bytes and the stream of a %s", async (method) => {
     await using server = await listen(echo());
     const transport = nodeTransports.open(server.endpoint, noTls);
-    const reply = await transport.send({ ...get, method: "PUT", body: twoChunks() });
-    expect(await readText(reply.body)).toBe("PUT / one two chunked");
+    const streamed = await transport.send({ ...get, method, body: twoChunks() });
+    expect(await readText(streamed.body)).toBe(`${method} / one two chunked`);
+    const whole = await transport.send({ ...get, method, body: new TextEncoder().encode("hi") });
+    expect(await readText(whole.body)).toBe(`${method} / hi 2`);
     transport.close();
   });
 

@@ -83,14 +83,13 @@ class NodeHttpTransport implements HttpTransport {
   #exchange(request: HttpRequest): Promise<http.IncomingMessage> {
     const open = this.#secure ? https.request : http.request;
     const { body } = request;
-    const length = body instanceof Uint8Array ? { "Content-Length": String(body.length) } : {};
     return new Promise((resolve, reject) => {
       const outgoing = open(
         {
           ...this.#base,
           method: request.method,
           path: request.target,
-          headers: { ...request.headers, ...length },
+          headers: { ...request.headers, ...framingOf(request) },
           ...(request.signal === undefined ? {} : { signal: request.signal }),
         },
         resolve,
@@ -101,6 +100,14 @@ class NodeHttpTransport implements HttpTransport {
       else pipeline(Readable.from(body, { objectMode: false }), outgoing).catch(reject);
     });
   }
+}
+
+/** Node frames a body by itself only for some methods, and not for DELETE. */
+function framingOf({ body }: HttpRequest): Record<string, string> {
+  if (body === undefined) return {};
+  return body instanceof Uint8Array
+    ? { "Content-Length": String(body.length) }
+    : { "Transfer-Encoding": "chunked" };
 }
 
 function toReply(incoming: http.IncomingMessage): HttpReply {

@@ -33,7 +33,10 @@ export function socketFetch(isSecure: boolean, socket: object): Fetch {
   return async (url, { method, headers, body, signal }) => {
     const incoming = await new Promise<Incoming>((resolve, reject) => {
       // `Headers` trims the values, as `fetch` does.
-      const options = { ...socket, agent, method, signal, headers: Object.fromEntries(new Headers(headers)) };
+      const fields = new Headers(headers);
+      // Without a length, Node sends the body of a DELETE unframed, and the agent reads it as the next request.
+      if (body instanceof Uint8Array) fields.set("content-length", String(body.length));
+      const options = { ...socket, agent, method, signal, headers: Object.fromEntries(fields) };
       const outgoing = http.request(url, options, resolve);
       outgoing.on("error", reject);
       outgoing.end(body);
