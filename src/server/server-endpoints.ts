@@ -12,6 +12,7 @@ import { backupEndpoints } from "./endpoints/backup.ts";
 import { featureGateEndpoints } from "./endpoints/feature-gates.ts";
 import { federationStateEndpoints } from "./endpoints/mesh/federation-state.ts";
 import { gatewayEndpoints } from "./endpoints/mesh/gateways.ts";
+import { healthFloorEndpoints } from "./endpoints/health-floors.ts";
 import { healthEndpoints } from "./endpoints/health.ts";
 import { intendedUpstreamsEndpoints } from "./endpoints/mesh/intended-upstreams.ts";
 import { intentionEndpoints } from "./endpoints/mesh/intention.ts";
@@ -58,6 +59,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...federationStateEndpoints,
     ...gatewayEndpoints,
     ...healthEndpoints,
+    ...healthFloorEndpoints(),
     ...intendedUpstreamsEndpoints,
     ...intentionEndpoints,
     ...kvBatchEndpoints(),

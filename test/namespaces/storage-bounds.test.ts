@@ -4,7 +4,14 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { CoordinationWorld as World } from "../../src/http/testing/coordination-world.ts";
+import { StateStore } from "../../src/state/store/store.ts";
+import { unwrapRecord } from "../../src/wire/namespaces/envelope.ts";
+import { RecordSplitter } from "../../src/wire/snapshot/record-splitter.ts";
+import { recordTypeName } from "../../src/wire/snapshot/record-types.ts";
 import type { NamespaceQuota } from "../../src/wire/namespaces/structs.ts";
+import { prepare } from "../wake-ups/writes.ts";
+import { requestOf, Tenant } from "./tenant.ts";
+import { accessAndMeshWrites, dataWrites, removals, type Write } from "./writes.ts";
 
 /** `evicted`: has a size limit of its own. `operator`: a namespace's administrator cannot add rows. */
 type Bound = Exclude<keyof NamespaceQuota, "RequestsPerSecond"> | "evicted" | "operator" | "constant";
@@ -17,22 +24,65 @@ const bounds: Readonly<Record<Bound, string>> = {
   Checks: "checks healthHistoryLog",
   Sessions: "sessions",
   Objects:
-    "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks",
+    "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks systemMetadata",
   evicted: "activityLog passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
-    peerings trustBundles peeringSecrets federationStates autopilotConfigs systemMetadata mirrors`,
+    peerings trustBundles peeringSecrets federationStates autopilotConfigs mirrors`,
   constant: "modes globalEntryChange appliedFeatures tally",
 };
 
+const folder = join(import.meta.dirname, "../../src/state");
+const declaration = /^(?:export )?const (\w+)\b[^=;]*=\s+(?:new (?:\w*Table|Cell)\b|slot\()/gmu;
+const declared = readdirSync(folder, { recursive: true, encoding: "utf8" })
+  .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
+  .flatMap((path) => [...readFileSync(join(folder, path), "utf8").matchAll(declaration)])
+  .map(([, name = ""]) => name);
+
 test("every table states its bound (add it to `bounds` in this file)", () => {
-  const folder = join(import.meta.dirname, "../../src/state");
-  const declaration = /^(?:export )?const (\w+)\b[^=;]*=\s+(?:new (?:\w*Table|Cell)\b|slot\()/gmu;
-  const declared = readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".ts") && !path.endsWith(".test.ts"))
-    .flatMap((path) => [...readFileSync(join(folder, path), "utf8").matchAll(declaration)])
-    .map(([, name = ""]) => name);
-  expect(declared.sort()).toEqual(Object.values(bounds).join(" ").split(/\s+/u).sort());
+  expect(declared.toSorted()).toEqual(Object.values(bounds).join(" ").split(/\s+/u).sort());
 });
+
+/** Counts the records of a snapshot by type, without histories and tombstones of keys, which have allowances in bytes. */
+function recordCounts({ context }: Tenant): Readonly<Record<string, number>> {
+  const splitter = new RecordSplitter();
+  const snapshot = Buffer.concat([...stateMachine(StateStore.copyOf(context.store)).snapshot()]);
+  const counts: Record<string, number> = {};
+  for (const record of [...splitter.push(snapshot), ...splitter.end()]) {
+    const name = recordTypeName(unwrapRecord(record).type);
+    if (name !== "ChunkingState" && name !== "Tombstone") counts[name] = (counts[name] ?? 0) + 1;
+  }
+  return counts;
+}
+
+// A bound in the list above is only a claim. This tries each write of a namespace against it.
+test.each(["kept", "removed again"])(
+  "no write with ever new names adds records that are %s",
+  async (mode) => {
+    const Quota = { Keys: 8, Bytes: 1000, Instances: 3, Checks: 3, Sessions: 3, Objects: 3 };
+    const world = await Tenant.open({});
+    const ids = await prepare(world);
+    const operator = world.sender;
+    await world.becomeAdministrator();
+    await world.apply(["PUT namespace/team", { Quota }], operator);
+    const writes = [
+      ...dataWrites(ids),
+      ...accessAndMeshWrites(ids, "team"),
+      ...(mode === "kept" ? [] : removals(ids)),
+    ];
+    const counts: Readonly<Record<string, number>>[] = [];
+    // The number of turns between the counts is a multiple of the quota, at which tombstones are dropped.
+    for (let turn = 1; turn <= 4 * Quota.Objects; turn += 1) {
+      const renamed = JSON.stringify(writes).replaceAll(
+        /(?<=["/=])(?:[abe]|k|c1|leased)(?=["/?&])/gu,
+        `$&${turn}`,
+      );
+      for (const write of JSON.parse(renamed) as Write[]) await world.send(requestOf(write));
+      if (turn % (2 * Quota.Objects) === 0) counts.push(recordCounts(world));
+    }
+    expect(counts[1]).toEqual(counts[0]);
+  },
+  60_000,
+);
 
 const mebibyte = 1024 * 1024;
 const nameBytes = 100_000;
@@ -93,3 +143,23 @@ test.each(Object.entries(churns))(
   },
   60_000,
 );
+
+test("concurrent writes of shares keep to the quota, and dropped tombstones lower no index", async () => {
+  const world = await Tenant.open({ Objects: 2 });
+  const set = (name: string) =>
+    world.send(requestOf([`PUT health/floor/${name}`, { MinHealthyPercent: 50 }]));
+  await world.apply([
+    "PUT catalog/register",
+    { Node: "n1", SkipNodeUpdate: true, Service: { Service: "a" } },
+  ]);
+  const indexOf = async (name: string) =>
+    (await world.send(requestOf([`GET health/service/${name}?passing`]))).index;
+  const replies = await Promise.all(["a", "b", "c", "a"].map(set));
+  expect(replies.map(({ status }) => status)).toEqual([200, 200, 413, 200]);
+  expect(replies[2]?.text).toEndWith('"team" may have 2 minimum healthy shares');
+  for (const name of "ab") await world.apply([`DELETE health/floor/${name}`]);
+  const before = (await indexOf("a")) ?? 0n;
+  expect((await set("b")).status).toBe(200);
+  expect(await indexOf("a")).toBeGreaterThan(before);
+  expect(JSON.parse(await world.apply(["GET health/floors"]))).toMatchObject([{ Service: "b" }]);
+});

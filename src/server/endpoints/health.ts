@@ -24,7 +24,6 @@ import { AclFilter } from "../acl-filter.ts";
 import { mayReadCheck, mayReadInstance } from "./visible-rows.ts";
 import { applyFloor, type FloorRule } from "../../wire/summaries/healthy.ts";
 import { floorRuleIndex, floorRuleOf } from "../health-floor.ts";
-import { healthFloorEndpoints } from "./health-floors.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
 import { hasInstances, nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -218,5 +217,4 @@ export const healthEndpoints: readonly AnyEndpoint[] = [
   checksOfService,
   serviceNodes,
   healthHistoryEndpoint,
-  ...healthFloorEndpoints,
 ];

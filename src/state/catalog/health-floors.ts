@@ -1,7 +1,8 @@
 /**
  * The minimum healthy share of each service, stored as system metadata, which Consul's servers keep too.
  *
- * A removed share stays as "0", so that the query index of the service never goes back.
+ * A removed share stays as "0", so that the query index of the service never goes back. A namespace with a quota drops
+ * these tombstones in time. Its entry for the empty name then holds the index of all services without an entry.
  */
 import { serviceMaintenancePrefix } from "../../domain/well-known-names.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -35,7 +36,9 @@ export function floorPercent(scope: Scope, service: string): number {
 
 /** Returns the index at which a service's share was last set or removed. */
 export function floorIndex(scope: Scope, service: string): number {
-  return systemMetadata.get(scope, metadataPrefix(scope) + floorKey(service))?.ModifyIndex ?? 0;
+  const indexOf = (name: string): number | undefined =>
+    systemMetadata.get(scope, metadataPrefix(scope) + floorKey(name))?.ModifyIndex;
+  return indexOf(service) ?? (scope.isDefault ? 0 : (indexOf("") ?? 0));
 }
 
 /** Returns an index that covers all shares of the namespace. */
@@ -48,8 +51,17 @@ export function floorsIndex(scope: Scope): number {
 
 /** Lists the lower-case names of the services that have a share. */
 export function servicesWithFloor(scope: Scope): string[] {
+  return servicesWhere(scope, (percent) => percent > 0);
+}
+
+/** Lists the lower-case names of the services whose removed share has a tombstone. */
+export function servicesWithRemovedFloor(scope: Scope): string[] {
+  return servicesWhere(scope, (percent) => percent === 0).filter((name) => name !== "");
+}
+
+function servicesWhere(scope: Scope, matches: (percent: number) => boolean): string[] {
   const prefix = metadataPrefix(scope) + keyPrefix;
-  const entries = systemMetadata.all(scope, prefix).filter(({ Value }) => Number(Value) > 0);
+  const entries = systemMetadata.all(scope, prefix).filter(({ Value }) => matches(Number(Value)));
   return entries.map(({ Key }) => Key.slice(prefix.length));
 }
 

@@ -37,3 +37,4 @@ export const HealthFloorRequest = struct("HealthFloorRequest", {
   MinHealthyPercent: uint,
   Token: str,
 });
+export type HealthFloorRequest = Infer<typeof HealthFloorRequest>;
