@@ -1,6 +1,7 @@
 /** Stored ACL tokens, policies, roles, binding rules and auth methods. Source: Consul's structs/acl.go. */
+import { DecodeError } from "../../lib/errors.ts";
 import { featureLevels } from "../gossip/agent-tags.ts";
-import type { Infer } from "../schema/codec.ts";
+import { jsonMethods, type Codec, type Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bareName, bool, bytes, durationNs, durationText, str } from "../schema/scalars.ts";
@@ -26,8 +27,25 @@ export type AclServiceIdentity = Infer<typeof AclServiceIdentity>;
 export const AclNodeIdentity = struct("ACLNodeIdentity", { NodeName: str, Datacenter: str });
 export type AclNodeIdentity = Infer<typeof AclNodeIdentity>;
 
-/** Variables of a templated policy. */
-export const AclTemplateVariables = struct("ACLTemplatedPolicyVariables", { Name: str });
+const storedVariables = struct("ACLTemplatedPolicyVariables", { Name: str });
+const jsonVariables = struct(storedVariables.name, { Name: str, name: str });
+
+/**
+ * Variables of a templated policy. JSON has both spellings: Consul responds with `name`, and its Go client writes
+ * `Name`. Input in which they differ is rejected, because it does not show which of the two was edited.
+ */
+export const AclTemplateVariables: Codec<Infer<typeof storedVariables>> = {
+  ...storedVariables,
+  encode: (writer, value) => storedVariables.encode(writer, value),
+  decode: (reader) => storedVariables.decode(reader),
+  ...jsonMethods((writer, { Name }) => jsonVariables.writeJson(writer, { Name, name: Name })),
+  fromJson: (value, path, origin) => {
+    const { Name, name } = jsonVariables.fromJson(value, path, origin);
+    if (Name !== "" && name !== "" && Name !== name)
+      throw new DecodeError('the template variables "Name" and "name" differ: send only one of them');
+    return { Name: Name || name };
+  },
+};
 export type AclTemplateVariables = Infer<typeof AclTemplateVariables>;
 
 /** Grants the rules of a built-in template. Without `Datacenters`, applies in all. */

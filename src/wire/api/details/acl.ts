@@ -31,7 +31,10 @@ export const tokenDetails = `An item of \`TemplatedPolicies\` looks like this. W
 \`\`\`
 
 The variable \`Name\` consists of lowercase letters, digits, \`-\` and \`_\`, so it cannot add rules. An unknown template, or a
-missing, surplus or invalid \`Name\`, is rejected with status 400.`;
+missing, surplus or invalid \`Name\`, is rejected with status 400.
+
+Responses spell the variable both \`Name\` and \`name\`, also in the \`BindVars\` of a binding rule. A request may use either
+spelling. If it has both and they differ, it is rejected with status 400.`;
 
 export const policyDetails = `A policy is rejected, with the line and column of the error, if part of it would be ignored:
 
