@@ -273,6 +273,10 @@ class Routed implements RoutedRequest {
     this.#request.namespace = names.join(",");
   }
 
+  warnOnce(problem: string): void {
+    this.#setUp.log.warnOnce(this.#request, problem);
+  }
+
   in(namespace: string): RoutedRequest {
     return new Routed(this.#request, { ...this.#target, namespace }, this.#setUp);
   }
@@ -294,7 +298,11 @@ class Routed implements RoutedRequest {
   }
   get query(): QueryParams {
     const { search } = this.#request;
-    return (this.#query ??= search === "" ? QueryParams.none : new QueryParams(search));
+    if (this.#query !== undefined) return this.#query;
+    this.#query = search === "" ? QueryParams.none : new QueryParams(search);
+    for (const name of this.#query.unclearFlags)
+      this.warnOnce(`?${name} has a value that is neither true nor false`);
+    return this.#query;
   }
   get isPretty(): boolean {
     return this.#setUp.options.alwaysPretty === true || this.query.has("pretty");
@@ -308,8 +316,9 @@ class Routed implements RoutedRequest {
     return value;
   }
   body(bytesMax: number = this.#setUp.options.bodyBytesMax ?? bodyBytesMaxDefault): Promise<Uint8Array> {
-    const reading = this.#request.body(bytesMax);
-    const admit = this.#target.route.admitBody;
+    const { tolerateBody: tolerate, admitBody: admit } = this.#target.route;
+    const received = this.#request.body(bytesMax);
+    const reading = tolerate === undefined ? received : received.then((body) => tolerate(this, body));
     return admit === undefined
       ? reading
       : reading.then((body) => admit(this, body, this.#setUp.options.context));

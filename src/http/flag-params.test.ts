@@ -1,11 +1,12 @@
 import { expect, test } from "bun:test";
-import { HttpError, QueryParams } from "./types.ts";
+import { QueryParams } from "./types.ts";
 
 test.each([
   ["recurse", true],
   ["recurse=", true],
   ["recurse=true", true],
   ["recurse=1", true],
+  ["recurse=None", true],
   ["recurse=false", false],
   ["recurse=0", false],
   ["recurse=False", false],
@@ -14,11 +15,6 @@ test.each([
   ["x=1", false],
 ])("%s: %p", (search, isOn) => {
   expect(new QueryParams(search).has("recurse")).toBe(isOn);
-});
-
-test("destructive flags reject ambiguous values", () => {
-  expect(() => new QueryParams("recurse=maybe")).toThrow(new HttpError(400, "Invalid value for ?recurse"));
-  expect(new QueryParams("keys=maybe").has("keys")).toBe(true);
 });
 
 test("non-boolean parameters accept any value", () => {

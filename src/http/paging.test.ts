@@ -53,7 +53,7 @@ describe("pagination", () => {
     expect(pageFor(requestWith("recurse"), ["a"], cursorOf)).toBeUndefined();
   });
 
-  test.each(["limit=x", "limit=-1", "limit=1&near=_agent"])("%s is refused", (search) => {
+  test.each(["after=a&limit=x", "after=a&limit=-1", "after=a&near=_agent"])("%s is refused", (search) => {
     expect(() => pageFor(requestWith(search), ["a"], cursorOf)).toThrow(/^(Invalid limit|Cannot specify)/);
   });
 });

@@ -9,6 +9,8 @@ import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { bytesOf, utf8ByteString, type ByteString } from "../lib/bytes/byte-string.ts";
 import { decodePath, HttpError, type RoutedRequest } from "./types.ts";
 
+const limitPattern = /^\d{0,15}$/;
+
 /** Part of a list. */
 export interface Page<T> {
   readonly rows: readonly T[];
@@ -20,10 +22,21 @@ export interface Paging {
   readonly after: ByteString | undefined;
 }
 
-/** Returns `undefined` if the request is not paginated. Throws `HttpError` 400. */
-export function parsePaging({ query, search }: RoutedRequest): Paging | undefined {
+/**
+ * Returns `undefined` if the request is not paginated. Consul ignores `limit` in its lists, so one that cannot apply is
+ * ignored here too. Throws `HttpError` 400.
+ */
+export function parsePaging(request: RoutedRequest): Paging | undefined {
+  const { query, search } = request;
   if (!query.has("limit") && !query.has("after")) return undefined;
-  if (query.get("near") !== "") throw new HttpError(400, "Cannot specify ?near with ?limit or ?after");
+  const isNear = query.get("near") !== "";
+  if (!query.has("after") && (isNear || !limitPattern.test(query.get("limit")))) {
+    request.warnOnce(
+      `?limit is ignored, because it ${isNear ? "does not combine with ?near" : "is not a count"}`,
+    );
+    return undefined;
+  }
+  if (isNear) throw new HttpError(400, "Cannot specify ?near with ?after");
   return { limit: limitOf(query.get("limit")), after: rawParam(search, "after") };
 }
 
@@ -69,7 +82,7 @@ export function cursorOf(...names: readonly string[]): ByteString {
 /** Parses `?limit`; "" means no limit. Throws `HttpError` 400. */
 export function limitOf(text: string): number {
   if (text === "") return Number.MAX_SAFE_INTEGER;
-  if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `Invalid limit ${JSON.stringify(text)}`);
+  if (!limitPattern.test(text)) throw new HttpError(400, `Invalid limit ${JSON.stringify(text)}`);
   return Number(text);
 }
 

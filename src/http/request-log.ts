@@ -46,6 +46,7 @@ export function remoteOf({ remoteAddress, remotePort }: HttpRequest): string {
 export class RequestLog {
   readonly #log: Log;
   readonly #clock: Clock | undefined;
+  readonly #warned = new Set<string>();
 
   constructor(log: Log, clock: Clock | undefined) {
     this.#log = log;
@@ -74,6 +75,13 @@ export class RequestLog {
     const fields = { ...about(request), error: withoutSecrets(text, request) };
     if (request.signal.aborted) this.#log.debug("Request cancelled", fields);
     else this.#log.error("Request error", fields);
+  }
+
+  /** Logs the first request with each problem. */
+  warnOnce(request: HttpRequest, problem: string): void {
+    if (this.#warned.has(problem)) return;
+    this.#warned.add(problem);
+    this.#log.warn("Request has doubtful input, which is logged only once", { ...about(request), problem });
   }
 
   /** Logs a malformed query string, given the regular expression match that found the error. */

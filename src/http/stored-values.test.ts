@@ -212,12 +212,9 @@ describe("durations", () => {
     `{"Node":"n","Address":"10.0.0.1","Check":{"CheckID":"c","Definition":{${definition}}}}`;
 
   test.each([
-    ["catalog/register", check('"TTL":30')],
     ["catalog/register", check('"Interval":"10"')],
-    ["txn", '[{"Check":{"Verb":"set","Check":{"Definition":{"IntervalDuration":10}}}}]'],
-    ["config", upstream('"Interval":10')],
     ["config", router('"RequestTimeout":"15"')],
-    ["operator/autopilot/configuration", '{"LastContactThreshold":200}'],
+    ["txn", '[{"KV":{"Verb":"set","Key":"a","TTL":30}}]'],
   ])("a missing unit is named: %s %s", async (path, body) => {
     expect(await new TestServer().http(path, body)).toMatch(/^400 .*missing unit in duration/u);
   });

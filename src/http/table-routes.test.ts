@@ -133,6 +133,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
   const route = routeOf(filled);
   for (const search of new Set(["", pairs.join("&"), ...pairs, ...(combinations[path] ?? [])])) {
     const request: RoutedRequest = {
+      warnOnce: () => undefined,
       method,
       path: filled,
       search,

@@ -4,6 +4,7 @@ import type { Permission } from "../wire/acl/permission.ts";
 import type { Area, Paths } from "../wire/api/operation.ts";
 import type { Fields } from "../wire/api/rpc-binding.ts";
 import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
+import { bodyTolerance } from "./errors/body-tolerance.ts";
 import { pathSuffix } from "./request-fields.ts";
 import { jsonResponse } from "./respond.ts";
 import { rpcHandler, type Parser } from "./rpc-handler.ts";
@@ -48,7 +49,9 @@ export function routesOf<P extends Paths>(
   const given = handlers as Readonly<Record<string, Readonly<Record<string, Given>>>>;
   for (const entry of entriesOf(area)) {
     const { path, method, operation } = entry;
-    const one = { [method]: guard(operation.permissions, handlerOf(entry, given[path]?.[method])) };
+    const one = {
+      [method]: guard(operation.permissions, withClearFlags(entry, handlerOf(entry, given[path]?.[method]))),
+    };
     const pattern = patternOf(path);
     operations.set(pattern, [...(operations.get(pattern) ?? []), operation]);
     const branch = { end: path.includes("{") ? path.slice(path.lastIndexOf("}") + 1) : "", handlers: one };
@@ -62,6 +65,7 @@ export function routesOf<P extends Paths>(
   return [...byPattern].map(([pattern, branches]) => ({
     ...routeOf(pattern, branches),
     ...traitsOf(operations.get(pattern) ?? []),
+    tolerateBody: bodyTolerance(pattern, operations.get(pattern) ?? []),
   }));
 }
 
@@ -72,6 +76,17 @@ function traitsOf(operations: readonly Entry["operation"][]): Pick<Route, "tenan
     "the operations of a route have one tenancy",
   );
   return { tenancy, isRetainable: operations.some((one) => one.isRetainable === true) };
+}
+
+/** Rejects a destructive flag whose value is neither true nor false. */
+function withClearFlags({ operation: { query = {} } }: Entry, handle: Handle): Handle {
+  const names = Object.keys(query).filter((name) => query[name]?.isDestructive === true);
+  if (names.length === 0) return handle;
+  return (request, context) => {
+    const unclear = names.find((name) => request.query.unclearFlags.includes(name));
+    if (unclear !== undefined) throw new HttpError(400, `Invalid value for ?${unclear}`);
+    return handle(request, context);
+  };
 }
 
 function handlerOf(entry: Entry, given: Given | undefined): Handle {

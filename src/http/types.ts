@@ -126,6 +126,8 @@ const parametersMax = 1024;
 export class QueryParams {
   /** A false flag has an empty list. */
   readonly #values = new Map<string, string[]>();
+  /** The flags whose value is neither true nor false. They count as true. */
+  readonly unclearFlags: string[] = [];
   constructor(search: string) {
     if (search === "") return;
     const parts = search.split("&", parametersMax + 1);
@@ -137,7 +139,9 @@ export class QueryParams {
       const name = decodeQuery(at < 0 ? part : part.slice(0, at));
       const value = at < 0 ? "" : ownValue(part.slice(at + 1));
       const known = this.#values.get(name);
-      if (known === undefined) this.#values.set(name, isOff(name, value) ? [] : [value]);
+      const flag = known === undefined && value !== "" ? readFlag(name, value) : undefined;
+      if (flag === "unclear") this.unclearFlags.push(name);
+      if (known === undefined) this.#values.set(name, flag === "no" ? [] : [value]);
       else if (known.length > 0) known.push(value);
     }
   }
@@ -146,6 +150,10 @@ export class QueryParams {
 
   has(name: string): boolean {
     return (this.#values.get(name)?.length ?? 0) > 0;
+  }
+  /** Reports whether a flag is present with a false value. */
+  isFalse(name: string): boolean {
+    return this.#values.get(name)?.length === 0;
   }
   /** The first value; "" when the name has none or is absent. */
   get(name: string): string {
@@ -158,13 +166,6 @@ export class QueryParams {
 
 function ownValue(text: string): string {
   return text === "" ? "" : detachString(decodeQuery(text));
-}
-
-function isOff(name: string, value: string): boolean {
-  if (value === "") return false;
-  const flag = readFlag(name, value);
-  if (flag === "unclear") throw new HttpError(400, `Invalid value for ?${name}`);
-  return flag === "no";
 }
 
 function decodeQuery(text: string): string {
@@ -198,6 +199,8 @@ export interface Route {
   readonly tenancy?: Tenancy;
   /** Responses to `GET` may be retained. */
   readonly isRetainable?: boolean;
+  /** Returns the body as Consul would read it, and warns of doubtful values. */
+  readonly tolerateBody?: ((request: RoutedRequest, body: Uint8Array) => Uint8Array) | undefined;
   /** Returns the body before the handler gets it, or rejects with `HttpError`. */
   readonly admitBody?: (
     request: RoutedRequest,
@@ -225,6 +228,8 @@ export interface RoutedRequest extends HttpRequest {
   readonly context: HttpContext;
   /** Returns this request in another namespace, which the audit log records. `selectNamespace` validates the name. */
   in(namespace: string): RoutedRequest;
+  /** Logs doubtful input that is accepted because Consul accepts it. The text must not contain the caller's values. */
+  warnOnce(problem: string): void;
   /** Gives the audit log the namespaces of a request that spans several. */
   auditNamespaces(names: readonly string[]): void;
 }

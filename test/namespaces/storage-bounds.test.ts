@@ -42,7 +42,7 @@ test("every table states its bound (add it to `bounds` in this file)", () => {
   expect(declared.toSorted()).toEqual(Object.values(bounds).join(" ").split(/\s+/u).sort());
 });
 
-/** Counts the records of a snapshot by type, without histories and tombstones of keys, which have allowances in bytes. */
+/** Counts a snapshot's records by type. Omits histories and tombstones of keys, which have allowances in bytes. */
 function recordCounts({ context }: Tenant): Readonly<Record<string, number>> {
   const splitter = new RecordSplitter();
   const snapshot = Buffer.concat([...stateMachine(StateStore.copyOf(context.store)).snapshot()]);

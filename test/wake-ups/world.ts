@@ -9,7 +9,7 @@ import { allRoutes } from "../../src/http/all-routes.ts";
 import { createApp } from "../../src/http/app.ts";
 import type { HttpBody } from "../../src/http/types.ts";
 import type { Clock } from "../../src/lib/clock.ts";
-import { silentLog } from "../../src/lib/log.ts";
+import { silentLog, type Log, type LogFields } from "../../src/lib/log.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
 import { settled } from "../../src/lib/testing/manual-clock.ts";
 import { openAuthority } from "../../src/main/certificates/open-authority.ts";
@@ -45,6 +45,8 @@ export interface TestRequest {
   /** The path with its query. */
   readonly path: string;
   readonly body?: string | undefined;
+  /** Of the body. Defaults to UTF-8. */
+  readonly encoding?: BufferEncoding;
   /** Defaults to the world's. */
   readonly sender?: Sender;
 }
@@ -84,6 +86,8 @@ export class World {
   readonly context: RootContext;
   readonly server: Server;
   sender: Sender = { token: rootSecret, namespace: "" };
+  /** The fields of the HTTP API's warnings. */
+  readonly warnings: (LogFields | undefined)[] = [];
   readonly send: (request: TestRequest) => Promise<Answer>;
   readonly #agent: ReturnType<typeof createAgent>;
   readonly #uuid: () => string;
@@ -170,7 +174,8 @@ export class World {
 
 function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World): World["send"] {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
-  const context = { rpc, datacenter: "dc1", nodeName: "n1", log: silentLog, metrics: noMetrics, ...limits };
+  const log: Log = { ...silentLog, warn: (_, fields) => void world.warnings.push(fields) };
+  const context = { rpc, datacenter: "dc1", nodeName: "n1", log, metrics: noMetrics, ...limits };
   const app = createApp({
     routes: allRoutes(agent),
     context: { ...context, cache: agent.cache },
@@ -179,14 +184,14 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World)
     responseHeaders: {},
     unprintableCharFilter: true,
   });
-  return async ({ method, path: target, body = "", sender = world.sender }) => {
+  return async ({ method, path: target, body = "", encoding, sender = world.sender }) => {
     const [path = "", search = ""] = target.split("?");
     const response = await app({
       method,
       path,
       search,
       header: (name) => ({ "x-consul-token": sender.token, "x-consul-namespace": sender.namespace })[name],
-      body: () => Promise.resolve(Buffer.from(body)),
+      body: () => Promise.resolve(Buffer.from(body, encoding)),
       signal: new AbortController().signal,
       remoteAddress: "127.0.0.1",
     });

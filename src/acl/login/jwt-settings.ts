@@ -2,7 +2,6 @@
  * Configuration of the claim-based auth methods, `jwt` and `oidc`. Source, error messages included: Consul's
  * go-sso/oidcauth configuration.
  */
-import { lacksUnit } from "../../lib/duration.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { ClaimRules, SelectableClaims } from "../jwt/claims.ts";
 import { checkTargets, readConfig, type ConfigFields, type ConfigValues } from "./config-fields.ts";
@@ -44,7 +43,7 @@ const oidcFields = {
   OIDCPostLogoutRedirectURIs: "texts",
 } as const satisfies ConfigFields;
 
-const leeways = ["ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway"] as const;
+export const leeways = ["ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway"] as const;
 
 export type ClaimSettings = ConfigValues<typeof common>;
 export type JwtSettings = ConfigValues<typeof jwtFields>;
@@ -118,15 +117,6 @@ function checkClaimSettings(settings: ClaimSettings): void {
   if (unknown !== undefined) throw new LoginError(`Invalid supported algorithm: ${unknown}`);
   checkTargets(settings.ClaimMappings, "ClaimMappings");
   checkTargets(settings.ListClaimMappings, "ListClaimMappings");
-}
-
-/** Throws `LoginError` for a leeway that was meant in seconds. Only for new settings: stored ones keep working. */
-export function checkLeewayUnits(settings: JwtSettings): void {
-  const name = leeways.find((one) => lacksUnit(settings[one]));
-  if (name === undefined) return;
-  const given = settings[name];
-  const advice = `the number counts nanoseconds; write ${given}000000000 for ${given}s`;
-  throw new LoginError(`${name}: missing unit in duration ${given}: ${advice}`);
 }
 
 /** Converts leeways from nanoseconds to seconds. 0 selects the default; a negative value disables the leeway. */

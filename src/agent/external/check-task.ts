@@ -1,6 +1,6 @@
 /** Runs one external check, and decides which write its latest result requires. */
 import { pause } from "../../lib/async/pause.ts";
-import { millisecondNs } from "../../lib/duration.ts";
+import { lacksUnit, millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import type { ExternalProbe } from "../../wire/external/assignment.ts";
@@ -10,6 +10,9 @@ import { TxnOp } from "../../wire/structs/txn.ts";
 import type { PollResult } from "../checks/poll.ts";
 import type { MonitorDeps } from "./deps.ts";
 import { externalPoll } from "./probes.ts";
+
+/** The minimum that an agent applies to its own checks. */
+const unitlessLimitMs = 60_000;
 
 const intervalDefaultMs = 30_000;
 const intervalMinMs = 1_000;
@@ -94,7 +97,9 @@ export class CheckTask {
       if (this.#node === undefined || failedMs < config.nodeReconnectTimeoutMs) return undefined;
       return TxnOp.make({ Node: { Verb: "delete-cas", Node: this.#node } });
     }
-    const limitMs = Definition.DeregisterCriticalServiceAfter / millisecondNs;
+    const limitNs = Definition.DeregisterCriticalServiceAfter;
+    // A number that was meant in seconds must not remove the service at its first failure.
+    const limitMs = lacksUnit(limitNs) ? unitlessLimitMs : limitNs / millisecondNs;
     if (ID === "" || limitMs <= 0 || criticalMs < limitMs) return undefined;
     const Service = NodeService.make({ ID, Service: ServiceName });
     return TxnOp.make({ Service: { Verb: "delete", Node: node, Service } });

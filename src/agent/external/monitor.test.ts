@@ -142,6 +142,17 @@ test("a check that moves to another service does not pass on its time as critica
   expect(getService(world.store, "x", "db")).toBeUndefined();
 });
 
+test("a limit without a unit deregisters after a minute", async () => {
+  const world = new World();
+  await world.monitor("a");
+  world.down.add("x:80");
+  await world.external("x", { DeregisterCriticalServiceAfter: 90 });
+  await world.clock.pass(55_000);
+  expect(getService(world.store, "x", "web")).toBeDefined();
+  await world.clock.pass(15_000);
+  expect(getService(world.store, "x", "web")).toBeUndefined();
+});
+
 test("a threshold of 3 needs four failures, and a service that stays critical is deregistered", async () => {
   const world = new World();
   await world.monitor("a", { criticalThreshold: 3 });

@@ -7,7 +7,7 @@ import { serviceMetaProblem } from "../../domain/metadata-rules.ts";
 import { checkProblem, checkStatuses } from "../../wire/definitions/check-rules.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import { checksOfDefinition, toNodeService } from "../../wire/definitions/node-service.ts";
-import { inputProblem } from "../../wire/definitions/input-rules.ts";
+import { registrationProblem } from "../../wire/definitions/input-rules.ts";
 import {
   isAnyAddress,
   localServiceProblem,
@@ -33,7 +33,7 @@ export interface CheckRequest {
 export function parseServiceRequest(definition: ServiceDefinition, token: string): readonly WantedService[] {
   if (definition.Name === "") throw new InvalidDefinitionError("Missing service name");
   if (isAnyAddress(definition.Address)) throw new InvalidDefinitionError("Invalid service address");
-  const problem = inputProblem(definition);
+  const problem = registrationProblem(definition);
   if (problem !== undefined) throw new InvalidDefinitionError(`Invalid service: ${problem}`);
   const service = toNodeService(definition);
   assertService(service);

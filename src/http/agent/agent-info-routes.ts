@@ -131,7 +131,9 @@ async function members(
 function metrics(agent: Agent, request: RoutedRequest): HttpResponse {
   if (request.query.get("format") !== "prometheus") return jsonResponse(request, agent.registry.json());
   if (!agent.settings.prometheus) {
-    throw new HttpError(415, "Prometheus is not enabled since its retention time is not positive");
+    const reason = "Prometheus is not enabled since its retention time is not positive";
+    request.warnOnce(`${reason}: set telemetry.prometheus_retention_time`);
+    return { status: 200, headers: { "X-Consul-Reason": reason }, body: "" };
   }
   const headers = { "Content-Type": "text/plain; version=0.0.4; charset=utf-8" };
   return { status: 200, headers, body: agent.registry.prometheus() };

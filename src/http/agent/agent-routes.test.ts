@@ -144,7 +144,7 @@ describe("services", () => {
       text: 'Request decode failed: json: unknown field "service": send the service itself',
     },
     {
-      body: { Name: "x", Port: 80_800 },
+      body: { Name: "x", Port: 80_800, Connect: { Native: true } },
       status: 400,
       text: "Invalid service: Port must be between 0 and 65535, got 80800",
     },
@@ -248,12 +248,6 @@ describe("the agent itself", () => {
   });
 
   test.each([
-    {
-      method: "GET",
-      url: "/v1/agent/metrics?format=prometheus",
-      status: 415,
-      text: "Prometheus is not enabled",
-    },
     { method: "GET", url: "/v1/agent/monitor?loglevel=loud", status: 400, text: "Unknown log level: loud" },
     {
       method: "PUT",

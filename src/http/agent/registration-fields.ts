@@ -1,7 +1,7 @@
 /** Parses catalog write bodies, rejecting unknown fields. */
 import { DecodeError } from "../../lib/errors.ts";
 import { snakeCase } from "../../lib/text/snake-case.ts";
-import { inputProblem } from "../../wire/definitions/input-rules.ts";
+import { registrationProblem } from "../../wire/definitions/input-rules.ts";
 import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 import type { Codec, Infer, JsonValue } from "../../wire/schema/codec.ts";
@@ -37,7 +37,7 @@ export async function parseRegistration(request: RoutedRequest): Promise<Address
 function decodeRegistration(json: JsonValue): RegisterRequest {
   const registration = decode(RegisterRequest, json, registerFields);
   if (parsePeerName(json) !== "") throw new HttpError(500, "cannot register requests with PeerName in them");
-  const problem = registration.Service === null ? undefined : inputProblem(registration.Service);
+  const problem = registration.Service === null ? undefined : registrationProblem(registration.Service);
   if (problem !== undefined) throw new DecodeError(`Service.${problem}`);
   return registration;
 }

@@ -130,7 +130,7 @@ describe("invalid requests", () => {
     [
       "PUT",
       put,
-      { Service: { Port: 80_800 } },
+      { Service: { Port: 80_800, Kind: "mesh-gateway" } },
       400,
       "Request decode failed: Service.Port must be between 0 and 65535, got 80800",
     ],

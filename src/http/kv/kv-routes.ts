@@ -43,14 +43,23 @@ function get(request: RoutedRequest, context: HttpContext): Promise<HttpResponse
   if (isRangeRead(request.query)) return readRange(request, context, key);
   if (isHistoryRead(request.query)) return readHistory(request, context, key);
   if (isSearch(request.query)) return findKeys(request, context, key);
-  if (request.query.has("keys")) return getKeys(request, context, key);
+  if (lists(request, "keys")) return getKeys(request, context, key);
   const params = readParams(request, context);
-  const recurse = request.query.has("recurse");
+  const recurse = lists(request, "recurse");
   if (!recurse && key === "") throw missingKey();
   const method = recurse ? kvsList : kvsGet;
   return context.rpc
     .call(method, { ...params, Key: key }, request.signal)
     .then((reply) => entriesResponse(request, context, reply));
+}
+
+/** A read without a key can only mean a list, so a false flag counts as set there, as it does everywhere in Consul. */
+function lists(request: RoutedRequest, flag: "keys" | "recurse"): boolean {
+  const { query, rest } = request;
+  if (rest !== "" || query.has("keys") || query.has("recurse") || !query.isFalse(flag))
+    return query.has(flag);
+  request.warnOnce(`?${flag} is false, but counts as true in a read without a key`);
+  return true;
 }
 
 function entriesResponse(
@@ -62,7 +71,7 @@ function entriesResponse(
   const entries = reply.Entries ?? [];
   const [first] = entries;
   if (first === undefined) return plainResponse(404, "", headers);
-  if (!request.query.has("recurse")) {
+  if (!lists(request, "recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
     if (!request.query.has("index")) return jsonResponse(request, entriesJson.json(entries), headers);
     // A change wakes all watchers of the key together, so they share one rendering.

@@ -346,7 +346,7 @@ describe("/v1/txn", () => {
     ["nope", 400, "Failed to parse body: invalid character 'o' in literal null (expecting 'u')"],
     ["", 400, "Failed to parse body: EOF"],
     [
-      '[{"Service":{"Verb":"set","Service":{"Port":80800}}}]',
+      '[{"Service":{"Verb":"set","Service":{"Port":80800,"Kind":"mesh-gateway"}}}]',
       400,
       "Failed to parse body: Service.Port must be between 0 and 65535, got 80800",
     ],

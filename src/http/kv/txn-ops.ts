@@ -8,7 +8,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { defaultTxnOpsMax } from "../../domain/kv-limits.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import { inputProblem } from "../../wire/definitions/input-rules.ts";
+import { registrationProblem } from "../../wire/definitions/input-rules.ts";
 import { jsonMismatch, type Infer, type JsonObject, type JsonValue } from "../../wire/schema/codec.ts";
 import { asObject, isJsonArray } from "../../wire/schema/collections.ts";
 import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
@@ -163,7 +163,7 @@ function nodeOp({ Verb, Node: node }: Op<"Node">, { datacenter }: TxnSettings): 
 
 function serviceOp({ Verb, Node: node, Service: service }: Op<"Service">): Op<"Service"> {
   // A stored service that breaks these rules must stay readable and removable.
-  const problem = Verb === "set" || Verb === "cas" ? inputProblem(service) : undefined;
+  const problem = Verb === "set" || Verb === "cas" ? registrationProblem(service) : undefined;
   if (problem !== undefined) throw new DecodeError(`Service.${problem}`);
   // Weights default to 1.
   const weights = service.Weights ?? { Passing: 0, Warning: 0 };

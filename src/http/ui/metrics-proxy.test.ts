@@ -52,6 +52,7 @@ async function send(
     search,
     rest,
     query: new QueryParams(search),
+    warnOnce: () => undefined,
     isPretty: false,
     namespace: "",
     tenancy: "namespace",

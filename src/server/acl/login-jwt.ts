@@ -2,13 +2,7 @@
 import { checkClaims, selectClaims } from "../../acl/jwt/claims.ts";
 import { JwtError } from "../../acl/jwt/jwt.ts";
 import type { Identity, BindingSchema } from "../../acl/login/identity.ts";
-import {
-  checkLeewayUnits,
-  ClaimIdentities,
-  claimRules,
-  jwtSettings,
-  type JwtSettings,
-} from "../../acl/login/jwt-settings.ts";
+import { ClaimIdentities, claimRules, jwtSettings, type JwtSettings } from "../../acl/login/jwt-settings.ts";
 import { LoginError } from "../../acl/login/method-error.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { claimsSignedBy, fetchedKeys, fixedKeys, type KeySource } from "../jwt/key-source.ts";
@@ -36,7 +30,6 @@ export class JwtValidator implements Validator {
   }
 
   async probe(): Promise<void> {
-    checkLeewayUnits(this.#settings);
     if (this.#provider !== undefined) return this.#provider.probe();
     try {
       await this.#keys.current(false);

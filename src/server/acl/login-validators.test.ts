@@ -76,12 +76,6 @@ test("jwt: an unavailable key source is reported when the method is created", as
   expect(await rejection(foreign.probe())).toThrow("error checking OIDCDiscoveryURL: the provider at");
 });
 
-test("jwt: a leeway in seconds is refused when the method is set up", async () => {
-  using provider = new MockOidcProvider();
-  const method = new JwtValidator(deps, { OIDCDiscoveryURL: provider.url, ClockSkewLeeway: 60 });
-  expect(await rejection(method.probe())).toThrow("ClockSkewLeeway: missing unit in duration 60");
-});
-
 test("kubernetes: TokenReview identifies the account, and an annotation can override its name", async () => {
   using cluster = startMockKubernetes();
   const method = new KubernetesValidator(deps, cluster.config);

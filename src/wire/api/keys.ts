@@ -21,7 +21,17 @@ import { Session } from "../structs/session.ts";
 import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../structs/txn.ts";
 import { TxnHttpResponse } from "./responses.ts";
 import { batchDetails, keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
-import { area, bytesOf, duration, flag, plain, text, integerParameter, required } from "./operation.ts";
+import {
+  area,
+  bytesOf,
+  duration,
+  destructive,
+  flag,
+  plain,
+  text,
+  integerParameter,
+  required,
+} from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 import { coordinationWriteDetails, txnDetails } from "./details/coordination.ts";
@@ -123,7 +133,7 @@ export const kvApi = area(
         summary: "Deletes a key, or all keys with a prefix.",
         query: {
           ...datacenter,
-          recurse: flag("Deletes all keys with this prefix."),
+          recurse: destructive(flag("Deletes all keys with this prefix.")),
           cas: integerParameter("Check-and-set: deletes only if the key's `ModifyIndex` equals this value."),
         },
         response: bool,
@@ -161,8 +171,8 @@ export const kvHistoryApi = area(
         query: {
           ...datacenter,
           key: text("The key."),
-          recurse: flag(
-            "Purges all keys that start with `key`, which may then be empty. Needs `key:write` on all.",
+          recurse: destructive(
+            flag("Purges all keys that start with `key`, which may then be empty. Needs `key:write` on all."),
           ),
         },
         response: bool,

@@ -24,6 +24,8 @@ export interface Parameter<Kind extends ParameterKind = ParameterKind> {
   /** May be given several times. */
   readonly isRepeated?: true;
   readonly isRequired?: true;
+  /** The flag destroys data, so a value that is neither true nor false is rejected. */
+  readonly isDestructive?: true;
   /** Response when this parameter is set, if its shape differs from the default. */
   readonly response?: Content;
 }
@@ -52,6 +54,10 @@ export const integerParameter = (description: string, response?: Content): Param
 export const duration = (description: string): Parameter<"duration"> => ({ kind: "duration", description });
 export const time = (description: string): Parameter<"time"> => ({ kind: "time", description });
 export const required = <P extends Parameter>(parameter: P): P => ({ ...parameter, isRequired: true });
+export const destructive = (parameter: Parameter<"flag">): Parameter<"flag"> => ({
+  ...parameter,
+  isDestructive: true,
+});
 
 /** A request or response body without a schema. */
 export interface OpaqueContent {

@@ -4,7 +4,7 @@ import { ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from "../queues/s
 import { coordinationApply } from "../rpc/coordination-methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, uint } from "../schema/scalars.ts";
-import { area, duration, flag, integerParameter, text } from "./operation.ts";
+import { area, duration, destructive, flag, integerParameter, text } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, servedBy } from "./rpc-operation.ts";
 
@@ -14,7 +14,7 @@ const deadLetters = {
   ...queueRefusals,
   query: {
     ...datacenter,
-    recurse: flag("Takes the key as a queue's prefix, and handles all its dead letters."),
+    recurse: destructive(flag("Takes the key as a queue's prefix, and handles all its dead letters.")),
   },
   response: uint,
   reply: "Count",

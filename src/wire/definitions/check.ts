@@ -2,7 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { bool, durationNs, durationText, int, str, uint } from "../schema/scalars.ts";
+import { bool, lenientDurationNs, lenientDurationText, int, str, uint } from "../schema/scalars.ts";
 import { added, field, ordered, sparse, struct } from "../schema/struct.ts";
 import { CheckDamping } from "./check-damping.ts";
 import { emptyJson, newer, ownProto } from "./presence.ts";
@@ -19,7 +19,7 @@ const probeMembers = {
   TCP: field(str, { proto: 5 }),
   TCPUseTLS: field(bool, { ...newer, proto: 25 }),
   UDP: field(str, { ...newer, proto: 23 }),
-  Interval: field(durationText, { proto: 6 }),
+  Interval: field(lenientDurationText, { proto: 6 }),
   AliasNode: field(str, { proto: 15 }),
   AliasService: field(str, { proto: 16 }),
   DockerContainerID: field(str, { proto: 11 }),
@@ -30,9 +30,9 @@ const probeMembers = {
   OSService: field(str, { ...newer, proto: 24 }),
   TLSServerName: field(str, { ...newer, proto: 19 }),
   TLSSkipVerify: field(bool, { proto: 2 }),
-  Timeout: field(durationText, { proto: 7 }),
-  TTL: field(durationText, { proto: 17 }),
-  DeregisterCriticalServiceAfter: field(durationText, { proto: 8 }),
+  Timeout: field(lenientDurationText, { proto: 7 }),
+  TTL: field(lenientDurationText, { proto: 17 }),
+  DeregisterCriticalServiceAfter: field(lenientDurationText, { proto: 8 }),
   OutputMaxSize: field(int, { proto: 9 }),
 } as const;
 
@@ -54,10 +54,10 @@ export const CheckType = struct(
     CheckID: field(str, { file: "id" }),
     ...ownMembers,
     // Consul shows these as numbers, in a catalog row's `SidecarService` and in an agent's files.
-    Interval: field(durationNs, { proto: 6 }),
-    Timeout: field(durationNs, { proto: 7 }),
-    TTL: field(durationNs, { proto: 17 }),
-    DeregisterCriticalServiceAfter: field(durationNs, { proto: 8 }),
+    Interval: field(lenientDurationNs, { proto: 6 }),
+    Timeout: field(lenientDurationNs, { proto: 7 }),
+    TTL: field(lenientDurationNs, { proto: 17 }),
+    DeregisterCriticalServiceAfter: field(lenientDurationNs, { proto: 8 }),
     ProxyHTTP: field(str, { file: null }),
     ProxyGRPC: field(str, { file: null }),
   },
@@ -87,7 +87,7 @@ export const HealthCheckDefinition = struct(
     ...sparse(probeMembers),
     OutputMaxSize: field(uint, { ...emptyJson, proto: 9 }),
     // Unlike the other durations, Consul shows this one as a number.
-    TTL: field(durationNs, { ...emptyJson, proto: 17 }),
+    TTL: field(lenientDurationNs, { ...emptyJson, proto: 17 }),
     /** Name of the session that a check of type `session` follows. */
     SessionName: field(str, { ...added("1.21"), proto: ownProto + 1 }),
   }),

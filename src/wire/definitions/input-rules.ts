@@ -13,3 +13,13 @@ export function inputProblem(service: NodeService | ServiceDefinition): string |
   const inner = aiProblem(service.Connect?.SidecarService?.AI ?? null);
   return inner && `Connect.SidecarService.${inner}`;
 }
+
+/**
+ * Like `inputProblem`, for the routes that Consul has. A service outside the mesh may have any port there, such as -1
+ * for an unknown one, since it can still be discovered.
+ */
+export function registrationProblem(service: NodeService | ServiceDefinition): string | undefined {
+  const isInMesh =
+    service.Kind !== "" || service.Connect?.Native === true || Boolean(service.Connect?.SidecarService);
+  return inputProblem(isInMesh ? service : { ...service, Port: 0, TaggedAddresses: null });
+}

@@ -3,6 +3,10 @@ import type { NodeService, ServiceDefinition } from "./service.ts";
 
 const portMax = 65_535;
 
+export function isPort(port: number): boolean {
+  return port >= 0 && port <= portMax;
+}
+
 /** Names the first port outside 0…65535, also in the sidecar; `undefined` if there is none. */
 export function portProblem(service: NodeService | ServiceDefinition): string | undefined {
   const { Port, Ports, TaggedAddresses, Proxy: proxy, Connect: connect } = service;
@@ -28,7 +32,7 @@ export function portProblem(service: NodeService | ServiceDefinition): string | 
       (one, at) => [`Proxy.Expose.Paths[${at}].LocalPathPort`, one.LocalPathPort] as const,
     ),
   ];
-  const wrong = ports.find(([, port]) => port < 0 || port > portMax);
+  const wrong = ports.find(([, port]) => !isPort(port));
   if (wrong !== undefined) return `${wrong[0]} must be between 0 and ${portMax}, got ${wrong[1]}`;
   const sidecar = connect?.SidecarService ?? null;
   const inner = sidecar === null ? undefined : portProblem(sidecar);

@@ -1,6 +1,7 @@
 /**
  * Coerces hand-written JSON to a schema. Accepts snake_case names, numbers as strings, a single value for a list, and
- * HCL's one-element list for an object. Source: Consul's config entry decoder.
+ * HCL's one-element list for an object. An empty list and an empty map stand for each other, as PHP and Lua write them,
+ * and an integer loses its fraction. Source: Consul's config entry decoder.
  */
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { Codec, FormMember, JsonObject, JsonValue, ScalarKind } from "./codec.ts";
@@ -19,17 +20,21 @@ export function fromLooseJson(codec: Codec<unknown>, value: JsonValue, context: 
   const { way: fieldPath, unknown } = context;
   if (value === null || form === undefined) return value;
   if (form.kind === "list") {
-    const items = isJsonArray(value) ? value : [value];
+    const items = isJsonArray(value) ? value : isEmpty(value) ? [] : [value];
     return items.map((item, at) => fromLooseJson(form.item, item, { way: `${fieldPath}[${at}]`, unknown }));
   }
   if (form.kind !== "struct" && form.kind !== "map") return scalarOf(form.kind, value);
-  const object = blockOf(value);
+  const object = form.kind === "map" && isEmpty(value) ? {} : blockOf(value);
   if (object === undefined) return value;
   if (form.kind === "struct") return structOf(form.members, object, context);
   const entries = Object.entries(object).map(
     ([key, one]) => [key, fromLooseJson(form.item, one, { way: `${fieldPath}[${key}]`, unknown })] as const,
   );
   return Object.fromEntries(entries);
+}
+
+function isEmpty(value: JsonValue): boolean {
+  return typeof value === "object" && Object.keys(value ?? {}).length === 0;
 }
 
 /** Names match regardless of case and underscores. */
@@ -67,6 +72,7 @@ function scalarOf(kind: ScalarKind, value: JsonValue): JsonValue {
     if (typeof value === "boolean") return value ? "1" : "0";
     return typeof value === "number" || typeof value === "bigint" ? String(value) : value;
   }
+  if (kind === "int" && typeof value === "number") return Math.trunc(value) + 0;
   if (kind === "int" || kind === "float") {
     if (typeof value === "string" && /^-?\d{16,20}$/u.test(value)) return BigInt(value);
     const isNumber = typeof value === "string" && Number.isFinite(Number(value));

@@ -224,6 +224,20 @@ export const durationText: Codec<number> = {
 };
 
 /**
+ * Like `durationNs`, but accepts a number below one millisecond. For the fields in which Consul accepts one, unless
+ * it would delete data.
+ */
+export const lenientDurationNs: Codec<number> = {
+  ...durationNs,
+  // The HTTP API recognizes this object, and warns of such a number.
+  form: { kind: "duration" },
+  fromJson: (value, path, origin) =>
+    typeof value === "number" && lacksUnit(value) ? Math.trunc(value) : durationFromJson(value, path, origin),
+};
+
+export const lenientDurationText: Codec<number> = { ...lenientDurationNs, json: durationText.json };
+
+/**
  * Accepts a duration string, or nanoseconds as Go clients send them. Rejects new input with a number below one
  * millisecond.
  */

@@ -3,7 +3,15 @@ import { EnvoyExtension, MeshGatewayConfig, TransparentProxyConfig } from "../de
 import { Locality } from "../definitions/service.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
-import { bareName, bool, durationNs, durationText, float32, str } from "../schema/scalars.ts";
+import {
+  bareName,
+  bool,
+  durationNs,
+  durationText,
+  float32,
+  lenientDurationNs,
+  str,
+} from "../schema/scalars.ts";
 import { sparse, struct } from "../schema/struct.ts";
 import { LoadBalancer, ServiceResolverSubset, ServiceRoute, ServiceSplit } from "./config/chain.ts";
 import { queryMeta, queryOptions } from "./common.ts";
@@ -100,7 +108,7 @@ export type CompiledDiscoveryChain = Infer<typeof CompiledDiscoveryChain>;
 const overrides = {
   OverrideMeshGateway: MeshGatewayConfig,
   OverrideProtocol: str,
-  OverrideConnectTimeout: durationNs,
+  OverrideConnectTimeout: lenientDurationNs,
 } as const;
 
 /** Per-proxy overrides of config entry settings. */

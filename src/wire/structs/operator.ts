@@ -1,17 +1,17 @@
 /** Autopilot, Raft membership, coordinates, indexes and snapshot framing. Source: protocol reference, RPC 9, FSM. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { bool, counter, durationText, float64, str, uint } from "../schema/scalars.ts";
+import { bool, counter, lenientDurationText, float64, str, uint } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { queryMeta, raftIndex } from "./common.ts";
 
 /** Autopilot's settings; body of snapshot record 9. Durations are nanoseconds, and strings in JSON. */
 export const AutopilotConfig = struct("AutopilotConfig", {
   CleanupDeadServers: bool,
-  LastContactThreshold: durationText,
+  LastContactThreshold: lenientDurationText,
   MaxTrailingLogs: uint,
   MinQuorum: uint,
-  ServerStabilizationTime: durationText,
+  ServerStabilizationTime: lenientDurationText,
   RedundancyZoneTag: str,
   DisableUpgradeMigration: bool,
   UpgradeVersionTag: str,

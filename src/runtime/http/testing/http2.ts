@@ -67,7 +67,10 @@ export function preface(windowBytes = 2 ** 30): Buffer {
   ]);
 }
 
-/** `line` is like `GET /a`. Names and values must be under 127 bytes. `undefined` omits a field. Only a GET ends its stream. */
+/**
+ * `line` is like `GET /a`. Names and values must be under 127 bytes, and `undefined` omits a field. Only a GET ends its
+ * stream.
+ */
 export function requestFrame(
   id: number,
   line: string,

@@ -1,7 +1,15 @@
 /** The discovery chain config entries: `service-router`, `service-splitter` and `service-resolver`. */
 import type { Infer } from "../../schema/codec.ts";
 import { list, map, ptr } from "../../schema/collections.ts";
-import { bool, durationNs, durationText, float32, str, uint, uint32 } from "../../schema/scalars.ts";
+import {
+  bool,
+  lenientDurationNs,
+  lenientDurationText,
+  float32,
+  str,
+  uint,
+  uint32,
+} from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
 import { entryTail, FailoverPolicy, headerChanges, kindOf, PrioritizeByLocality } from "./common.ts";
 
@@ -33,8 +41,8 @@ export type ServiceRouteHTTPMatch = Infer<typeof ServiceRouteHTTPMatch>;
 export const ServiceRouteDestination = struct(
   "ServiceRouteDestination",
   sparse({
-    RequestTimeout: durationText,
-    IdleTimeout: durationText,
+    RequestTimeout: lenientDurationText,
+    IdleTimeout: lenientDurationText,
     Service: str,
     ServiceSubset: str,
     Namespace: str,
@@ -91,7 +99,9 @@ export const LoadBalancer = struct(
         sparse({
           Field: str,
           FieldValue: str,
-          CookieConfig: ptr(struct("CookieConfig", sparse({ Session: bool, TTL: durationNs, Path: str }))),
+          CookieConfig: ptr(
+            struct("CookieConfig", sparse({ Session: bool, TTL: lenientDurationNs, Path: str })),
+          ),
           SourceIP: bool,
           Terminal: bool,
         }),
@@ -147,7 +157,7 @@ export const ServiceResolverSubset = struct(
 );
 
 export const ServiceResolver = struct("ServiceResolverConfigEntry", {
-  ...sparse({ ConnectTimeout: durationText, RequestTimeout: durationText }),
+  ...sparse({ ConnectTimeout: lenientDurationText, RequestTimeout: lenientDurationText }),
   Kind: kindOf("service-resolver"),
   Name: str,
   ...sparse({

@@ -8,18 +8,18 @@ import {
 } from "../../definitions/proxy.ts";
 import type { Infer } from "../../schema/codec.ts";
 import { any, list, map, ptr } from "../../schema/collections.ts";
-import { bool, durationNs, int, str, uint32 } from "../../schema/scalars.ts";
+import { bool, lenientDurationNs, int, str, uint32 } from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
 import { tenancy } from "../tenancy.ts";
 import { entryTail, FailoverPolicy, kindOf, PrioritizeByLocality } from "./common.ts";
 
 export const PassiveHealthCheck = struct("PassiveHealthCheck", {
   ...sparse({
-    Interval: durationNs,
+    Interval: lenientDurationNs,
     MaxFailures: uint32,
     EnforcingConsecutive5xx: ptr(uint32),
     MaxEjectionPercent: ptr(uint32),
-    BaseEjectionTime: ptr(durationNs),
+    BaseEjectionTime: ptr(lenientDurationNs),
   }),
   /** Takes precedence over `MaxFailures`. */
   Consecutive5xx: field(ptr(uint32), added("2.0")),

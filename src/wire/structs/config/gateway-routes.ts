@@ -1,7 +1,7 @@
 /** The `http-route` and `tcp-route` config entries of API gateways. Source: config_entry_routes.go. */
 import type { Infer } from "../../schema/codec.ts";
 import { any, list, map, ptr } from "../../schema/collections.ts";
-import { bool, durationNs, int, str, uint32 } from "../../schema/scalars.ts";
+import { bool, lenientDurationNs, int, str, uint32 } from "../../schema/scalars.ts";
 import { added, field, struct } from "../../schema/struct.ts";
 import { tenancy } from "../tenancy.ts";
 import { entryTail, kindOf } from "./common.ts";
@@ -24,7 +24,10 @@ const RetryFilter = struct("RetryFilter", {
 });
 
 /** 0 means unset. */
-const TimeoutFilter = struct("TimeoutFilter", { RequestTimeout: durationNs, IdleTimeout: durationNs });
+const TimeoutFilter = struct("TimeoutFilter", {
+  RequestTimeout: lenientDurationNs,
+  IdleTimeout: lenientDurationNs,
+});
 
 const HTTPFilters = struct("HTTPFilters", {
   Headers: HeaderFilters,

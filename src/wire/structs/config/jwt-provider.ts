@@ -1,7 +1,7 @@
 /** The `jwt-provider` config entry. */
 import type { Infer } from "../../schema/codec.ts";
 import { list, ptr } from "../../schema/collections.ts";
-import { bool, bytes, durationNs, int, str } from "../../schema/scalars.ts";
+import { bool, bytes, lenientDurationNs, int, str } from "../../schema/scalars.ts";
 import { added, field, sparse, struct } from "../../schema/struct.ts";
 import { entryTail, kindOf } from "./common.ts";
 
@@ -25,7 +25,7 @@ const RemoteJWKS = struct(
   sparse({
     URI: str,
     RequestTimeoutMs: int,
-    CacheDuration: durationNs,
+    CacheDuration: lenientDurationNs,
     FetchAsynchronously: bool,
     /** Proxies send SNI for a host name even if this is unset. */
     UseSNI: field(bool, added("1.21")),
@@ -35,7 +35,10 @@ const RemoteJWKS = struct(
         sparse({
           NumRetries: int,
           RetryPolicyBackOff: ptr(
-            struct("RetryPolicyBackOff", sparse({ BaseInterval: durationNs, MaxInterval: durationNs })),
+            struct(
+              "RetryPolicyBackOff",
+              sparse({ BaseInterval: lenientDurationNs, MaxInterval: lenientDurationNs }),
+            ),
           ),
         }),
       ),
@@ -43,7 +46,11 @@ const RemoteJWKS = struct(
     JWKSCluster: ptr(
       struct(
         "JWKSCluster",
-        sparse({ DiscoveryType: str, TLSCertificates: ptr(JWKSTLSCertificate), ConnectTimeout: durationNs }),
+        sparse({
+          DiscoveryType: str,
+          TLSCertificates: ptr(JWKSTLSCertificate),
+          ConnectTimeout: lenientDurationNs,
+        }),
       ),
     ),
   }),
