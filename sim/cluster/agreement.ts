@@ -26,7 +26,7 @@ export class AgreementCheck {
   problem(): string | undefined {
     // Servers of one release must agree in the optional tables too.
     for (const one of this.#result?.Servers ?? [])
-      if (one.LogDifference !== null || (one.StateDifferences ?? []).length > 0)
+      if (one.LogDiffersFrom > 0 || (one.StateDifferences ?? []).length > 0)
         throw new Violation(`verify: ${one.Name} differs from the leader: ${JSON.stringify(one)}`);
     if (this.#problem !== undefined && !this.#isRunning) {
       this.#isRunning = true;

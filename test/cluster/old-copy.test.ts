@@ -144,7 +144,7 @@ test(
       await returned.end("SIGTERM");
       rmSync(join(holder.dataDir, "raft"), { recursive: true });
       restart(holder);
-      expect(await verify(0)).toContain("All servers hold the same data.");
+      expect(await verify(0)).toMatch(/(equal through \d+ +equal\n.*){2}All servers hold the same data/su);
       expect(await findingOf(b, "data-mismatch")).toBeUndefined();
     }),
   180_000,

@@ -236,7 +236,7 @@ class DifferentialRun {
   /** Checks that `operator verify` raises no false alarm. */
   async #verify(what: string): Promise<void> {
     const { text } = await this.#leader.send("PUT", "/v1/operator/verify");
-    if (/"Table"|"FromIndex"/u.test(text))
+    if (/"Table"|"LogDiffersFrom": ?[1-9]/u.test(text))
       throw new Error(`operator verify finds a difference ${what}: ${text}`);
   }
 

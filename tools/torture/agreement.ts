@@ -20,7 +20,7 @@ export function findDisagreement(servers: Servers): Promise<string | undefined> 
   };
   return until("operator verify to compare all servers", verify).then(({ Servers: compared }) => {
     const different = (compared ?? []).filter(
-      (one) => one.LogDifference !== null || (one.StateDifferences ?? []).length > 0,
+      (one) => one.LogDiffersFrom > 0 || (one.StateDifferences ?? []).length > 0,
     );
     return different.length === 0
       ? undefined

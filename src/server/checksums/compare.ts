@@ -10,7 +10,7 @@ export function compareServers(own: ServerChecksums, other: ServerChecksums): Da
   return DataComparison.make({
     ID: other.ID,
     LogEqualThrough: logs.kind === "equal" ? logs.through : 0,
-    LogDifference: logs.kind === "different" ? { FromIndex: logs.from, ThroughIndex: logs.through } : null,
+    ...(logs.kind === "different" && { LogDiffersFrom: logs.from, LogDiffersThrough: logs.through }),
     StateIndex,
     StateDifferences:
       StateIndex === 0 ? [] : compareTables(own.State?.Tables ?? [], other.State?.Tables ?? []),
@@ -30,15 +30,12 @@ function compareTables(
 }
 
 /** Describes the differences that call for an operator; "" if there are none. */
-export function describeMismatch({ LogDifference, StateIndex, StateDifferences }: DataComparison): string {
+export function describeMismatch(comparison: DataComparison): string {
+  const { LogDiffersFrom: from, LogDiffersThrough: through, StateIndex, StateDifferences } = comparison;
   const tables = (StateDifferences ?? []).flatMap(({ Table, IsOptional }) => (IsOptional ? [] : [Table]));
-  const { FromIndex = 0, ThroughIndex = 0 } = LogDifference ?? {};
-  const where =
-    FromIndex === ThroughIndex
-      ? `at index ${FromIndex}`
-      : `between the indexes ${FromIndex} and ${ThroughIndex}`;
+  const where = from === through ? `at index ${from}` : `between the indexes ${from} and ${through}`;
   return [
-    ...(LogDifference === null ? [] : [`their logs differ ${where}`]),
+    ...(from === 0 ? [] : [`their logs differ ${where}`]),
     ...(tables.length === 0 ? [] : [`their states at index ${StateIndex} differ in ${tables.join(", ")}`]),
   ].join(", and ");
 }

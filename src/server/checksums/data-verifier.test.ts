@@ -117,7 +117,7 @@ test("a row that changed outside the log is named by its table, and reported unt
   const { Status, Servers } = await verify();
   expect([Status, Servers?.[0]?.StateDifferences]).toEqual(["critical", []]);
   expect(Servers?.[1]).toMatchObject({
-    LogDifference: null,
+    LogDiffersFrom: 0,
     StateDifferences: [{ Table: "kvs", IsOptional: false, Records: 1, OwnRecords: 1 }],
   });
   expect(await gauges()).toEqual([1, 1, 2]);

@@ -172,7 +172,7 @@ export class DataVerifier implements Disposable {
     }
     if (
       known === undefined ||
-      (known.LogDifference === null) !== (comparison.LogDifference === null) ||
+      (known.LogDiffersFrom === 0 && comparison.LogDiffersFrom > 0) ||
       known.StateIndex < comparison.StateIndex
     )
       log.error("data mismatch: this server and a peer hold different data", {

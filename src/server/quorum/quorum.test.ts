@@ -120,7 +120,7 @@ describe("diagnose", () => {
       "data-mismatch",
       [
         up("a", {
-          Mismatches: [DataComparison.make({ Name: "c", LogDifference: { FromIndex: 3, ThroughIndex: 4 } })],
+          Mismatches: [DataComparison.make({ Name: "c", LogDiffersFrom: 3, LogDiffersThrough: 4 })],
         }),
         up("b"),
         up("c"),

@@ -35,7 +35,6 @@ export const ServerChecksums = struct("ServerChecksums", {
 });
 export type ServerChecksums = Infer<typeof ServerChecksums>;
 
-const LogDifference = struct("LogDifference", { FromIndex: uint, ThroughIndex: uint });
 const TableDifference = struct("TableDifference", {
   Table: str,
   IsOptional: bool,
@@ -48,7 +47,8 @@ export const DataComparison = struct("DataComparison", {
   ID: str,
   Name: str,
   LogEqualThrough: uint,
-  LogDifference: ptr(LogDifference),
+  LogDiffersFrom: uint,
+  LogDiffersThrough: uint,
   StateIndex: uint,
   StateDifferences: list(TableDifference),
   Error: str,

@@ -1,7 +1,4 @@
-import { StatusError } from "../../../client/http/errors.ts";
 import { verifyServers, type Verification } from "../../../client/operator/verify.ts";
-import * as codes from "../../../domain/errors/codes.ts";
-import { hasCode } from "../../../domain/errors/match.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
@@ -32,19 +29,13 @@ The servers keep serving meanwhile, and no data is changed or repaired. States a
     const client = await connect(context);
     const result = await orFail(
       withProgress(context.host, "Comparing the servers", () => verifyServers(client)),
-      explainFailure,
+      (reason) => `Error verifying the servers: ${reason}`,
     );
     if (isJson) printJson(context, result);
     else print(context, result);
     return exitCodes[result.Status] ?? 1;
   },
 });
-
-function explainFailure(reason: string, error: Error): string {
-  const isOlder =
-    hasCode(reason, codes.unknownMethod) || (error instanceof StatusError && error.status === 404);
-  return `Error verifying the servers: ${reason}${isOlder ? "\nThe agent and the leader must run a current Proconsul." : ""}`;
-}
 
 function print(
   { out, table, inline }: Pick<CommandContext, "out" | "table" | "inline">,
@@ -76,13 +67,13 @@ function print(
   else out("All servers hold the same data.");
 }
 
-function describeLog({ LogDifference, LogEqualThrough }: Comparison): string {
-  if (LogDifference === undefined)
-    return LogEqualThrough === 0 ? "not compared" : `equal through ${LogEqualThrough}`;
-  const { FromIndex, ThroughIndex } = LogDifference;
-  return FromIndex === ThroughIndex
-    ? `differs at ${FromIndex}`
-    : `differs between ${FromIndex} and ${ThroughIndex}`;
+function describeLog({
+  LogDiffersFrom: from,
+  LogDiffersThrough: through,
+  LogEqualThrough,
+}: Comparison): string {
+  if (from === 0) return LogEqualThrough === 0 ? "not compared" : `equal through ${LogEqualThrough}`;
+  return from === through ? `differs at ${from}` : `differs between ${from} and ${through}`;
 }
 
 function describeState({ StateIndex, StateDifferences, Error: error }: Comparison, index: number): string {

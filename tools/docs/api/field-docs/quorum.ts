@@ -91,14 +91,11 @@ Servers: The other Raft peers.
 ID: Node ID of the peer.
 Name: Node name of the peer.
 LogEqualThrough: Last index at which the checksums of both logs were equal; 0 if the logs differ or have no checkpoint in common.
-LogDifference: The earliest range of entries that differs; null if there is none.
+LogDiffersFrom: First index of the earliest range in which an entry differs; 0 if there is none.
+LogDiffersThrough: Last index of that range.
 StateIndex: Log index at which the states were last compared; 0 if they were not.
 StateDifferences: Tables that differ at that index.
 Error: Reason why the peer was not compared completely; empty if it was.
-
-[LogDifference]
-FromIndex: First index of the range.
-ThroughIndex: Last index of the range.
 
 [TableDifference]
 Table: Name of the table.
