@@ -1,4 +1,7 @@
-/** Every command that lists or reads prints one JSON document with `-format=json`. Runs against a real agent. */
+/**
+ * Every command that lists or reads prints one JSON document with `-format=json`, and lets no user's text control a
+ * terminal. Runs against a real agent.
+ */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -9,10 +12,12 @@ import { join } from "node:path";
 import { registry } from "../../src/cli/registry.ts";
 import { runCli } from "../../src/cli/run.ts";
 import { configTools } from "../../src/main/config-tools.ts";
+import { snapshotTools } from "../../src/main/snapshot-tools.ts";
 import { openCliHost } from "../../src/runtime/cli/host.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../support/agent-process.ts";
 import { runCommand, type CommandResult } from "../support/cluster.ts";
+import { forgedLine, hostileText, hostileTransports } from "./hostile-text.ts";
 import { program } from "../support/program.ts";
 
 const root = "7c1d0a52-0000-4000-8000-000000000001";
@@ -22,6 +27,7 @@ const flagsMax = "18446744073709551615";
 const secret = "hunter2hunter2";
 const folder = mkdtempSync(join(tmpdir(), "json-output-"));
 const snapshot = join(folder, "a.snap");
+const hostileSnapshot = join(folder, "b.snap");
 const stopped = join(folder, "stopped");
 
 /** Arguments with which each reading command is run. `{rule}`, `{version}` and `{envoy}` are known only later. */
@@ -60,7 +66,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "kv export": [""],
   "kv get": ["a", "-recurse", "-keys", "-keys -recurse", "-keys -recurse -detailed"],
   "kv history": ["a", "-diff a", "-version={version} a", "-deleted"],
-  "kv locks": ["a"],
+  "kv locks": ["a", "lock"],
   "mirror list": [""],
   "mirror read": ["copy"],
   "namespace list": [""],
@@ -127,7 +133,7 @@ const others = `
   .split(/\s*,\s*/u);
 
 /** Commands that need the parts of the whole program. */
-const needsProcess = /^(?:operator (?:recover|upgrade)|snapshot diff)/u;
+const needsProcess = /^(?:operator (?:recover|upgrade))/u;
 const unused = (): never => {
   throw new Error("only a process has this part");
 };
@@ -136,14 +142,14 @@ const host = openCliHost({
   config: configTools,
   planSalvage: unused,
   openStoppedServer: unused,
-  loadSnapshotTools: unused,
+  loadSnapshotTools: async () => snapshotTools,
 });
 /** An Envoy admin API without listeners. */
 const envoy = createServer((_, response) => response.end('{"configs":[]}'));
 const known = new Map<string, string>();
 let agent: AgentProcess;
 
-async function run(line: string): Promise<CommandResult> {
+async function run(line: string, { isTerminal = false } = {}): Promise<CommandResult> {
   const words = line
     .replaceAll(/\{(\w+)\}/gu, (_, name: string) => known.get(name) ?? "")
     .trim()
@@ -156,11 +162,13 @@ async function run(line: string): Promise<CommandResult> {
   if (needsProcess.test(line)) return runCommand(program, words, env);
   const written = { stdout: "", stderr: "" };
   const sink = (name: keyof typeof written): typeof host.stdout => ({
+    isTerminal,
     write: (data) => void (written[name] += Buffer.from(data).toString()),
   });
   const code = await runCli(words, {
     ...host,
     env,
+    transports: isTerminal ? hostileTransports(host.transports) : host.transports,
     stdout: sink("stdout"),
     stderr: sink("stderr"),
     screenWidth: () => undefined,
@@ -202,6 +210,10 @@ async function createRows(): Promise<void> {
     "queue push jobs one",
     `kv put -flags=${flagsMax} -ttl=1h a ${secret}`,
     `snapshot save ${snapshot}`,
+    `kv import @${fileOf("keys.json", [{ key: `b${hostileText}`, value: btoa("\u001B[2J") }])}`,
+    `config write ${fileOf("hostile.json", { ...entry, Name: `b${hostileText}`, Meta: { a: hostileText } })}`,
+    `snapshot save ${hostileSnapshot}`,
+    `config delete -filename=${join(folder, "hostile.json")}`,
   ])
     await succeed(line);
   const rule = await succeed("acl binding-rule create -method=staff -bind-name=web -format=json");
@@ -210,9 +222,23 @@ async function createRows(): Promise<void> {
   known.set("version", String(pair.ModifyIndex));
 }
 
+/** Makes a dead letter and a held lock, so that their commands have something to print. */
+async function buryAndLock(): Promise<void> {
+  const put = async (path: string): Promise<string> =>
+    (
+      await fetch(`${agent.httpUrl}/v1/${path}`, { method: "PUT", headers: { "X-Consul-Token": root } })
+    ).text();
+  const { ID } = JSON.parse(await put("session/create")) as { ID: string };
+  const [item] = /jobs\/\d+/u.exec(await put(`queue/claim/jobs/?session=${ID}`)) ?? [];
+  await put(`queue/release/${item}?session=${ID}&reason=failed`);
+  expect(await succeed("queue dead jobs")).toContain("failed");
+  expect(await put(`kv/lock?acquire=${ID}`)).toStartWith("true");
+}
+
 beforeAll(async () => {
   const config = fileOf("agent.json", {
     acl: { enabled: true, tokens: { initial_management: root, agent: root } },
+    disable_http_unprintable_char_filter: true,
     encrypt: "pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=",
   });
   const [running, durable] = await Promise.all([
@@ -231,6 +257,7 @@ beforeAll(async () => {
   await until("the service is in the catalog", async () =>
     (await succeed("health service web")).includes("upgrade"),
   );
+  await buryAndLock();
   const Coord = { Vec: Array.from({ length: 8 }, () => 0), Error: 1, Adjustment: 0, Height: 0.001 };
   const body = JSON.stringify({ Node: "n1", Coord });
   await fetch(`${agent.httpUrl}/v1/coordinate/update`, {
@@ -267,6 +294,27 @@ test.each(cases)("%s %s prints JSON, with no secret that its text hides", async 
     (value) => reveals(json.stdout, value) && !reveals(text.stdout, value),
   );
   expect(revealed).toEqual([]);
+});
+
+/** The first prints its value exactly, and the second would not find the changed name of its node. */
+const notOnTerminal = ["kv get a", "rtt n1"];
+const terminalLines = [
+  ...cases
+    .map((words) => words.join(" "))
+    .filter((line) => !needsProcess.test(line) && !notOnTerminal.includes(line)),
+  ...["catalog nodes -detailed", "catalog services -tags", "members -detailed", "kv get -detailed a"],
+  ...["acl token read -self -expanded -meta", "health history -service=web"],
+  ...["inspect -kvdetails", "decode", `diff ${snapshot}`].map(
+    (words) => `snapshot ${words} ${hostileSnapshot}`,
+  ),
+];
+
+test.each(terminalLines)("%s lets no text control a terminal", async (line) => {
+  const { code, stdout, stderr } = await run(line, { isTerminal: true });
+  expect(stdout + stderr).not.toContain("\u001B");
+  expect(stdout + stderr).not.toMatch(forgedLine);
+  // The changed text must not have stopped the command before it printed.
+  expect(code, stderr).toBe((await run(line)).code);
 });
 
 test.each(Object.entries(readers))("%s rejects an unknown format on stderr", async (name, [args]) => {

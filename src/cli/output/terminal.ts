@@ -18,3 +18,8 @@ export function guardTerminal(sink: OutputSink): OutputSink {
 export function inlineFor(sink: OutputSink, text: string): string {
   return sink.isTerminal === true ? escapeInline(text) : text;
 }
+
+/** Writes a stored value. A terminal gets it as text, which `guardTerminal` escapes. */
+export function writeValue(sink: OutputSink, value: Uint8Array): void {
+  sink.write(sink.isTerminal === true ? new TextDecoder().decode(value) : value);
+}

@@ -55,15 +55,17 @@ Without -accessor-id, the command explains your own token and requires no permis
       ),
       (reason) => `${problem}: ${reason}`,
     );
-    context.out(format === "json" ? JSON.stringify(found, undefined, 4) : render(found));
+    context.out(
+      format === "json" ? JSON.stringify(found, undefined, 4) : render(found).map(context.inline).join("\n"),
+    );
     return found.Allowed === "no" ? deniedExitCode : 0;
   },
 });
 
-function render({ AccessorID, Allowed, DefaultPolicy, Rights }: AclExplanation): string {
+function render({ AccessorID, Allowed, DefaultPolicy, Rights }: AclExplanation): readonly string[] {
   const lines = Rights.flatMap((verdict) => ["", ...renderVerdict(verdict, DefaultPolicy)]);
   const needless = Rights.length === 0 ? ["", "Allowed for every token: no permission is required."] : [];
-  return [`Token ${AccessorID}: ${Allowed}`, ...needless, ...lines].join("\n");
+  return [`Token ${AccessorID}: ${Allowed}`, ...needless, ...lines];
 }
 
 function renderVerdict(verdict: AclVerdict, defaultPolicy: string): readonly string[] {

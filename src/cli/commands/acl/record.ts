@@ -9,6 +9,7 @@ import { formerly, optionalStringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { resolveAccessor } from "./token.ts";
+import { inlineFor } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 const tokenName = "ACCESSOR-ID";
@@ -76,7 +77,7 @@ Recording continues.`,
       return 0;
     }
     if (found.Rules !== "") context.out(found.Rules);
-    for (const line of remarks(found)) context.err(line);
+    for (const line of remarks(found)) context.err(inlineFor(context.host.stderr, line));
     return 0;
   },
 });

@@ -8,6 +8,7 @@ import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContex
 import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { boolFlag, intFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { renderPairHead } from "./text.ts";
+import { writeValue } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
 import { withProgress } from "../../output/progress.ts";
 
@@ -34,9 +35,10 @@ type Context = CommandContext<typeof flags>;
 function write(context: Context, head: string, value: Uint8Array): void {
   const { stdout } = context.host;
   stdout.write(head);
-  // Only a bare value must be exact. Writing the others as text escapes them on a terminal.
-  const isListed = head !== "" && stdout.isTerminal === true;
-  stdout.write(context.flags.base64 ? toBase64(value) : isListed ? new TextDecoder().decode(value) : value);
+  if (context.flags.base64) stdout.write(toBase64(value));
+  // Only a bare value is exact on a terminal too.
+  else if (head === "") stdout.write(value);
+  else writeValue(stdout, value);
   stdout.write("\n");
 }
 

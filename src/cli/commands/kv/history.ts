@@ -12,6 +12,7 @@ import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../clien
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { diffVersions, versionTime } from "./diff.ts";
+import { writeValue } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
 import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { withProgress } from "../../output/progress.ts";
@@ -76,7 +77,7 @@ async function printValue(context: Context, client: HttpClient, Key: string): Pr
   if (found === undefined) throw missingVersion(Key, version);
   if (found.Deleted) throw new CommandFailure(`Error! Version ${version} of ${Key} is a deletion`);
   if (isJsonWanted(context.flags)) return printJson(context, versionJson(found, { withValue: true }));
-  context.host.stdout.write(found.Value);
+  writeValue(context.host.stdout, found.Value);
   context.host.stdout.write("\n");
 }
 

@@ -28,7 +28,7 @@ export function detailLines(row: NamespaceRow, withIndexes: boolean): readonly s
   const { Description, ACLs, Meta, Quota, DeletedAt } = row;
   const link = ({ ID, Name }: Link): string => `${ID} / ${Name}`;
   return [
-    ...section("Description", Description === "" ? [] : Description.split("\n")),
+    ...section("Description", Description === "" ? [] : [Description]),
     ...section("ACLs", [
       ...section("Default Policies", ACLs?.PolicyDefaults?.map(link)),
       ...section("Default Roles", ACLs?.RoleDefaults?.map(link)),
