@@ -317,7 +317,7 @@ test.each(terminalLines)("%s lets no text control a terminal", async (line) => {
   expect(code, stderr).toBe((await run(line)).code);
 });
 
-test.each(Object.entries(readers))("%s rejects an unknown format on stderr", async (name, [args]) => {
+test.each(Object.entries(readers))("%s rejects an unknown format on stderr", async (name, [args = ""]) => {
   const { code, stdout, stderr } = await run(`${name} -format=xml ${args}`);
   expect({ stdout, stderr }).toEqual({ stdout: "", stderr: expect.stringMatching(/^.*format.*\n$/u) });
   expect(code).not.toBe(0);
