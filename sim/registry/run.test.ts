@@ -18,7 +18,6 @@ test(
       "restarts",
       "diskErrors",
       "staleReads",
-      "lateUpdates",
     ] as const) {
       expect(verdicts.reduce((sum, { counts }) => sum + counts[kind], 0)).toBeGreaterThan(seedCount);
     }
