@@ -7,6 +7,8 @@
  * journal, and in format 6 only in the padding of the Raft journal. Their snapshots are those of format 4.
  * Format 7 is the directory of format 6 after a start and a write. Format 8 adds a counter in a namespace.
  * Format 9 adds a write with an idempotency key, and format 10 a queue whose first item was released once.
+ * Format 11 adds queue settings, a delayed item and a dead letter. Release 0.3.0 has raised its index to about
+ * 10^12, and its term to 167.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -89,7 +91,28 @@ async function expectHistories(agent: AgentProcess, format: number): Promise<voi
   expect(await read(agent, history)).toMatchObject([{ From: "warning", To: "critical" }, ...earlier]);
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
+async function expectQueues(agent: AgentProcess): Promise<void> {
+  const [later] = (await read(agent, "/v1/queue/status/later/")) as [{ Ready: number; Delayed: number }];
+  expect(later).toMatchObject({ Settings: { MaxAttempts: 5, Backoff: "2s" } });
+  expect(later.Ready + later.Delayed).toBe(1);
+  // The delay has the maximum length, a year.
+  if (Date.now() < Date.UTC(2027, 11, 29)) expect(later.Delayed).toBe(1);
+  expect(await read(agent, "/v1/queue/dead/mail/")).toMatchObject([
+    { Value: btoa("bounce"), Attempts: 1, Reason: "refused" },
+  ]);
+}
+
+/** Acquires and releases a lock, and returns its fencing token. */
+async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
+  const put = (path: string, body = ""): Promise<Response> => fetch(httpUrl + path, { method: "PUT", body });
+  const { ID } = (await (await put("/v1/session/create", '{"NodeChecks":[]}')).json()) as { ID: string };
+  const acquired = await put(`/v1/kv/fence?acquire=${ID}`);
+  expect(await acquired.json()).toBe(true);
+  await put(`/v1/kv/fence?release=${ID}`);
+  return Number(acquired.headers.get("x-proconsul-index"));
+}
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
@@ -100,10 +123,36 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])(
       expect(await read(agent, "/v1/queue/status/jobs/")).toMatchObject([{ Ready: 2, Claimed: 0 }]);
       expect(await read(agent, "/v1/kv/jobs/?recurse")).toMatchObject([{ LockIndex: 1 }, { LockIndex: 0 }]);
     }
+    if (format >= 11) await expectQueues(agent);
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);
     if (format >= 3) await expectHistories(agent, format);
+  },
+  slowMs,
+);
+
+test(
+  "continues the raised index and term of format 11, also after a restore and a rebuild",
+  async () => {
+    const nodeId = execFileSync("tar", ["-xzOf", join(stored, "format-11-folder.tgz"), "data/node-id"]);
+    await using agent = await startOn("format-11-folder.tgz");
+    await using rebuilt = await startAgent(undefined, { extra: [`-node-id=${String(nodeId).trim()}`] });
+    const { Stats } = (await read(agent, "/v1/agent/self")) as { Stats: { raft: { term: string } } };
+    expect(Number(Stats.raft.term)).toBeGreaterThan(167);
+    const tokens = [944_884_376_917, await nextToken(agent)];
+    const body = await (await fetch(`${agent.httpUrl}/v1/snapshot`)).bytes();
+    tokens.push(await nextToken(agent));
+    for (const one of [agent, rebuilt]) {
+      expect((await fetch(`${one.httpUrl}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
+      tokens.push(await nextToken(one));
+    }
+    const rises = tokens.slice(1).map((token, at) => token - (tokens[at] ?? 0));
+    expect(Math.min(...rises)).toBeGreaterThan(0);
+    expect(rises.map((rise) => Math.round(rise / 100_000_000))).toEqual([0, 0, 0, 1]);
+    await expectQueues(rebuilt);
+    const skipped = await fetch(`${rebuilt.httpUrl}/v1/kv/old/1?index=${tokens[2]}&wait=10m`);
+    expect(Number(skipped.headers.get("x-consul-index"))).toBeLessThan(100);
   },
   slowMs,
 );
