@@ -6,6 +6,7 @@ import { ClaimGate } from "./coordination/claim-gate.ts";
 import { IdleWorkers } from "./coordination/idle-workers.ts";
 import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
+import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
 import { UpdateOrder } from "./endpoints/update-order.ts";
@@ -18,6 +19,7 @@ export interface RequestState {
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
   readonly mirrorStatuses: MirrorStatuses;
+  readonly rollbackRequests: RollbackRequests;
   readonly restores: RestoreTracker;
   readonly updateOrder: UpdateOrder;
 }
@@ -31,6 +33,7 @@ export function newRequestState(): RequestState {
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
     mirrorStatuses: new MirrorStatuses(),
+    rollbackRequests: new RollbackRequests(),
     restores: new RestoreTracker(),
     updateOrder: new UpdateOrder(),
   };

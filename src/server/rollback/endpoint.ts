@@ -9,11 +9,12 @@ const listedMax = 1_000;
 
 export const rollbackEndpoint = endpoint({
   method: operatorCheckRollback,
-  handle: async ({ consensus, pool }, { To }, { scope }) => {
+  handle: async ({ consensus, pool, clock, rollbackRequests }, { To }, { scope }) => {
     const level = releaseLevels.get(To || "consul");
     if (level === undefined)
       throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
     await consensus.barrier();
+    rollbackRequests.add(scope, level, clock.monotonicMs());
     const all = [...rollbackObstacles({ consensus, pool, store: scope }, level)];
     return { Possible: all.length === 0, Obstacles: all.slice(0, listedMax), Total: all.length };
   },

@@ -1,5 +1,6 @@
 /**
  * Removes the commands that keep older servers out from the logs of all servers, once their features are unused.
+ * This needs a reason: `operator rollback check` has asked for it, or an older server waits.
  *
  * Any peer may lead later and send its own log. So the leader requests the compaction through the log, and clears
  * the markers only when every peer reports it. The request stays in the state, for servers that return with an old log.
@@ -24,12 +25,10 @@ import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import { compactingPeers, compactionProblem, liveServersBelow, quietMs } from "./obstacles.ts";
 
-/** Minimum interval between compactions for which no server waits. */
-const pauseMinMs = 60_000;
-/** Stretches that interval, so that snapshots of a large state take at most 1 % of the time. */
-const pauseFactor = 100;
-
-export interface LogCleanerDeps extends Pick<RootContext, "consensus" | "store" | "pool" | "clock" | "log"> {
+export interface LogCleanerDeps extends Pick<
+  RootContext,
+  "consensus" | "store" | "pool" | "clock" | "log" | "rollbackRequests"
+> {
   readonly survey: () => Promise<readonly SurveyedServer[]>;
 }
 
@@ -58,29 +57,26 @@ class LogCleaner {
   readonly #deps: LogCleanerDeps;
   /** By feature level. */
   readonly #periods = new Map<number, QuietPeriod>();
-  #pausedUntilMs = -Infinity;
 
   constructor(deps: LogCleanerDeps) {
     this.#deps = deps;
   }
 
   async step(): Promise<void> {
-    const { consensus, store, pool, clock } = this.#deps;
+    const { consensus, store, pool, clock, rollbackRequests } = this.#deps;
     const features = featuresInLog(store);
     if (features.length === 0 || consensus.status().role !== "leader") {
       if (serversFormQuorum(consensus.status())) await this.#compact(requestedCompactionIndex(store));
       return;
     }
     const nowMs = clock.monotonicMs();
-    const isPaused = nowMs < this.#pausedUntilMs;
     for (const level of new Set(features.map((one) => replayLevels[one]))) {
       const period = this.#currentPeriod(level);
       if (nowMs < period.startMs + quietMs || compactionProblem(this.#deps, level) !== undefined) continue;
       const ofLevel = features.filter((one) => replayLevels[one] === level);
       if (period.requestIndex === requestedCompactionIndex(store, ofLevel)) {
         await this.#complete(level, period.requestIndex);
-      } else if (!isPaused || liveServersBelow(pool, level).length > 0) {
-        this.#pausedUntilMs = nowMs + pauseMinMs;
+      } else if (rollbackRequests.take(level, nowMs) || liveServersBelow(pool, level).length > 0) {
         for (const feature of ofLevel) await this.#write(compactionRequest(feature));
         period.requestIndex = requestedCompactionIndex(store, ofLevel);
       }
@@ -114,11 +110,9 @@ class LogCleaner {
   }
 
   async #compact(index: number): Promise<void> {
-    const { consensus, clock } = this.#deps;
+    const { consensus } = this.#deps;
     if (index === 0 || this.#isCompacted(index) || index > consensus.status().appliedIndex) return;
-    const startMs = clock.monotonicMs();
     await consensus.compactLog?.(index);
-    this.#pausedUntilMs = startMs + Math.max(pauseMinMs, (clock.monotonicMs() - startMs) * pauseFactor);
   }
 
   #isCompacted(index: number): boolean {

@@ -29,7 +29,7 @@ export function* rollbackObstacles(cluster: Cluster, serverLevel: number): Itera
   for (const { kind, clause, level, remedy } of storedAdditions(cluster.store))
     if (level > serverLevel) yield { Kind: kind, Fact: clause, Remedy: remedy };
   for (const { kind, clause, level } of loggedAdditions(cluster.store)) {
-    const wait = `Wait: the servers compact their logs once none was written for ${quietMs / 1000} s.`;
+    const wait = `Wait, and check again: the servers compact their logs once none was written for ${quietMs / 1000} s.`;
     if (level > serverLevel)
       yield { Kind: kind, Fact: clause, Remedy: compactionProblem(cluster, level) ?? wait };
   }

@@ -8,7 +8,10 @@ export const rollbackCheckCommand = defineCommand({
   usage: "operator rollback check [options]",
   about: `Checks whether a server that runs Consul 1.16 or an earlier release could join now, and lists the obstacles.
 
-    $ {program} operator rollback check -to=consul`,
+    $ {program} operator rollback check -to=consul
+
+If the logs hold commands that the older server cannot replay, the check also asks the servers to compact
+them. Repeat it until it finds no obstacle.`,
   exitCodes: { 0: "it could join", 1: "the leader could not be queried", 2: "there are obstacles" },
   flags: {
     ...clientFlags,
