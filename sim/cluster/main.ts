@@ -5,6 +5,7 @@
  * `--health` adds flapping checks, and judges their history and the minimum healthy share.
  *
  * `--coordination` adds fair locks, work queues and a counter.
+ * `--expiry` writes keys with a TTL, and checks that none expires early.
  * `--backups` takes backups during the faults, and compares each with the state at its index.
  * `--storage` damages logs and snapshots, fails syncs and wipes servers.
  *
@@ -31,6 +32,7 @@ export function runCluster(args: readonly string[]): number {
       leases: { type: "boolean", default: false },
       health: { type: "boolean", default: false },
       coordination: { type: "boolean", default: false },
+      expiry: { type: "boolean", default: false },
       acls: { type: "boolean", default: false },
     },
   });
@@ -38,7 +40,8 @@ export function runCluster(args: readonly string[]): number {
   if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) {
     console.error(
       "usage: sim cluster [--seed N] [--count K] " +
-        "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage] [--coordination]",
+        "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage] " +
+        "[--coordination] [--expiry]",
     );
     return 2;
   }
@@ -49,6 +52,7 @@ export function runCluster(args: readonly string[]): number {
     hasLeases: values.leases,
     hasHealth: values.health,
     hasCoordination: values.coordination,
+    hasExpiry: values.expiry,
     hasBackups: values.backups,
     hasStorageFaults: values.storage,
   };
@@ -111,6 +115,7 @@ function explain({ seed, plan, failure }: ClusterVerdict, access: ClusterRunOpti
     leases: access.hasLeases,
     health: access.hasHealth,
     coordination: access.hasCoordination,
+    expiry: access.hasExpiry,
     backups: access.hasBackups,
     storage: access.hasStorageFaults,
   };

@@ -16,6 +16,7 @@ import { Violation } from "../raft/checkers.ts";
 import { BackupScenario } from "./backups.ts";
 import { ClusterCheckers, digestOf } from "./checkers.ts";
 import { leaderOf, convergenceProblem, failureDetectionProblem } from "./convergence.ts";
+import { ExpiryScenario } from "./expiry.ts";
 import { ExternalWorld } from "./external-world.ts";
 import { Faults } from "./faults.ts";
 import { HealthScenario } from "./health-world.ts";
@@ -61,6 +62,8 @@ export interface ClusterVerdict {
   /** Number of acknowledged renewals of service leases. */
   readonly renewalCount: number;
   readonly backupCount: number;
+  /** See `ExpiryScenario.skewedCount`. */
+  readonly skewedExpiryCount: number;
   /** Sums of `SimDisk.counts`. */
   readonly damage: Readonly<Record<string, number>>;
   readonly coordination: CoordinationScenario["counts"];
@@ -90,6 +93,8 @@ export interface ClusterRunOptions {
   readonly hasHealth?: boolean;
   /** Adds the workload of `../histories/coordination-clients.ts`. */
   readonly hasCoordination?: boolean;
+  /** Runs the scenario of `expiry.ts`. */
+  readonly hasExpiry?: boolean;
   /** Runs the scenario of `backups.ts`. */
   readonly hasBackups?: boolean;
   /** Runs the scenario of `storage-faults.ts`. */
@@ -162,6 +167,7 @@ class World {
   #external: ExternalWorld | undefined;
   #health: HealthScenario | undefined;
   #coordination: CoordinationScenario | undefined;
+  #expiry: ExpiryScenario | undefined;
   #backups: BackupScenario | undefined;
   #storage: StorageFaults | undefined;
   readonly #machines = new Map<SimHost, StateMachine>();
@@ -252,6 +258,8 @@ class World {
       this.#external = new ExternalWorld({ ...common, plan: this.#plan, rng: rngOf("external") });
     if (this.#options.hasCoordination === true)
       this.#coordination = new CoordinationScenario({ ...common, rng: rngOf("coordination") });
+    if (this.#options.hasExpiry === true)
+      this.#expiry = new ExpiryScenario({ ...common, rng: rngOf("expiry") });
     if (this.#options.hasHealth === true) {
       const deps = {
         scheduler: this.#scheduler,
@@ -293,6 +301,7 @@ class World {
       () => convergenceProblem(this.#hosts, true) ?? this.#storage?.problem(),
     );
     this.#clients.stop();
+    this.#wait(healMsMax, () => this.#expiry?.finish());
     this.#wait(healMsMax, () => this.#coordination?.finish());
     this.#users?.stop().catch((error: unknown) => (this.#failure ??= new Violation(String(error))));
     this.#wait(quietMs + healMsMax, () =>
@@ -357,6 +366,7 @@ class World {
       digestCount: this.#checkers.digestCount,
       leaderCount: this.#checkers.leaderCount,
       backupCount: this.#backups?.count ?? 0,
+      skewedExpiryCount: this.#expiry?.skewedCount ?? 0,
       damage,
       coordination: this.#coordination?.counts ?? {},
       demotionCount: this.#zones?.demotionCount ?? 0,
@@ -381,6 +391,7 @@ class World {
       if (this.#failure !== undefined) throw this.#failure;
       this.#checkConfigurations();
       this.#zones?.checkRoles();
+      this.#expiry?.check();
     }
   }
 

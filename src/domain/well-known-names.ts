@@ -29,3 +29,6 @@ export const termStartsKey = "proconsul-term-starts";
 
 /** System metadata entry with the indexes that a restore has skipped: `AFTER,THROUGH,HISTORY`. */
 export const skippedIndexesKey = "proconsul-skipped-indexes";
+
+/** System metadata entry that a leader writes before it takes the cluster time from its wall clock. */
+export const timeOriginKey = "proconsul-time-origin";

@@ -30,7 +30,7 @@ function apply(
       return advanceHistory(store, index, null);
     case "clock-step":
       recordLogUse(store, index, "clock-step");
-      return applyClockStep(store, { fromMs: TimeBefore, toMs: Time });
+      return applyClockStep(store, index, { fromMs: TimeBefore, toMs: Time });
     default:
       return notUnderstood;
   }

@@ -1,4 +1,4 @@
-/** Stamps the leader's commands with the time and author that the key history and the activity log record. */
+/** Stamps the leader's commands with the cluster time and the author, for histories and the delays of queues. */
 import { peerLevel } from "./mixed-cluster.ts";
 import { serverTokenKey } from "./acl/local-access.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
@@ -39,11 +39,11 @@ export function changeStamp(
   change: Change & { readonly keysOf: Scope },
 ): ChangeStamp | null;
 export function changeStamp(
-  server: Pick<ServerContext, "clock">,
+  server: Pick<ServerContext, "clock" | "expiryClock">,
   change?: Change & { readonly keysOf?: never },
 ): ChangeStamp;
 export function changeStamp(
-  server: Pick<ServerContext, "clock">,
+  server: Pick<ServerContext, "clock" | "expiryClock">,
   { caller, cause, keysOf }: Change & { readonly keysOf?: Scope } = {},
 ): ChangeStamp | null {
   if (keysOf !== undefined && !allServersKeepHistory(server as ServerContext)) {
@@ -52,7 +52,7 @@ export function changeStamp(
   }
   const accessor = caller?.authorizer?.accessor ?? "";
   return {
-    Time: server.clock.wallMs(),
+    Time: server.expiryClock.nowMs(server.clock),
     AccessorID: accessor === serverTokenKey ? "" : accessor,
     Cause: cause ?? "",
   };

@@ -87,10 +87,10 @@ export class Server implements RpcService {
       if (grpc !== undefined) this.#paths.set(grpc, known.method);
       this.#services.add(name.slice(0, name.lastIndexOf(".")));
     }
+    context.expiryClock.attach(context.store);
     let isLeading = false;
     const begin = (): void => {
       this.#isReady = false;
-      context.expiryClock.reset(context.store);
       this.#replies.outdateAll();
       this.#leadership += 1;
       if (isLeading) void this.#becomeReady(this.#leadership);
@@ -104,12 +104,10 @@ export class Server implements RpcService {
       this.#isRestored = isLeading;
       begin();
     });
-    const observing = context.expiryClock.observeSteps(context);
     this.#leading = {
       [Symbol.dispose]: () => {
         changing[Symbol.dispose]();
         replacing[Symbol.dispose]();
-        observing[Symbol.dispose]();
         this.#leadership += 1;
       },
     };

@@ -22,7 +22,6 @@ import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/healt
 import { listServices, meshServices } from "./catalog/reads.ts";
 import { allChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
-import { applyClockStep, clockStepTopic } from "./kv/clock-step.ts";
 import {
   advanceHistory,
   asSessionEnd,
@@ -134,10 +133,6 @@ const cases: Readonly<Record<string, Case>> = {
   "a tombstone wakes the leader's reaper": {
     read: (scope) => scope.dependOn(tombstoneAddedTopic),
     write: (scope) => addTombstone(scope, 2, "k"),
-  },
-  "a clock step wakes the expiry clock": {
-    read: (scope) => scope.dependOn(clockStepTopic),
-    write: (scope) => applyClockStep(scope, { fromMs: 1, toMs: 2 }),
   },
   "a policy of any namespace wakes the readers of grants": {
     read: (scope) => scope.dependOn(grantsTopic),

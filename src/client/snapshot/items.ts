@@ -7,6 +7,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { at, textAt } from "../../lib/text/json-path.ts";
 import {
   termStartsKey,
+  timeOriginKey,
   backupRecordKey,
   historyIdKey,
   skippedIndexesKey,
@@ -99,7 +100,13 @@ export function* eachRecord(state: Uint8Array): Generator<RawRecord> {
 }
 
 /** Backups, restores and elections renew these entries, which hold no data of users. */
-const renewedMetadata = new Set([backupRecordKey, historyIdKey, termStartsKey, skippedIndexesKey]);
+const renewedMetadata = new Set([
+  backupRecordKey,
+  historyIdKey,
+  termStartsKey,
+  skippedIndexesKey,
+  timeOriginKey,
+]);
 
 /**
  * Returns the items of one namespace; the default one also has those of the cluster. With all namespaces, a key outside

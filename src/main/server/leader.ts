@@ -41,6 +41,8 @@ import type { AutopilotConfig } from "../../wire/structs/operator.ts";
 import type { ServerCa } from "../certificates/authority.ts";
 import { peerLines, type OpenedPeering } from "./peering.ts";
 import { withoutLostServers } from "./recovery.ts";
+import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
+import type { TimeSync } from "../../server/quorum/time-sync.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { sessions } from "../../state/sessions/table.ts";
 
@@ -52,6 +54,8 @@ export interface LeaderDeps {
   readonly gc: TombstoneGc;
   readonly access: AclMaintenance;
   readonly leases: LeaseStore;
+  readonly quorum: ServerQuorum;
+  readonly timeSync: TimeSync;
   /** Absent if the service mesh is disabled. */
   readonly authority: ServerCa | undefined;
   /** Absent if peering is disabled. */
@@ -69,13 +73,12 @@ export interface Leadership extends Disposable {
 /** Runs the leader's tasks whenever this server is the leader, until disposed. */
 export function runLeader(
   deps: ServerDeps,
-  { context, autopilot, timers, gc, access, authority, peering, leases }: LeaderDeps,
+  { context, autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync }: LeaderDeps,
 ): Leadership {
-  const { consensus, store, pool, clock, metrics } = context;
+  const { consensus, store, pool, clock, metrics, expiryClock } = context;
   const log = deps.log.named("leader");
-  const { datacenter, nodeName } = context.settings;
-  const shared = { consensus, store, pool, clock, metrics, log };
-  const maintenance = new StateMaintenance({ context, gc, log });
+  const shared = { consensus, store, pool, clock, metrics, log, expiryClock };
+  const maintenance = new StateMaintenance({ context, gc, log, survey: () => quorum.survey() });
   const peerStreams = openPeerStreams(deps, context, peering);
   const background = [
     ...(peerStreams === undefined ? [] : [peerStreams]),
@@ -84,19 +87,19 @@ export function runLeader(
   ];
   const reporting = reportUsage(context, () => timers.count());
   let { configEntries } = deps.config;
-  const rememberMs = deps.config.gossip.lan.reconnectTimeoutMs ?? serfLanDefaults.reconnectTimeoutMs;
   const duties = runLeaderLoop({
     ...shared,
     reconciler: new Reconciler({
       ...shared,
       autopilot: withoutLostServers(autopilot, context, deps.cluster),
-      datacenter,
-      nodeName,
-      rememberMs,
+      datacenter: context.settings.datacenter,
+      nodeName: context.settings.nodeName,
+      rememberMs: deps.config.gossip.lan.reconnectTimeoutMs ?? serfLanDefaults.reconnectTimeoutMs,
       ownNode: ownNode(deps),
     }),
     announce: () => deps.cluster?.announceLeader(),
     establish: async () => {
+      await timeSync.prepareToLead();
       for (const scope of namespaceScopes(store)) timers.startAll(sessions.scan(scope).values());
       await maintenance.start();
       await initializeAutopilot({ consensus, scope: store }, context.initialAutopilot);

@@ -7,9 +7,17 @@ import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { findLostWrites } from "./lost-writes.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
+
+const callNobody = (): Promise<never> => Promise.reject(new RpcError("this server runs standalone"));
+
+/** Keeps a server's copy of the cluster time, until disposed. */
+export function openTimeSync({ cluster, nodeId }: ServerDeps, context: RootContext): TimeSync {
+  return new TimeSync({ ...context, ownId: nodeId, call: cluster?.callOne ?? callNobody });
+}
 
 /** Builds a server's quorum diagnosis and restart interlock. */
 export function openQuorum(deps: ServerDeps, context: RootContext, verifier: DataVerifier): ServerQuorum {
@@ -41,7 +49,7 @@ export function openVerifier(
 }
 
 function callOneOf({ cluster }: ServerDeps): CallOneServer {
-  return cluster?.callOne ?? (() => Promise.reject(new RpcError("this server runs standalone")));
+  return cluster?.callOne ?? callNobody;
 }
 
 /** Returns the log positions of the other running servers. */

@@ -40,13 +40,14 @@ import { openPeering, peerStatesOf } from "./peering.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import type { DataVerifier } from "../../server/checksums/data-verifier.ts";
 import { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
-import { openQuorum, openVerifier } from "./quorum.ts";
+import { openQuorum, openTimeSync, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
+import { clusterTimeEndpoint } from "../../server/quorum/time-sync.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/kv/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
@@ -105,7 +106,11 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     coordinates,
     mirrorSources: mirrorSourcesOf(deps),
     ...accessible,
-    prepareToLead: (cause) => recordLeadership(context, cause).then(() => access.start()),
+    prepareToLead: (cause) =>
+      timeSync
+        .prepareToLead()
+        .then(() => recordLeadership(context, cause))
+        .then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
@@ -114,12 +119,24 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const access = openAclMaintenance(deps, context);
   const verifier = openVerifier(deps, context, { engine: consensus, checkpoints });
   const quorum: ServerQuorum = openQuorum(deps, context, verifier);
+  const timeSync = openTimeSync(deps, context);
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
-  const leadership = runLeader(deps, { context, autopilot, timers, gc, access, authority, peering, leases });
+  const leadership = runLeader(deps, {
+    context,
+    autopilot,
+    timers,
+    gc,
+    access,
+    authority,
+    peering,
+    leases,
+    quorum,
+    timeSync,
+  });
   const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
-  const tasks = [cleaner, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
+  const tasks = [cleaner, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
   return {
     server,
     context,
@@ -153,6 +170,7 @@ function hostedEndpoints(
     ...loginEndpoints(loginHttp),
     ...gossip,
     quorum.endpoint,
+    clusterTimeEndpoint,
     ...verifier.endpoints,
     ...leaseEndpoints(leases),
   ];

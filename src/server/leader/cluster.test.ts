@@ -43,6 +43,8 @@ import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { TxnRequest } from "../../wire/structs/txn.ts";
+import { ExpiryClock } from "../expiry-clock.ts";
+import { RollbackRequests } from "../rollback/requests.ts";
 import { runLogCleaner } from "../rollback/log-cleaner.ts";
 import { compactionProblem, quietMs, refusedServers, rollbackObstacles } from "../rollback/obstacles.ts";
 
@@ -133,6 +135,7 @@ class Cluster {
   readonly gossip = new Gossip();
   readonly network = new MemoryNetwork();
   readonly servers: TestServer[] = [];
+  readonly rollbackRequests = new RollbackRequests();
   readonly announced: string[] = [];
   isRestartWaiting = false;
   /** Advertised by the servers that are added next; 0 stands for Consul. */
@@ -176,7 +179,15 @@ class Cluster {
   #assemble(name: string, consensus: RaftNode, store: StateStore): TestServer {
     const { clock, gossip } = this;
     const pool = gossip.poolOf(name);
-    const shared = { consensus, store, pool, clock, log: silentLog, metrics: noMetrics };
+    const shared = {
+      consensus,
+      store,
+      pool,
+      clock,
+      log: silentLog,
+      metrics: noMetrics,
+      expiryClock: new ExpiryClock(),
+    };
     const autopilot = new Autopilot({
       ...shared,
       nodeId: `id-${name}`,
@@ -206,7 +217,11 @@ class Cluster {
       onReplaced: (listener) => store.watches.onReplaced(listener),
       revoke: () => autopilot.disableReconciliation(),
     });
-    const cleaner = runLogCleaner({ ...shared, survey: async () => this.#survey() });
+    const cleaner = runLogCleaner({
+      ...shared,
+      rollbackRequests: this.rollbackRequests,
+      survey: async () => this.#survey(),
+    });
     return {
       name,
       id: `id-${name}`,
@@ -538,8 +553,24 @@ describe("going back to an older server", () => {
     expect(lastUseIndex(older.store, level)).toBe(0);
   }
 
-  test("all servers compact unused commands by themselves, so the next leader sends none", async () => {
+  const ask = ({ store }: TestServer, level = 0): void =>
+    cluster.rollbackRequests.add(store, level, cluster.clock.monotonicMs());
+
+  test("no server compacts unless a check has asked for a release that lacks the commands", async () => {
+    const { leader } = await startUsed();
+    ask(leader, featureLevels.coordination);
+    await cluster.pass(3 * quietMs);
+    expect(cluster.servers.map(({ consensus }) => consensus.status().compactedIndex)).toEqual([0, 0, 0]);
+    ask(leader);
+    await cluster.until(() => featuresInLog(leader.store).length === 0, "the marker is cleared");
+    await coordinate(leader);
+    await cluster.pass(2 * quietMs);
+    expect(featuresInLog(leader.store)).toEqual(["coordination"]);
+  });
+
+  test("all servers compact unused commands after a check, so the next leader sends none", async () => {
     const { leader, follower } = await startUsed();
+    ask(leader);
     const usedIndex = lastUseIndex(leader.store, 0);
     await cluster.until(() => featuresInLog(leader.store).length === 0, "the marker is cleared");
     for (const { consensus } of cluster.servers)
@@ -551,6 +582,7 @@ describe("going back to an older server", () => {
   test("the marker stays until every peer has compacted, and a new leader finishes", async () => {
     const { leader, follower } = await startUsed();
     cluster.silent.add(follower);
+    ask(leader);
     await cluster.pass(2 * quietMs);
     expect(featuresInLog(leader.store)).toEqual(["coordination"]);
     await settled(cluster.clock, leader.consensus.transferLeadership(follower.id));
@@ -559,6 +591,7 @@ describe("going back to an older server", () => {
 
   test("a command during the compaction keeps the marker, and regular use prevents another", async () => {
     const { leader } = await startUsed();
+    ask(leader);
     await cluster.until(() => requestedCompactionIndex(leader.store) > 0, "a compaction is requested");
     const index = requestedCompactionIndex(leader.store);
     await coordinate(leader);

@@ -14,7 +14,8 @@ import { KvExpiry, removeExpired } from "./kv-expiry.ts";
 import { kvEndpoints } from "../endpoints/kv/kv.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
-import { kvs } from "../../state/kv/tables.ts";
+import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 const second = 1e9;
@@ -185,7 +186,7 @@ test("a key without a TTL is encoded exactly as in Consul", () => {
 describe.each([8 * 3_600_000, -8 * 3_600_000])("after a clock step of %d ms", (stepMs) => {
   async function stepped(members?: readonly Member[]): Promise<World> {
     const world = new World(members);
-    clockSteps(world.context, silentLog).start();
+    clockSteps(world.context, { log: silentLog, survey: async () => [] }).start();
     await world.put("short", 6 * second);
     await world.put("long", 600 * second);
     world.clock.stepWall(stepMs);
@@ -223,9 +224,23 @@ describe.each([8 * 3_600_000, -8 * 3_600_000])("after a clock step of %d ms", (s
   test("a new leader without the step gives keys their time left and the grace period", async () => {
     const world = await stepped();
     world.clock.stepWall(-stepMs);
-    world.context.expiryClock.reset(world.store);
     world.expiry.start();
     expect(await countsAfter(world, [12_999, 1])).toEqual([4, 1]);
     expect(shownLeftMs(world)).toBe(584_000);
+  });
+
+  test("of the leader alone, keys keep their expiry, and writes their time", async () => {
+    const world = new World();
+    const survey = async (): Promise<SurveyedServer[]> =>
+      [stepMs, 0, 3].map((ClockOffsetMs) =>
+        SurveyedServer.make({ Report: ServerReport.make({ ClockOffsetMs }) }),
+      );
+    clockSteps(world.context, { log: silentLog, survey }).start();
+    await world.put("long", 600 * second);
+    world.clock.stepWall(stepMs);
+    await world.clock.pass(30_000);
+    await world.put("short", second);
+    expect(kvs.all(world.store).map(({ ExpiresAt }) => ExpiresAt - startMs)).toEqual([600_000, 31_000]);
+    expect(kvHistoryLog.read(world.store).timeMs).toBe(startMs + 30_000);
   });
 });

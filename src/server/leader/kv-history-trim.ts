@@ -1,5 +1,5 @@
 /**
- * Puts the leader's time into the log when the key history needs it: to expire versions, or to date a deletion.
+ * Puts the cluster time into the log when the key history needs it: to expire versions, or to date a deletion.
  * Also discards the history once a Raft peer does not keep it.
  */
 import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
@@ -15,12 +15,12 @@ import type { LeaderRoutine } from "./leader-routine.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 
 export function kvHistoryTrim(context: RootContext, log: Log): LeaderRoutine {
-  const { clock, store, consensus } = context;
+  const { clock, store, consensus, expiryClock } = context;
   return leaderController(context, {
     intervalMs: 60_000,
     settle: async (scope) => {
       scope.dependOn(undatedChangesTopic);
-      const Time = clock.wallMs();
+      const Time = expiryClock.nowMs(clock);
       // Without a KV write, an older peer that is upgraded would otherwise be the only one without the history.
       if (announceDiscard(context, store))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "discard" }));

@@ -29,6 +29,7 @@ import {
 } from "./members.ts";
 import { getCheck, getNode, getService, nodes } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import type { ExpiryClock } from "../expiry-clock.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
 
@@ -53,6 +54,7 @@ export interface ReconcilerDeps {
   readonly pool: MemberPool;
   readonly autopilot: Pick<Autopilot, "addServer" | "removeServer">;
   readonly clock: Clock;
+  readonly expiryClock: ExpiryClock;
   readonly log: Log;
   readonly metrics: Metrics;
   readonly datacenter: string;
@@ -206,7 +208,7 @@ export class Reconciler {
         return autopilot.removeServer(action.id);
       case "register": {
         log.info(action.because, { member });
-        const request = { ...stamped(action.request, Stamp.Time), Stamp };
+        const request = { ...stamped(action.request, this.#deps.clock.wallMs()), Stamp };
         const refusal = await propose(this.#deps.consensus, registerCommand, request);
         if (refusal !== undefined) throw new RpcError(refusal.text);
         return;

@@ -30,7 +30,7 @@ function leader(tags: readonly Readonly<Record<string, string>>[] = []) {
   const context = { ...testContext(store, consensus), clock, pool: { ...testPool, members } };
   const hints: number[] = [];
   const gc = { hint: (index: number) => void hints.push(index), stop: () => undefined };
-  const maintenance = new StateMaintenance({ context, gc, log: silentLog });
+  const maintenance = new StateMaintenance({ context, gc, log: silentLog, survey: async () => [] });
   return { store, consensus, clock, maintenance, hints };
 }
 

@@ -12,7 +12,7 @@ import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { RootContext } from "../context.ts";
 import { perNamespace, type Routine } from "../namespaces/per-namespace.ts";
 import { namespaceRemoval } from "../namespaces/removal.ts";
-import { clockSteps } from "./clock-steps.ts";
+import { clockSteps, type Survey } from "./clock-steps.ts";
 import { FloorMonitor } from "./floor-monitor.ts";
 import { gatewayBinding } from "./mesh/gateway-binding.ts";
 import { healthRecording } from "./health-recording.ts";
@@ -33,6 +33,7 @@ export interface StateMaintenanceDeps {
   readonly context: RootContext;
   readonly gc: TombstoneGc;
   readonly log: Log;
+  readonly survey: Survey;
 }
 
 /** Switches the FSM from legacy to current rules with a no-op registration. */
@@ -61,7 +62,7 @@ export class StateMaintenance {
     this.#binding = gatewayBinding(context, log);
     this.#release = virtualIpRelease(context, log);
     this.#removal = namespaceRemoval(context, log);
-    this.#steps = clockSteps(context, log);
+    this.#steps = clockSteps(context, deps);
     this.#recording = healthRecording(context, log);
   }
 

@@ -32,7 +32,7 @@ interface Scan {
   readonly totals: Totals;
 }
 
-type Deps = Pick<RootContext, "store" | "consensus" | "clock" | "metrics" | "settings">;
+type Deps = Pick<RootContext, "store" | "consensus" | "clock" | "expiryClock" | "metrics" | "settings">;
 
 export class QueueMetrics {
   readonly #deps: Deps;
@@ -59,7 +59,7 @@ export class QueueMetrics {
   }
 
   #measure(): readonly Gauge[] {
-    const { clock, settings } = this.#deps;
+    const { clock, expiryClock, settings } = this.#deps;
     const queues = [
       ...this.#named.map(({ namespace, Prefix }) => this.#read(namespace, Prefix)),
       ...this.#advance(),
@@ -72,7 +72,7 @@ export class QueueMetrics {
       .slice(0, namedQueuesMax);
     return [
       ...(this.#totals === undefined ? [] : totalGauges(this.#totals, settings.datacenter)),
-      ...this.#named.flatMap((queue) => queueGauges(queue, clock.wallMs())),
+      ...this.#named.flatMap((queue) => queueGauges(queue, expiryClock.knownMs(clock) ?? clock.wallMs())),
     ];
   }
 

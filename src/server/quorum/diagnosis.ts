@@ -2,6 +2,7 @@
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import type { QuorumDiagnosis, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
+import { clockSkewFindings } from "./clock-skew.ts";
 import { clusterFacts, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
@@ -30,6 +31,7 @@ export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {
   const findings = [
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
+    ...clockSkewFindings(facts),
     // Other findings cover the voters that do not respond or cannot write.
     ...[...problems]
       .filter(([{ Report }]) => Report?.Disk === "")

@@ -17,6 +17,7 @@ import {
   type SurveyedServer,
 } from "../../wire/structs/quorum.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
+import type { ExpiryClock } from "../expiry-clock.ts";
 import { serverMembers } from "../known-servers.ts";
 import { refusedServers } from "../rollback/obstacles.ts";
 import { lastContactText } from "../telemetry/raft-stats.ts";
@@ -46,6 +47,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly ownId: string;
   readonly consensus: Pick<Consensus, "status">;
   readonly store: Scope;
+  readonly expiryClock: ExpiryClock;
   readonly log: Log;
   readonly replicationGuard?: ReplicationGuard;
   /** Lists the snapshots of overwritten committed entries. Never rejects. */
@@ -156,6 +158,7 @@ export class ServerQuorum implements QuorumService {
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,
       WasOverdue: this.#deps.clock.monotonicMs() < this.#overdueUntilMs,
+      ClockOffsetMs: this.#deps.expiryClock.wallOffsetMs(this.#deps.clock) ?? null,
       ...this.#interlock.announced,
       ExternalLog: describeExternalLog(status),
       ExternalLogError: status.externalLog?.problem ?? "",

@@ -37,6 +37,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   updateSequences: "never enters the log",
   activity: "older servers skip its command",
   logCompaction: "writes system metadata",
+  clusterTime: "only reads",
   indexRaise: "a restore is no command",
   coordination: [
     encodeCommand(extendedTxnCommand, TxnRequest.make({})),

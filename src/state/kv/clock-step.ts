@@ -1,15 +1,29 @@
 /** Moves the expiry and due times of all namespaces with a step of the leader's clock, which keeps their time left. */
 import { namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
-import { topic } from "../store/watch.ts";
+import { Cell } from "../store/cell.ts";
 import { kvHistoryLog, kvs } from "./tables.ts";
 import { nextDueMs } from "../queues/withheld.ts";
 
-export const clockStepTopic = topic("kv-clock-step");
+/** Steps that a server remembers. A reading of the cluster time is far younger than that many steps. */
+export const clockStepsMax = 64;
+
+class AppliedSteps {
+  /** Oldest first. */
+  list: readonly { readonly index: number; readonly byMs: number }[] = [];
+
+  clone(): AppliedSteps {
+    return Object.assign(new AppliedSteps(), { list: this.list });
+  }
+}
+
+/** The latest steps that this server has applied since it loaded a snapshot. */
+export const appliedClockSteps = new Cell("clock-steps", "cluster", () => new AppliedSteps());
 
 /** Like a renewal, it raises no index and records no version. */
 export function applyClockStep(
   store: Scope,
+  index: number,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
 ): void {
   for (const scope of namespaceScopes(store)) {
@@ -25,7 +39,8 @@ export function applyClockStep(
     }
     if (kvHistoryLog.read(scope).timeMs !== 0) kvHistoryLog.write(scope).timeMs = toMs;
   }
-  store.fire(clockStepTopic);
+  const steps = appliedClockSteps.write(store);
+  steps.list = [...steps.list, { index, byMs: toMs - fromMs }].slice(-clockStepsMax);
 }
 
 /** Returns the leader's time at the last KV command in a namespace with expiring keys or delayed items, if any. */

@@ -31,6 +31,7 @@ export const featureLevels = {
   checksums: 11,
   indexRaise: 11,
   updateSequences: 11,
+  clusterTime: 11,
 } as const;
 /** The level that this release advertises. */
 export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));

@@ -1,6 +1,6 @@
 /** Status RPCs, which every server handles locally. Source: protocol reference, RPC section 8. */
 import type { Infer } from "../schema/codec.ts";
-import { str, uint } from "../schema/scalars.ts";
+import { int, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { ChecksumsRequest, ServerChecksums } from "../checksums/structs.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
@@ -39,6 +39,18 @@ export const statusChecksums = local("Status.Checksums", {
   request: ChecksumsRequest,
   reply: ServerChecksums,
   access: { requires: "acl:write" },
+  tenancy: "cluster",
+  rateClass: "exempt",
+});
+
+/** The cluster time in Unix milliseconds, with the clock steps through `Index`. `TimeMs` is 0 if it is unknown. */
+const ClusterTime = struct("ClusterTime", { TimeMs: int, Index: uint });
+
+/** A Proconsul extension. */
+export const statusTime = local("Status.Time", {
+  request: Empty,
+  reply: ClusterTime,
+  access: { open: "Agents ask each other without a token." },
   tenancy: "cluster",
   rateClass: "exempt",
 });

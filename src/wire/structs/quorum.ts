@@ -1,7 +1,7 @@
 /** Structs of the quorum diagnosis, the restart interlock, the recovery and the rollback. Proconsul extensions. */
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
-import { bool, str, uint } from "../schema/scalars.ts";
+import { bool, int, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import { DataComparison } from "../checksums/structs.ts";
 
@@ -52,6 +52,7 @@ export const ServerReport = struct("ServerReport", {
   LostWrites: list(str),
   Mismatches: list(DataComparison),
   WasOverdue: bool,
+  ClockOffsetMs: ptr(int),
   Stop: str,
   ShuttingDown: bool,
   Leaves: bool,

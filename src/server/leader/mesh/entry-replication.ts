@@ -34,7 +34,14 @@ import { reviewRound, type LocalObject } from "../../federation/guard/guard.ts";
 export interface EntryReplicationDeps {
   readonly context: Pick<
     RootContext,
-    "access" | "clock" | "consensus" | "replicationGuard" | "roundRequests" | "settings" | "store"
+    | "access"
+    | "clock"
+    | "consensus"
+    | "expiryClock"
+    | "replicationGuard"
+    | "roundRequests"
+    | "settings"
+    | "store"
   >;
   readonly log: Log;
   readonly primary: Rpc;
@@ -120,13 +127,18 @@ function outcomesOf(local: readonly ConfigEntry[], listed: Entries, isPart: bool
 
 /** Writes until the local entries are the wanted ones. Throws the refusal of an entry that no plan gets in. */
 async function converge(
-  { context: { clock, consensus, settings, store }, log }: EntryReplicationDeps,
+  { context: { clock, consensus, expiryClock, settings, store }, log }: EntryReplicationDeps,
   { signal, held }: { readonly signal: AbortSignal; readonly held: ReadonlySet<string> },
   wantedBeside: (local: Entries) => Entries,
 ): Promise<void> {
   const take: TakeStep = async (step) => {
     signal.throwIfAborted();
-    const request = { Datacenter: settings.datacenter, Token: "", Stamp: changeStamp({ clock }), ...step };
+    const request = {
+      Datacenter: settings.datacenter,
+      Token: "",
+      Stamp: changeStamp({ clock, expiryClock }),
+      ...step,
+    };
     await proposeConfigEntry(consensus, request, "copy");
   };
   for (let refusedBefore = Infinity; ;) {

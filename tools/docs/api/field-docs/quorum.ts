@@ -48,6 +48,7 @@ DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 Mismatches: Raft peers whose data differs from that of this server.
 WasOverdue: True if the server has returned from an outage longer than server_rejoin_age_max.
+ClockOffsetMs: Milliseconds by which its wall clock is ahead of the cluster time; null if it does not know that time.
 Stop: 'waiting' or 'granted' during a request to stop.
 ShuttingDown: True after a signal or a request to leave.
 Leaves: True if the announced stop also gives up the vote.
