@@ -13,7 +13,8 @@
  */
 import { parseArgs } from "node:util";
 import seedFile from "../seeds.json" with { type: "json" };
-import { runClusterSeed, type ClusterRunOptions, type ClusterVerdict } from "./run.ts";
+import { runClusterSeed, type ClusterRunOptions } from "./run.ts";
+import type { ClusterVerdict } from "./verdict.ts";
 
 const logLinesMax = 600;
 

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { runSeedsUntil, testSeed } from "../../test/support/seed.ts";
 import { clusterMutations } from "./mutations.ts";
-import { runClusterSeed, type ClusterRunOptions, type ClusterVerdict } from "./run.ts";
+import { runClusterSeed, type ClusterRunOptions } from "./run.ts";
+import type { ClusterVerdict } from "./verdict.ts";
 
 const faultKinds = [
   "clock step",

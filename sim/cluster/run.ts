@@ -28,6 +28,7 @@ import { managementSecret } from "./host-config.ts";
 import { simAclWorld } from "./acl-world.ts";
 import { Scheduler } from "./scheduler.ts";
 import { StorageFaults, withStorageFaults } from "./storage-faults.ts";
+import type { ClusterVerdict } from "./verdict.ts";
 import { clockFaultsOf } from "./wall-clock.ts";
 import { stateOf, Watchers } from "./watchers.ts";
 import { withZones } from "./zone-layout.ts";
@@ -45,38 +46,6 @@ export interface ClusterMutation {
   readonly servesReadsLocally?: (host: SimHost) => boolean;
   /** Shorter convergence deadline, for mutations that never converge. */
   readonly healMsMax?: number;
-}
-
-/** Result of a run. `failure` is undefined on success. */
-export interface ClusterVerdict {
-  readonly seed: number;
-  readonly failure: string | undefined;
-  readonly plan: ClusterPlan;
-  readonly eventCount: number;
-  readonly simulatedMs: number;
-  readonly operationCount: number;
-  readonly appliedCount: number;
-  readonly digestCount: number;
-  readonly leaderCount: number;
-  readonly demotionCount: number;
-  /** Number of acknowledged renewals of service leases. */
-  readonly renewalCount: number;
-  readonly backupCount: number;
-  /** See `ExpiryScenario.skewedCount`. */
-  readonly skewedExpiryCount: number;
-  /** Sums of `SimDisk.counts`. */
-  readonly damage: Readonly<Record<string, number>>;
-  readonly coordination: CoordinationScenario["counts"];
-  readonly leaseReadCount: number;
-  /** Number of status changes that the health watcher saw. */
-  readonly transitionCount: number;
-  /** Number of checked operations with restricted tokens. */
-  readonly aclCheckCount: number;
-  /** Number of blocking query responses. */
-  readonly watchCount: number;
-  readonly faults: Readonly<Record<string, number>>;
-  /** Simulated time to converge after healing. */
-  readonly healMs: number;
 }
 
 export interface ClusterRunOptions {
