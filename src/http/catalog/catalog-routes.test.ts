@@ -430,6 +430,14 @@ describe("operators", () => {
       [...store.indexEntries()],
     ]).toEqual(before);
   });
+
+  test("a restore reports a raised index, and refuses an invalid amount", async () => {
+    const { bytes } = await call("GET", "/v1/snapshot");
+    for (const amount of ["", "-1", "1.5", "9900000000000"])
+      expect((await call("PUT", `/v1/snapshot?raise-index-by=${amount}`, bytes)).status).toBe(400);
+    const { headers } = await call("PUT", "/v1/snapshot?raise-index-by=10", bytes);
+    expect(Number(headers["X-Proconsul-Raised-To"]) - Number(headers["X-Proconsul-Raised-From"])).toBe(10);
+  });
 });
 
 describe("filters", () => {

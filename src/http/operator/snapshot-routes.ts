@@ -2,6 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { raisedIndexMax } from "../../domain/index-raise.ts";
 import { snapshotApi } from "../../wire/api/cluster.ts";
+import { withStatus } from "../errors/status.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { plainResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
@@ -35,7 +36,10 @@ async function restore(request: RoutedRequest, context: HttpContext): Promise<Ht
   const { snapshots, target } = targetOf(request, context);
   await snapshots.authorize(target);
   const options = { raisesIndex: request.query.has("raise-index"), raiseIndexBy: parseAmount(request) };
-  const raise = await snapshots.restore(await request.body(archiveBytesMax), { ...target, ...options });
+  const archive = await request.body(archiveBytesMax);
+  const raise = await snapshots.restore(archive, { ...target, ...options }).catch((error: unknown) => {
+    throw withStatus(error, [codes.invalidIndexRaise]);
+  });
   const response = plainResponse(200, "");
   if (raise === undefined) return response;
   const headers = {

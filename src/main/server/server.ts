@@ -47,7 +47,7 @@ import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
-import { clusterTimeEndpoint } from "../../server/quorum/time-sync.ts";
+import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-sync.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/kv/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
@@ -106,11 +106,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     coordinates,
     mirrorSources: mirrorSourcesOf(deps),
     ...accessible,
-    prepareToLead: (cause) =>
-      timeSync
-        .prepareToLead()
-        .then(() => recordLeadership(context, cause))
-        .then(() => access.start()),
+    prepareToLead: (cause) => recordLeadership(context, timeSync, cause).then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),
     ...(authority === undefined ? {} : { authority }),
     ...(peering === undefined ? {} : { peering, peerStates: peerStatesOf(deps, () => server) }),
@@ -123,18 +119,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const leases = new LeaseStore(context);
   const endpoints = hostedEndpoints(deps, { quorum, verifier, leases }).concat(recording(accessible, deps));
   const server: Server = new Server(context, endpoints, deps.cluster?.forwarder);
-  const leadership = runLeader(deps, {
-    context,
-    autopilot,
-    timers,
-    gc,
-    access,
-    authority,
-    peering,
-    leases,
-    quorum,
-    timeSync,
-  });
+  const parts = { autopilot, timers, gc, access, authority, peering, leases, quorum, timeSync };
+  const leadership = runLeader(deps, { context, ...parts });
   const cleaner = runLogCleaner({ ...context, survey: () => quorum.survey() });
   const tasks = [cleaner, timeSync, bootstrapAfterFormerCluster(deps, consensus), verifier, checkpoints];
   return {
@@ -146,7 +132,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     peerStreams: leadership.peerStreams,
     reload: (next) => leadership.reload(next),
     close: async () => {
-      for (const part of [leadership, autopilot, coordinates, ...tasks]) part[Symbol.dispose]();
+      for (const task of [leadership, autopilot, coordinates, ...tasks]) task[Symbol.dispose]();
       server.close();
       gc.stop();
       timers.stopAll();
@@ -276,7 +262,12 @@ function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
   };
 }
 
-function recordLeadership(context: RootContext, cause: { readonly isRestored: boolean }): Promise<void> {
+async function recordLeadership(
+  context: RootContext,
+  timeSync: TimeSync,
+  cause: { readonly isRestored: boolean },
+): Promise<void> {
+  await timeSync.prepareToLead();
   announceLeadership(context, cause);
   return ensureHistoryId(context, cause);
 }
