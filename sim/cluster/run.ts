@@ -16,7 +16,7 @@ import { Violation } from "../raft/checkers.ts";
 import { BackupScenario } from "./backups.ts";
 import { ClusterCheckers, digestOf } from "./checkers.ts";
 import { leaderOf, convergenceProblem, failureDetectionProblem } from "./convergence.ts";
-import { ExpiryScenario } from "./expiry.ts";
+import { ExpiryScenario } from "./expiry/scenario.ts";
 import { ExternalWorld } from "./external-world.ts";
 import { Faults } from "./faults.ts";
 import { HealthScenario } from "./health-world.ts";
@@ -62,7 +62,7 @@ export interface ClusterRunOptions {
   readonly hasHealth?: boolean;
   /** Adds the workload of `../histories/coordination-clients.ts`. */
   readonly hasCoordination?: boolean;
-  /** Runs the scenario of `expiry.ts`. */
+  /** Runs the scenario of `expiry/scenario.ts`. */
   readonly hasExpiry?: boolean;
   /** Runs the scenario of `backups.ts`. */
   readonly hasBackups?: boolean;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { runSeedsUntil } from "../../test/support/seed.ts";
-import type { ClusterPlan } from "./plan.ts";
-import { runClusterSeed } from "./run.ts";
+import { runSeedsUntil } from "../../../test/support/seed.ts";
+import type { ClusterPlan } from "../plan.ts";
+import { runClusterSeed } from "../run.ts";
 
 const plan = (drawn: ClusterPlan): ClusterPlan => ({
   ...drawn,

@@ -1,16 +1,16 @@
 /** Writes keys with a TTL, and checks that none expires early and that all expire, whatever the wall clocks show. */
-import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
-import { millisecondNs } from "../../src/lib/duration.ts";
-import type { Rng } from "../../src/lib/rng.ts";
-import { timeOriginIndex } from "../../src/server/quorum/time-sync.ts";
-import { kvs } from "../../src/state/kv/tables.ts";
-import type { StateStore } from "../../src/state/store/store.ts";
-import { kvsApply } from "../../src/wire/rpc/methods.ts";
-import { DirEntry, KVSRequest } from "../../src/wire/structs/kv.ts";
-import { Violation } from "../raft/checkers.ts";
-import { leaderOf } from "./convergence.ts";
-import type { SimHost } from "./host.ts";
-import type { Scheduler } from "./scheduler.ts";
+import { utf8ByteString } from "../../../src/lib/bytes/byte-string.ts";
+import { millisecondNs } from "../../../src/lib/duration.ts";
+import type { Rng } from "../../../src/lib/rng.ts";
+import { timeOriginIndex } from "../../../src/server/quorum/time-sync.ts";
+import { kvs } from "../../../src/state/kv/tables.ts";
+import type { StateStore } from "../../../src/state/store/store.ts";
+import { kvsApply } from "../../../src/wire/rpc/methods.ts";
+import { DirEntry, KVSRequest } from "../../../src/wire/structs/kv.ts";
+import { Violation } from "../../raft/checkers.ts";
+import { leaderOf } from "../convergence.ts";
+import type { SimHost } from "../host.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 const prefix = "ttl/";
 /** Well above the grace period after an election, which would hide an early expiry. */
