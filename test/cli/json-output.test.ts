@@ -302,8 +302,12 @@ const terminalLines = [
   ...cases
     .map((words) => words.join(" "))
     .filter((line) => !needsProcess.test(line) && !notOnTerminal.includes(line)),
-  ...["catalog nodes -detailed", "catalog services -tags", "members -detailed", "kv get -detailed a"],
-  ...["acl token read -self -expanded -meta", "health history -service=web"],
+  "catalog nodes -detailed",
+  "catalog services -tags",
+  "members -detailed",
+  "kv get -detailed a",
+  "acl token read -self -expanded -meta",
+  "health history -service=web",
   ...["inspect -kvdetails", "decode", `diff ${snapshot}`].map(
     (words) => `snapshot ${words} ${hostileSnapshot}`,
   ),
