@@ -165,6 +165,8 @@ class FederationRun {
 
   #inject({ datacenter, target }: (typeof faults)[number]): void {
     const servers = this.#serversOf(datacenter);
+    // Until then, a frozen server cannot be told from a distant one in the time that reads are given.
+    if (datacenter === "dc2") this.#waiter.until("a probe of dc2", () => this.#hasProbed(servers));
     const leader = this.#leaderOf(datacenter);
     const candidates = servers.filter((host) => (host === leader) === (target === "leader"));
     const victims = target === "all" ? servers : [this.#pick(candidates)];
@@ -233,6 +235,15 @@ class FederationRun {
     };
     return (
       this.#agent.core?.knownServers() === this.#serversOf("dc1").length && this.#servers.every(isSettled)
+    );
+  }
+
+  /** Reports whether the WAN pool of each server in dc1 has probed one of the targets. */
+  #hasProbed(targets: readonly SimHost[]): boolean {
+    return this.#serversOf("dc1").every(({ core }) =>
+      targets.some(
+        ({ name, index }) => core?.pools.wan?.coordinateOf(`${name}.${datacenters[index]}`) !== undefined,
+      ),
     );
   }
 

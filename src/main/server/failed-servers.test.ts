@@ -244,12 +244,24 @@ test("a frozen datacenter is failing, and its calls end when gossip declares it 
   expect(await send(kvsGet)(0)).toBe("No path to datacenter");
 });
 
+test("a datacenter's round trip outlasts its idle connections", async () => {
+  const { send, link, datacenters } = await cluster("remote");
+  link.gossipMs = undefined;
+  const after = send(kvsGet);
+  expect([await after(1), datacenters.timeoutMs("dc1")]).toEqual([first, 1_500]);
+  await after(2 * serverPoolOptions.idleTimeoutMs);
+  expect(datacenters.timeoutMs("dc1")).toBe(1_500);
+});
+
 describe("a distant datacenter", () => {
-  test.each([1_000, undefined])("keeps its first call if gossip has measured %p", async (gossipMs) => {
+  test.each([
+    { gossipMs: 1_000, timeoutMs: 10_500 },
+    { gossipMs: undefined, timeoutMs: 4_100 },
+  ])("keeps its first call if gossip has measured $gossipMs", async ({ gossipMs, timeoutMs }) => {
     const { send, link, datacenters } = await cluster("remote");
     Object.assign(link, { roundTripMs: 1_000, gossipMs });
     const after = send(kvsGet);
-    expect([await after(900), datacenters.timeoutMs("dc1")]).toEqual(["pending", 10_500]);
+    expect([await after(900), datacenters.timeoutMs("dc1")]).toEqual(["pending", timeoutMs]);
     expect(await after(2_000)).toBe(first);
   });
 

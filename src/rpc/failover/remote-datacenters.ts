@@ -35,6 +35,8 @@ export interface RemoteDatacentersDeps extends ServerCaller {
 export class RemoteDatacenters {
   readonly #deps: RemoteDatacentersDeps;
   readonly #monitor: ServerMonitor;
+  /** Last known round trip by datacenter. It outlasts the connections, since gossip may measure nothing. */
+  readonly #roundTripsMs = new Map<string, number>();
 
   constructor(deps: RemoteDatacentersDeps) {
     this.#deps = deps;
@@ -42,7 +44,7 @@ export class RemoteDatacenters {
     const isGone = (server: RpcServer): boolean =>
       !alternatives(server).some(({ name }) => name === server.name);
     const expectedRoundTripMs = (server: RpcServer): number =>
-      deps.gossipRoundTripMs(server) ?? this.#roundTripMs(alternatives(server));
+      deps.gossipRoundTripMs(server) ?? this.#roundTripMs(alternatives(server)) ?? initialRoundTripMs;
     this.#monitor = new ServerMonitor({ ...deps, alternatives, isGone, expectedRoundTripMs });
   }
 
@@ -54,9 +56,11 @@ export class RemoteDatacenters {
     const servers = this.#deps.serversOf(datacenter);
     if (servers.length === 0) return failingTimeoutMsMin;
     const roundTripMs = this.#roundTripMs(servers);
-    const readMs = roundTripMs + tickMs;
+    const readMs = (roundTripMs ?? initialRoundTripMs) + tickMs;
     if (this.#monitor.healthy(servers).length === 0) return Math.max(failingTimeoutMsMin, readMs);
     const responseMs = Math.max(...servers.map((server) => this.#monitor.responseTimeoutMs(server)));
+    // An assumed round trip allows for one attempt, since a replacement would then take ten seconds.
+    if (roundTripMs === undefined) return responseMs;
     // A frozen server's last bytes may arrive a round trip after the read was sent. A ping follows within two ticks.
     const untilPingMs = roundTripMs + 2 * tickMs;
     // Then the ping times out, another server responds, and the read is repeated.
@@ -86,13 +90,15 @@ export class RemoteDatacenters {
     });
   }
 
-  /** Returns the longest round trip that has been measured to any of the servers. */
-  #roundTripMs(servers: readonly RpcServer[]): number {
+  /** Returns the longest round trip that has been measured to the servers of one datacenter. */
+  #roundTripMs(servers: readonly RpcServer[]): number | undefined {
     const { pool, gossipRoundTripMs } = this.#deps;
     const measured = servers.flatMap(
       (server) => pool.roundTrip(server)?.smoothedMs ?? gossipRoundTripMs(server) ?? [],
     );
-    return measured.length === 0 ? initialRoundTripMs : Math.max(...measured);
+    const datacenter = servers[0]?.datacenter ?? "";
+    if (measured.length > 0) this.#roundTripsMs.set(datacenter, Math.max(...measured));
+    return this.#roundTripsMs.get(datacenter);
   }
 
   #choiceIn(datacenter: string): ServerChoice {
