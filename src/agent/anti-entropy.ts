@@ -99,6 +99,8 @@ export class AntiEntropy {
   #isServerUp = false;
   /** True once this run has compared its state with the catalog. */
   #hasCompared = false;
+  /** The servers have refused the last failed comparison. That may never end, so changes do not wait for the next. */
+  #isRefused = false;
   #wanted: "none" | "changes" | "full" = "none";
   #running: Promise<void> | undefined;
   #stopped = true;
@@ -196,7 +198,9 @@ export class AntiEntropy {
       const kind = this.#wanted;
       this.#wanted = "none";
       const through = this.#changeCount;
-      const done = kind === "full" ? await this.#syncFull() : await this.#syncChanges();
+      // Before the first comparison, a change would also publish the checks that have no result yet (A10).
+      const compares = kind === "full" || !(this.#hasCompared || this.#isRefused);
+      const done = compares ? await this.#syncFull(kind) : await this.#syncChanges();
       this.#release(through);
       const { clock, intervalMs, random } = this.#deps;
       if (done && kind !== "full") continue;
@@ -216,14 +220,15 @@ export class AntiEntropy {
     });
   }
 
-  async #syncFull(): Promise<boolean> {
+  async #syncFull(wanted: "changes" | "full"): Promise<boolean> {
     this.#refused = new WeakSet();
     try {
       await this.#compare();
     } catch (error) {
       this.#deps.log.error("failed to sync remote state", { error: messageOf(error) });
+      this.#isRefused = !isTransient(error);
       // Pending changes were merged into this pass, so they must still be sent.
-      if (this.#hasCompared) await this.#syncChanges();
+      if (this.#hasCompared || (this.#isRefused && wanted === "changes")) await this.#syncChanges();
       if (error instanceof PermissionDeniedError) this.#deps.onFullSync?.();
       return false;
     }

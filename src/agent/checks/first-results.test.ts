@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { RpcError } from "../../wire/rpc/method.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { addService, FakeCatalog, MemoryFiles, testAgent } from "../testing/kit.ts";
 
@@ -38,7 +39,8 @@ async function restarted(change: (catalog: FakeCatalog) => void = () => undefine
   change(stores.catalog);
   stores.catalog.calls.length = 0;
   const probe = Promise.withResolvers<void>();
-  const { agent, clock, catalog } = testAgent({ ...stores, io: { tcp: () => probe.promise } });
+  const after = testAgent({ ...stores, io: { tcp: () => probe.promise } });
+  const { agent, clock, catalog } = after;
   await agent.start();
   await clock.pass(9_000);
   const published = (): readonly string[] =>
@@ -46,7 +48,7 @@ async function restarted(change: (catalog: FakeCatalog) => void = () => undefine
       const { Check, Checks } = request as Partial<RegisterRequest>;
       return [Check, ...(Checks ?? [])].flatMap((one) => (one ? `${one.ServiceID} ${one.Status}` : []));
     });
-  return { clock, probe, published };
+  return { ...after, probe, published };
 }
 
 test("a slow check and its alias keep their last result until the first probe, whose failure counts", async () => {
@@ -62,4 +64,13 @@ test("the result of another kind of probe does not hold", async () => {
     for (const [id, one] of checks) if (one.Type === "tcp") checks.set(id, { ...one, Type: "http" });
   });
   expect(published()).toContain("web critical");
+});
+
+test("a local change after a failed first comparison publishes no check without a result", async () => {
+  const after = await restarted((catalog) => void (catalog.failure = new RpcError("No cluster leader")));
+  after.catalog.failure = undefined;
+  await addService(after, "db", []);
+  await after.agent.synced();
+  expect(after.published()).toEqual([]);
+  expect(after.catalog.services.has("db")).toBe(true);
 });
