@@ -42,12 +42,11 @@ export function withCommitWatch(
   const raft = raftFolderOf(deps);
   if (raft === undefined) return stores;
   const save = async (from: number, historyId?: string): Promise<void> => {
-    const [Index, Term] = [store.lastIndex, store.termAt(store.lastIndex) ?? 0];
-    const ID = `entries-${from}-to-${Index}-term-${Term}`;
     // The marker trails the commit index, so later entries may have been acknowledged too.
     const scratch = new StateStore();
     const machine = machineOf(scratch);
-    await replayAll({ ...stores, machine });
+    const { index: Index, term: Term } = await replayAll({ ...stores, machine });
+    const ID = `entries-${from}-to-${Index}-term-${Term}`;
     if (historyId !== undefined && historyId !== historyIdOf(scratch)) return;
     const state = sizedChunks(Array.from(machine.snapshot(), (chunk) => new Uint8Array(chunk)));
     const archive = await writeArchive(archiveTools, state, {
@@ -69,10 +68,11 @@ export function withCommitWatch(
       save,
       committedAtRisk: (end) => watching.committedAtRisk(end),
       replacedChecksums: async ({ index }) => {
-        const { committed } = watching;
-        if (committed === undefined || index <= (status()?.appliedIndex ?? 0)) return [];
-        // The snapshot repairs a damaged log.
-        return storedChecksums(stores, committed.index).catch((error: unknown) =>
+        if (index <= (status()?.appliedIndex ?? 0)) return [];
+        // Without a marked entry, as after a recovery, the stored snapshot is still committed.
+        const through = watching.committed?.index ?? 0;
+        // The leader's snapshot repairs a damaged log.
+        return storedChecksums(stores, through).catch((error: unknown) =>
           isDamage(error) ? [] : Promise.reject(error),
         );
       },

@@ -139,10 +139,12 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
 }
 
 /** Applies the newest snapshot and all later entries, committed or not. Rejects with `RaftDataError`. */
-export async function replayAll(deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">): Promise<void> {
+export async function replayAll(
+  deps: Pick<RecoveryDeps, "store" | "snapshots" | "machine">,
+): Promise<SnapshotEnd> {
   const prepared = await prepareNewest(deps, deps.machine);
   prepared?.install();
-  applyAll(deps, prepared?.metadata);
+  return applyAll(deps, prepared?.metadata);
 }
 
 /** Applies the entries after the snapshot, and returns the position and the checksums of the last. */
