@@ -1,10 +1,12 @@
 import { expect, test } from "bun:test";
+import { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { finished } from "node:stream/promises";
 import { graceMs, terminate } from "../../lib/async/terminate.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { programRunner } from "../run-program.ts";
+import { ProcessGroup } from "./process-group.ts";
 import { readOutput } from "./read-output.ts";
 import { startProcess } from "./start-process.ts";
 
@@ -18,6 +20,14 @@ test("kills a member that ignores SIGTERM and outlives the group's leader", asyn
   clock.advance(graceMs);
   await finished(output);
   expect(await terminating).toBe(false);
+});
+
+test("spares the group of a process that has reused the child's PID", async () => {
+  const stranger = await startProcess({ argv: ["sleep", "600"], stdin: "ignore", output: "ignore" });
+  const reaped = Object.assign(new ChildProcess(), { pid: stranger.child.pid, exitCode: 0 });
+  new ProcessGroup(reaped).kill();
+  stranger.tree.signal("SIGTERM");
+  expect((await stranger.exited).signal).toBe("SIGTERM");
 });
 
 test("a program that is run for its output has a process group of its own", async () => {

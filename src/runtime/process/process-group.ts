@@ -33,11 +33,17 @@ export class ProcessGroup implements ProcessTree {
 
   /** After `kill`, waits only for the child: the others may stay zombies, if the host's init reaps no orphans. */
   async gone(): Promise<void> {
-    const child = this.#child;
-    while ((child.exitCode === null && child.signalCode === null) || this.#send(0)) await sleep(pollMs);
+    while (!this.#isReaped || this.#send(0)) await sleep(pollMs);
+  }
+
+  get #isReaped(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
   #send(signal: string | 0): boolean {
+    // The last member may have left unnoticed. POSIX reuses a PID only once its group is empty, so a process with the
+    // PID of the reaped child is a stranger, and so is its group.
+    if (this.#id !== undefined && this.#isReaped && sendSignal(this.#id, 0)) this.#id = undefined;
     if (this.#id !== undefined && !sendSignal(-this.#id, signal)) this.#id = undefined;
     return this.#id !== undefined;
   }
