@@ -124,6 +124,16 @@ test.each<[string, unknown, string]>([
   expect(world.problems()).toEqual([expect.stringContaining(problem)]);
 });
 
+test("each invalid byte becomes one U+FFFD, so that a service has the same ID as in Consul", async () => {
+  const world = await Caller.open();
+  // The first two bytes begin a sequence of three, and the last two are a valid "é".
+  const Service = { Service: "s", ID: "\xe9\xbb-\xc3\xa9" };
+  expect(await world.call("PUT catalog/register", { ...onNode, Service }, "latin1")).toBe("200 true");
+  expect(JSON.parse((await world.call("GET catalog/service/s")).slice(4))).toMatchObject([
+    { ServiceID: "\ufffd\ufffd-é" },
+  ]);
+});
+
 test("correct values cause no warning", async () => {
   const world = await Caller.open();
   const service = {

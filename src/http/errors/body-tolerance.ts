@@ -2,6 +2,7 @@
 import { leeways } from "../../acl/login/jwt-settings.ts";
 import { isPort } from "../../wire/definitions/port-rules.ts";
 import { DecodeError } from "../../lib/errors.ts";
+import { replaceInvalidUtf8 } from "../../lib/go/utf8.ts";
 import { once } from "../../lib/once.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import { isOpaqueContent, isUnionContent, type Operation } from "../../wire/api/operation.ts";
@@ -16,7 +17,6 @@ const registersServices = /\/(?:service\/register|catalog\/register|txn)$/u;
 /** Matches the ports that may be out of range. */
 const suspectPorts = /"port"\s*:\s*(-\d+|\d{5,})/giu;
 const lossyUtf8 = new TextDecoder();
-const utf8 = new TextEncoder();
 
 /** Returns `undefined` for a route without a JSON body. */
 export function bodyTolerance(pattern: string, operations: readonly Operation[]): Route["tolerateBody"] {
@@ -37,7 +37,7 @@ export function bodyTolerance(pattern: string, operations: readonly Operation[])
       request.warnOnce(`${name.toLowerCase()} is a number of nanoseconds: write a string such as "30s"`);
     if (hasPorts && [...text.matchAll(suspectPorts)].some(([, port]) => !isPort(Number(port))))
       request.warnOnce("a port is not between 0 and 65535, and DNS announces only its lowest 16 bits");
-    return isLossy && text.includes("\ufffd") ? asValidText(request, received, text) : received;
+    return isLossy && text.includes("\ufffd") ? asValidText(request, received) : received;
   };
 }
 
@@ -63,13 +63,13 @@ function durationNames(codecs: readonly Codec<unknown>[]): ReadonlySet<string> {
 }
 
 /** Leaves UTF-16 and a literal U+FFFD alone. */
-function asValidText(request: RoutedRequest, received: Uint8Array, replaced: string): Uint8Array {
+function asValidText(request: RoutedRequest, received: Uint8Array): Uint8Array {
   try {
     decodeTextFile(received);
     return received;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     request.warnOnce("the body is not UTF-8, and its invalid bytes become U+FFFD");
-    return utf8.encode(replaced);
+    return replaceInvalidUtf8(received);
   }
 }

@@ -4,11 +4,9 @@
  * Source: strconv.Quote. Error messages that clients match on contain keys and names in this form.
  */
 import { utf8ByteString, type ByteString } from "../bytes/byte-string.ts";
+import { utf8Sequence } from "./utf8.ts";
 
 const plain = /^[ !#-[\]-~]*$/u;
-/** One UTF-8 sequence of a byte string, or a byte that belongs to none. Skips printable ASCII. */
-const sequence =
-  /[\u00c2-\u00df][\u0080-\u00bf]|\u00e0[\u00a0-\u00bf][\u0080-\u00bf]|[\u00e1-\u00ec\u00ee\u00ef][\u0080-\u00bf]{2}|\u00ed[\u0080-\u009f][\u0080-\u00bf]|\u00f0[\u0090-\u00bf][\u0080-\u00bf]{2}|[\u00f1-\u00f3][\u0080-\u00bf]{3}|\u00f4[\u0080-\u008f][\u0080-\u00bf]{2}|[^ -~]/gu;
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 const named: ReadonlyMap<string, string> = new Map([
   ["\u0007", "\\a"],
@@ -38,7 +36,7 @@ export function quoteGoBytes(value: ByteString): string {
   if (plain.test(value)) return `"${value}"`;
   if (!/[^ -~]/u.test(value)) return JSON.stringify(value);
   const escaped = value.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
-  return `"${escaped.replace(sequence, quoteSequence)}"`;
+  return `"${escaped.replace(utf8Sequence, quoteSequence)}"`;
 }
 
 function quoteSequence(units: string): string {
