@@ -1,6 +1,7 @@
 /** Builds load assignments (EDS): endpoint addresses, health and weights. */
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { parseIp } from "../../lib/ip.ts";
+import { isPort } from "../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { socketAddress, type Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
@@ -42,6 +43,11 @@ function assignmentOf(cluster: string, { nodes, onlyPassing, health }: Instances
       from.warn(
         `an instance of ${cluster} is omitted, because ${JSON.stringify(address)} is not an IP address`,
       );
+      continue;
+    }
+    // So would one invalid port, which a service behind a terminating gateway may have.
+    if (!isPort(port)) {
+      from.warn(`an instance of ${cluster} is omitted, because ${port} is not a port`);
       continue;
     }
     const nodeHealth = healthOf(node, onlyPassing);

@@ -1,5 +1,6 @@
 /** DNS clusters for instances with host names, which are inlined instead of sent through EDS. */
 import { parseIp } from "../../../lib/ip.ts";
+import { isPort } from "../../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import { addressFrom, healthOf, type Instances } from "../endpoints.ts";
 import { socketAddress, type Message } from "../proto.ts";
@@ -10,12 +11,15 @@ interface Viewer {
   readonly warn: Warn;
 }
 
-/** Returns the instances whose address, as seen from `datacenter`, is a host name. */
+/** Returns the instances whose address, as seen from `datacenter`, is a host name with a valid port. */
 export function hostnameInstances(
   nodes: readonly CheckServiceNode[],
   datacenter: string,
 ): readonly CheckServiceNode[] {
-  return nodes.filter((node) => parseIp(addressFrom(node, datacenter).address) === undefined);
+  return nodes.filter((node) => {
+    const { address, port } = addressFrom(node, datacenter);
+    return parseIp(address) === undefined && isPort(port);
+  });
 }
 
 /** Uses a single host name per cluster: that of the first healthy instance, or else of the last. */

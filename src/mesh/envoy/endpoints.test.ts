@@ -1,0 +1,19 @@
+import { expect, test } from "bun:test";
+import { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { hostnameInstances } from "./clusters/dns-clusters.ts";
+import { loadAssignment } from "./endpoints.ts";
+
+const instancesAt = (Address: string): readonly CheckServiceNode[] =>
+  [-1, 65_535, 65_536].map((Port) => CheckServiceNode.fromJson({ Service: { Address, Port } }, ""));
+
+test("omits instances with an invalid port, for which Envoy would reject the whole resource", () => {
+  const warnings: string[] = [];
+  const assignment = loadAssignment(
+    "db",
+    { nodes: instancesAt("192.0.2.1"), onlyPassing: false },
+    { here: { datacenter: "dc1" }, warn: (text) => void warnings.push(text), assignments: new WeakMap() },
+  );
+  expect(JSON.stringify(assignment).match(/"portValue":[-\d]+/gu)).toEqual(['"portValue":65535']);
+  expect(warnings).toHaveLength(2);
+  expect(hostnameInstances(instancesAt("db.example"), "dc1")).toMatchObject([{ Service: { Port: 65_535 } }]);
+});
