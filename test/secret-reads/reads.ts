@@ -27,7 +27,7 @@ export const endlessPaths = ["/v1/agent/monitor", "/v1/agent/metrics/stream"];
 /** Routes other than GET that change nothing. */
 const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT /v1/session/renew/{id},
   POST /v1/agent/connect/authorize, POST /v1/internal/acl/authorize, POST /v1/acl/explain,
-  POST /v1/acl/templated-policy/preview/{name}, PUT /v1/queue/claim/{key}`);
+  POST /v1/acl/templated-policy/preview/{name}, PUT /v1/queue/claim/{key}, PUT /v1/operator/verify`);
 
 /** Writes whose response is more than a boolean, but holds only what the caller sent or created. */
 const echoingWrites = words(`
