@@ -1,6 +1,11 @@
 /** Compares the checksums of two servers. Pure. */
 import { compareLogs } from "../../domain/checksums/compare-logs.ts";
-import { DataComparison, type ServerChecksums, type TableChecksum } from "../../wire/checksums/structs.ts";
+import {
+  DataComparison,
+  type ServerChecksums,
+  type TableChecksum,
+  type TokenSpan,
+} from "../../wire/checksums/structs.ts";
 
 /** Compares states only if both servers run one release and have captured the same index. */
 export function compareServers(own: ServerChecksums, other: ServerChecksums): DataComparison {
@@ -15,6 +20,19 @@ export function compareServers(own: ServerChecksums, other: ServerChecksums): Da
     StateDifferences:
       StateIndex === 0 ? [] : compareTables(own.State?.Tables ?? [], other.State?.Tables ?? []),
   });
+}
+
+/**
+ * Compares two servers with different management tokens, which cannot read each other's checksums. Each leader writes
+ * a new token, so either one server lags, or they held both tokens at one index and their logs differ.
+ */
+export function compareTokens(own: TokenSpan, other: TokenSpan): Partial<DataComparison> {
+  const index = Math.max(own.From, other.From);
+  if (own.Index === 0 || other.Index === 0 || index > Math.min(own.Through, other.Through)) return {};
+  return {
+    LogDiffersFrom: Math.min(own.Index, other.Index),
+    LogDiffersThrough: Math.max(own.Index, other.Index),
+  };
 }
 
 function compareTables(

@@ -7,12 +7,14 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { recordLockDelay } from "../../state/sessions/lock-delays.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { allowAll } from "../../acl/authorizer.ts";
 import type { Verification } from "../../wire/checksums/structs.ts";
 import { DirEntry, KVSRequest } from "../../wire/structs/kv.ts";
+import { serverTokenKey } from "../acl/local-access.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
 import { DataVerifier } from "./data-verifier.ts";
 import { StateCheckpoints } from "./state-checkpoints.ts";
@@ -24,7 +26,7 @@ const set = (key: string, text: string) =>
   encodeCommand(kvsCommand, KVSRequest.make({ Op: "set", DirEnt: entry(key, text) }));
 
 /** Three servers that apply one log, with `a` as the leader. */
-function cluster({ releaseOfC = "1", levelOfC = "11" } = {}) {
+function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
   const clock = new ManualClock();
   const frozen = new Set<string>();
   const [template] = testPool.members();
@@ -64,7 +66,8 @@ function cluster({ releaseOfC = "1", levelOfC = "11" } = {}) {
     const chains = new LogChains({ index: 0, term: 0 });
     const seen = { gauge: -1, errors: 0 };
     const base = testContext(store, consensus);
-    const context = { ...base, settings: { ...base.settings, nodeId: name, nodeName: name } };
+    const settings = { ...base.settings, nodeId: name, nodeName: name };
+    const context = { ...base, settings, ...(hasAcls && { access: {} as never }) };
     const verifier: DataVerifier = new DataVerifier({
       ...context,
       clock,
@@ -88,7 +91,7 @@ function cluster({ releaseOfC = "1", levelOfC = "11" } = {}) {
     await clock.pass(20_000);
     return servers.map(({ seen }) => seen.gauge);
   };
-  return { servers, c: servers[2]!, frozen, peers, consensus, commit, verify, gauges };
+  return { servers, c: servers[2]!, frozen, peers, consensus, commit, verify, gauges, handle };
 }
 
 test("equal servers pass", async () => {
@@ -158,4 +161,38 @@ test("the states are those at the checkpoint, whatever is written meanwhile", as
   commit(set("k", "2"));
   kvs.put(c.store, 3, entry("other", "1"));
   expect((await result).Status).toBe("passing");
+});
+
+/** Every server has applied index 2, and has the token of index 1, except that `c` has `tokenOfC` from `indexOfC`. */
+function clusterWithTokens(tokenOfC: string, indexOfC = 1) {
+  const made = cluster({ hasAcls: true });
+  for (const text of ["2", "3"]) void made.consensus.propose(set("k", text));
+  for (const { store } of made.servers) setSystemMetadata(store, 1, { Key: serverTokenKey, Value: "token" });
+  setSystemMetadata(made.c.store, indexOfC, { Key: serverTokenKey, Value: tokenOfC });
+  return made;
+}
+
+test("with ACLs, only the server's own token reads its checksums", async () => {
+  const read = (from: ReturnType<typeof cluster>, Token: string) =>
+    from.handle("a", "Status.Checksums", { StateIndex: 0, Token });
+  const made = clusterWithTokens("token");
+  expect((await made.verify()).Status).toBe("passing");
+  const withheld = { Log: null, State: null };
+  for (const token of ["", "other"]) expect(await read(made, token)).toMatchObject(withheld);
+  expect(await read(cluster({ hasAcls: true }), "")).toMatchObject(withheld);
+});
+
+test("servers that hold different tokens at one index report a mismatch", async () => {
+  const { verify, gauges } = clusterWithTokens("other", 2);
+  expect(await gauges()).toEqual([1, 1, 2]);
+  expect(await verify()).toMatchObject({
+    Status: "critical",
+    Servers: [{ LogDiffersFrom: 0 }, { LogDiffersFrom: 1, LogDiffersThrough: 2 }],
+  });
+});
+
+test("a token that the others have not applied yet is no mismatch", async () => {
+  const { verify, gauges } = clusterWithTokens("next", 9);
+  expect(await gauges()).toEqual([0, 0, 0]);
+  expect((await verify()).Status).toBe("warning");
 });

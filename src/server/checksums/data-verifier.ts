@@ -10,22 +10,29 @@ import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { proposeCheckpoint } from "../../fsm/checksums/checkpoint.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { ConsensusServer } from "../../ports/consensus.ts";
+import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorVerify } from "../../wire/rpc/operator-methods.ts";
 import { statusChecksums } from "../../wire/rpc/status-methods.ts";
-import { DataComparison, type ServerChecksums, type Verification } from "../../wire/checksums/structs.ts";
-import { serverSecret } from "../acl/local-access.ts";
+import {
+  DataComparison,
+  ServerChecksums,
+  type TokenSpan,
+  type Verification,
+} from "../../wire/checksums/structs.ts";
+import { serverSecret, serverTokenKey } from "../acl/local-access.ts";
 import { endpoint, type AnyEndpoint, type RootContext } from "../context.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { causeOf, withTimeout, type CallOneServer } from "../quorum/survey.ts";
-import { compareServers, describeMismatch, isMismatch } from "./compare.ts";
+import { compareServers, compareTokens, describeMismatch, isMismatch } from "./compare.ts";
 import type { StateCheckpoints } from "./state-checkpoints.ts";
 
 const compareIntervalMs = 10_000;
 const logTimeoutMs = 5_000;
 /** With `logTimeoutMs`, this stays below the minute that a client agent waits for an RPC. */
 const stateTimeoutMs = 50_000;
+const otherTokenText = "it has another server token, which the next election replaces";
 
 export interface DataVerifierDeps extends Pick<
   RootContext,
@@ -61,7 +68,11 @@ export class DataVerifier implements Disposable {
     return [
       endpoint({
         method: statusChecksums,
-        handle: async (_server, { StateIndex }) => {
+        ignoresToken: () => true,
+        handle: async ({ access }, { StateIndex, Token }) => {
+          const { store, settings } = this.#deps;
+          if (access !== undefined && (Token === "" || Token !== serverSecret(store)))
+            return ServerChecksums.make({ ID: settings.nodeId, OtherToken: this.#tokenSpan() });
           if (StateIndex > 0) await this.#deps.checkpoints.checksumsAt(StateIndex);
           return this.#own();
         },
@@ -118,7 +129,16 @@ export class DataVerifier implements Disposable {
 
   #own(): ServerChecksums {
     const { settings, release, logChecksums, checkpoints } = this.#deps;
-    return { ID: settings.nodeId, Release: release, Log: logChecksums(), State: checkpoints.latest ?? null };
+    const State = checkpoints.latest ?? null;
+    return ServerChecksums.make({ ID: settings.nodeId, Release: release, Log: logChecksums(), State });
+  }
+
+  #tokenSpan(): TokenSpan {
+    const { consensus, store } = this.#deps;
+    const { appliedIndex, lastSnapshotIndex } = consensus.status();
+    const Index = systemMetadata.get(store, serverTokenKey)?.ModifyIndex ?? 0;
+    // A user's snapshot brings a token with an index of another history.
+    return { Index, From: Math.max(Index, lastSnapshotIndex), Through: appliedIndex };
   }
 
   /** Never rejects: a failure is the result's `Error`. */
@@ -130,7 +150,14 @@ export class DataVerifier implements Disposable {
     const Name =
       server?.member.name ?? serverMembers(pool).find(({ info }) => info.id === id)?.member.name ?? address;
     try {
+      const sentToken = this.#tokenSpan();
       const other = await this.#fetch(server, query);
+      if (other.OtherToken !== null) {
+        const found = compareTokens(sentToken, other.OtherToken);
+        const comparison = DataComparison.make({ ...found, ID: id, Name, Error: otherTokenText });
+        if (isMismatch(comparison)) return this.#record(comparison);
+        throw new RpcError(otherTokenText);
+      }
       if (query.stateIndex !== undefined) await checkpoints.checksumsAt(query.stateIndex);
       const Error = other.Release === release ? "" : `it runs another release (${other.Release})`;
       return this.#record({ ...compareServers(this.#own(), other), Name, Error });

@@ -27,11 +27,17 @@ export type StateChecksums = Infer<typeof StateChecksums>;
 /** With `StateIndex`, the server first computes the checksums of the state that it has captured at that index. */
 export const ChecksumsRequest = struct("ChecksumsRequest", { StateIndex: uint, Token: str });
 
+/** The server's management token was written at `Index`, and has been in its state from `From` through `Through`. */
+const TokenSpan = struct("TokenSpan", { Index: uint, From: uint, Through: uint });
+export type TokenSpan = Infer<typeof TokenSpan>;
+
 export const ServerChecksums = struct("ServerChecksums", {
   ID: str,
   Release: str,
   Log: list(LogChecksum),
   State: ptr(StateChecksums),
+  /** Replaces the checksums if the request has another token than the server. */
+  OtherToken: ptr(TokenSpan),
 });
 export type ServerChecksums = Infer<typeof ServerChecksums>;
 

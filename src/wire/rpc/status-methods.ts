@@ -38,7 +38,7 @@ export const statusReport = local("Status.Report", {
 export const statusChecksums = local("Status.Checksums", {
   request: ChecksumsRequest,
   reply: ServerChecksums,
-  access: { requires: "acl:write" },
+  access: { open: "Without the server's own management token, the reply has only indexes." },
   tenancy: "cluster",
   rateClass: "exempt",
 });
