@@ -1,3 +1,4 @@
+import { StatusError } from "../../../client/http/errors.ts";
 import { verifyServers, type Verification } from "../../../client/operator/verify.ts";
 import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
@@ -9,13 +10,19 @@ type Comparison = Verification["Servers"][number];
 /** Exit code 1 means that the command itself failed. */
 const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
 
+function explainFailure(reason: string, error: Error): string {
+  const isTooOld = error instanceof StatusError && (error.status === 404 || error.status === 501);
+  const hint = isTooOld ? "\nThe agent and the leader must run a Proconsul that is newer than 0.3." : "";
+  return `Error verifying the servers: ${reason}${hint}`;
+}
+
 export const verifyCommand = defineCommand({
   usage: "operator verify [options]",
   about: `Compares the log and the state of every server with the leader's, and names the tables that differ.
 
     $ {program} operator verify
 
-The servers keep serving meanwhile, and no data is changed or repaired. States are compared only between servers of the same release.`,
+The servers keep serving meanwhile, and no data is changed or repaired. States are compared only between servers of the same release. Servers can agree and still have lost writes, which "{program} operator diagnose" reports. With ACLs enabled, requires operator:write.`,
   exitCodes: {
     0: "all servers hold the same data",
     1: "the leader could not be queried",
@@ -29,7 +36,7 @@ The servers keep serving meanwhile, and no data is changed or repaired. States a
     const client = await connect(context);
     const result = await orFail(
       withProgress(context.host, "Comparing the servers", () => verifyServers(client)),
-      (reason) => `Error verifying the servers: ${reason}`,
+      explainFailure,
     );
     if (isJson) printJson(context, result);
     else print(context, result);
@@ -50,21 +57,28 @@ function print(
     ...Servers.map((one) => [one.Name, describeLog(one), describeState(one, Index)]),
   ]);
   out("");
-  for (const { Name, StateDifferences } of Servers)
-    for (const { Table, IsOptional, Records: theirs, OwnRecords } of StateDifferences) {
-      const fact = `${Table} differs, with ${theirs} records on ${Name} and ${OwnRecords} on ${Leader}`;
-      out(
-        inline(
-          IsOptional
-            ? `Note: ${fact}. This is normal if the cluster has had older servers.`
-            : `The table ${fact}.`,
-        ),
-      );
-    }
+  for (const one of Servers) for (const line of describeTables(one, Leader)) out(inline(line));
   if (Status === "critical")
     out('The servers hold different data. "proconsul operator diagnose" says what to do.');
   else if (Status === "warning") out("No difference was found, but not every server was compared.");
   else out("All servers hold the same data.");
+}
+
+function describeTables({ Name, StateDifferences, LogDiffersFrom }: Comparison, leader: string): string[] {
+  const lines = StateDifferences.filter(({ IsOptional }) => !IsOptional).map(
+    ({ Table, Records, OwnRecords }) =>
+      Records === OwnRecords
+        ? `The table ${Table} differs between ${Name} and ${leader} in the content of its records.`
+        : `The table ${Table} differs, with ${Records} ${Records === 1 ? "record" : "records"} on ${Name} and ${OwnRecords} on ${leader}.`,
+  );
+  const optional = StateDifferences.filter(({ IsOptional }) => IsOptional).map(({ Table }) => Table);
+  if (optional.length === 0) return lines;
+  const fact = `these tables differ between ${Name} and ${leader}, which alone is no mismatch: ${optional.join(", ")}`;
+  const isMismatch = lines.length > 0 || LogDiffersFrom !== 0;
+  return [
+    ...lines,
+    `Note: ${fact}.${isMismatch ? "" : " This is normal if the cluster has had older servers."}`,
+  ];
 }
 
 function describeLog({
