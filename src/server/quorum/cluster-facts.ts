@@ -50,8 +50,20 @@ export function voterProblem(
   if (!leader.Partial && !(leader.Report.Alive ?? []).includes(ID))
     return "is not alive in the leader's gossip";
   if (Report.LastTerm !== leader.Report.LastTerm || Report.LastIndex < committedIndex)
-    return `is catching up (at index ${Report.LastIndex} of ${leader.Report.LastIndex})`;
+    return hasOtherLog(Report, leader)
+      ? "has a log that differs from the leader's"
+      : `is catching up (at index ${Report.LastIndex} of ${leader.Report.LastIndex})`;
   return undefined;
+}
+
+/** Whether the checksums show that a server's log differs from the leader's, so that waiting does not help. */
+export function hasOtherLog(
+  report: RespondingServer["Report"],
+  leader: RespondingServer | undefined,
+): boolean {
+  return (report.Mismatches ?? []).some(
+    ({ ID, LogDiffersFrom }) => ID === leader?.ID && LogDiffersFrom !== 0,
+  );
 }
 
 export function namesOf(servers: readonly SurveyedServer[]): string {

@@ -3,7 +3,7 @@ import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import type { QuorumDiagnosis, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
 import { clockSkewFindings } from "./clock-skew.ts";
-import { clusterFacts, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
+import { clusterFacts, hasOtherLog, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
@@ -32,9 +32,9 @@ export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
     ...clockSkewFindings(facts),
-    // Other findings cover the voters that do not respond or cannot write.
+    // Other findings cover the voters that do not respond, cannot write or have another log.
     ...[...problems]
-      .filter(([{ Report }]) => Report?.Disk === "")
+      .filter(([{ Report }]) => Report?.Disk === "" && !hasOtherLog(Report, leader))
       .map(([{ Name }, problem]) =>
         finding("warning", "unhealthy-voter", [
           `${Name} ${problem}.`,

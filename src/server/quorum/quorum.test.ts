@@ -51,6 +51,11 @@ const silent = { Gossip: "alive", Error: "no response within 4s" };
 const inEtcd = { ExternalLog: "etcd" };
 const withoutEtcd = { ...inEtcd, ExternalLogError: "timeout" };
 const ahead = { ...withoutEtcd, ExternalLogLostEntries: true };
+const otherLog = {
+  LastTerm: 1,
+  LastIndex: 950,
+  Mismatches: [DataComparison.make({ ID: "a", Name: "a", LogDiffersFrom: 27, LogDiffersThrough: 27 })],
+};
 const pair = { Configuration: voters("ab") };
 const withNonVoter = (ids: string, ID: string): Partial<ServerReport> => ({
   Configuration: [...(voters(ids) ?? []), { ID, Address: addressOf(ID), Voter: false }],
@@ -97,6 +102,7 @@ describe("diagnose", () => {
     ],
     ["warning", "disk-stalled", [up("a"), up("b"), up("c", { Disk: "stalled" })]],
     ["warning", "unhealthy-voter", [up("a"), up("b"), up("c", { LastIndex: 5 })]],
+    ["critical", "data-mismatch", [up("a"), up("b"), up("c", otherLog)]],
     ["warning", "address-changed", [up("a"), up("b"), up("c", {}, { Address: "10.0.0.9:8300" })]],
     [
       "warning",
@@ -172,6 +178,7 @@ describe("judgeStop for b", () => {
     ["c does not respond", false, [up("a"), b, down("c")], leave],
     ["c is catching up", false, [up("a"), b, up("c", { LastIndex: 899 })]],
     ["c is catching up", false, [up("a"), b, up("c", { LastTerm: 1 })]],
+    ["c has a log that differs", false, [up("a"), b, up("c", otherLog)]],
     ["c does not follow", false, [up("a"), b, idle("c")]],
     ["c has a full disk", false, [up("a"), b, up("c", { Disk: "full" })]],
     ["c is not alive in the leader's", false, [up("a", { Alive: ["a", "b"] }), b, up("c")]],
