@@ -121,7 +121,7 @@ function lostWritesFindings({ Name, Report }: RespondingServer): readonly Quorum
   return (Report.LostWrites ?? []).map((path) =>
     finding("warning", "lost-writes", [
       `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
-      `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values. Then move the file away.`,
+      `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
     ]),
   );
 }

@@ -14,7 +14,7 @@ export const raftTransferLeaderCommand = defineCommand({
   flags: {
     ...clientFlags,
     ...serverFlags,
-    id: stringFlag("ID of the server to transfer leadership to."),
+    id: stringFlag('ID of the server to transfer leadership to, as "operator raft list-peers" shows it.'),
   },
   flagErrorLine: operatorCommand.flagErrorLine,
   run: async (context) => {

@@ -49,8 +49,9 @@ export const snapshotRestoreCommand = defineCommand({
 Intended for disaster recovery into a fresh cluster: a server that fails during the restore may be left
 behind. With ACLs enabled, requires a management token.
 
-A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. A snapshot from Consul
-keeps its indexes.
+A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. If the lost cluster's
+index may have risen by more since the backup, pass a larger -raise-index-by. An index cannot be lowered again.
+A snapshot from Consul keeps its indexes.
 
 With -prefix or -kind, restores only that part, through the ordinary API of a running cluster. It lists
 the changes and asks before it writes. Items that change in the meantime are left alone. It restores one
