@@ -17,7 +17,7 @@ interface Expected {
 const expected: readonly Expected[] = [
   {
     across: "time",
-    path: /^(index|coordinate|federation) |"(leader|follower|state-differential-mark|server-management-token|proconsul-history-id|proconsul-term-starts)"/u,
+    path: /^(index|coordinate|federation) |"(leader|follower|state-differential-mark|server-management-token|proconsul-history-id|proconsul-term-starts|proconsul-time-origin)"/u,
     reason:
       "A leader goes on writing by itself: its servers, coordinates, federation states, and so table indexes.",
   },
