@@ -208,10 +208,10 @@ async function autoJoin(): Promise<void> {
     "-retry-interval=1s",
   ];
   await using second = await startAgent([program], { nodeName: "second", extra });
-  const members = await eventually(
+  // On a busy host, the quick probes of development agents may declare a member failed for a moment.
+  await eventually(
     () => run(program, "members", `-http-addr=${first.httpUrl}`),
-    (table) => table.includes("second"),
+    (table) => /^second +\S+ +alive /mu.test(table),
   );
-  expect(members.match(/ alive /gu)).toHaveLength(2);
   expect(second.output()).not.toContain("127.0.0.1:8301");
 }
