@@ -10,6 +10,8 @@ import { join } from "node:path";
 import { journalNames } from "../../src/runtime/raft-store/journal-file.ts";
 
 const scopeFile = "/proc/sys/kernel/yama/ptrace_scope";
+/** Limits strace's wait for threads that exit while it detaches from them. */
+const detachMsMax = 5_000;
 
 /** `journal`: the writes of commits. `files`: the syncs of every other file and directory. */
 export type SyncTarget = "journal" | "files";
@@ -34,8 +36,11 @@ export async function failSyncs(
   const strace = spawn("strace", argv, { stdio: ["ignore", "ignore", "pipe"] });
   let output = "";
   strace.stderr.setEncoding("utf8").on("data", (piece: string) => (output += piece));
-  const timer = setTimeout(() => strace.kill("SIGTERM"), ms);
+  const timers = [
+    setTimeout(() => strace.kill("SIGTERM"), ms),
+    setTimeout(() => strace.kill("SIGKILL"), ms + detachMsMax),
+  ];
   await once(strace, "close");
-  clearTimeout(timer);
+  for (const timer of timers) clearTimeout(timer);
   return output.split("(INJECTED)").length - 1;
 }
