@@ -8,7 +8,7 @@
  * Format 7 is the directory of format 6 after a start and a write. Format 8 adds a counter in a namespace.
  * Format 9 adds a write with an idempotency key, and format 10 a queue whose first item was released once.
  * Format 11 adds queue settings, a delayed item and a dead letter. Release 0.3.0 has raised its index to about
- * 10^12, and its term to 167.
+ * 10^12, and its term to 167. Format 12 adds a snapshot with checksums, and a key before and after it.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -112,7 +112,7 @@ async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
   return Number(acquired.headers.get("x-proconsul-index"));
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
@@ -124,6 +124,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])(
       expect(await read(agent, "/v1/kv/jobs/?recurse")).toMatchObject([{ LockIndex: 1 }, { LockIndex: 0 }]);
     }
     if (format >= 11) await expectQueues(agent);
+    if (format >= 12) expect(await read(agent, "/v1/kv/checked/?keys")).toEqual(["checked/a", "checked/b"]);
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);

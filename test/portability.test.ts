@@ -15,7 +15,6 @@ import {
 import { connect } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { rejection } from "../src/lib/testing/rejection.ts";
 import { sendHttp2 } from "../src/runtime/http/testing/http2.ts";
 import { startAgent, type AgentProcess } from "./support/agent-process.ts";
 import { builtApp, builtFiles } from "./support/builds.ts";
@@ -25,7 +24,7 @@ import { startSitesUi } from "./support/sites-ui.ts";
 const root = join(import.meta.dirname, "..");
 const slowMs = 600_000;
 
-/** Inside the repository, so that the build finds LMDB, but separate from the output of `npm run build`. */
+/** Inside the repository, but separate from the output of `npm run build`. */
 let built = "";
 /** Outside the repository and its node_modules. */
 let remote = "";
@@ -157,20 +156,11 @@ describe("without a usable temporary directory", () => {
       dataDir: mkdtempSync(join(remote, "data-")),
     });
 
-  test.if(process.platform === "linux")(
-    "the executable loads LMDB from memory",
-    async () => {
-      await using agent = await start("proconsul");
+  test.each(["proconsul", "proconsul.mjs"])(
+    "%s runs a durable server",
+    async (name) => {
+      await using agent = await start(name);
       expect(await (await fetch(`${agent.httpUrl}/v1/kv/a`, { method: "PUT" })).text()).toBe("true");
-      expect(readFileSync(`/proc/${agent.pid}/maps`, "utf8")).toContain("/memfd:lmdb.node");
-    },
-    slowMs,
-  );
-
-  test(
-    "the bundle under Node names the remedy",
-    async () => {
-      expect(await rejection(start("proconsul.mjs"))).toThrow(/cannot load the LMDB library: .*set TMPDIR/u);
     },
     slowMs,
   );

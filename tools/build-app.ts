@@ -27,7 +27,6 @@ import {
 } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { BunPlugin } from "bun";
-import { installedLmdbPlugin } from "./lmdb-plugin.ts";
 import { writeClientTypes } from "./docs/api/client-types.ts";
 import { filesBelow } from "./source-files.ts";
 import { readerPlugin } from "./reader-plugin.ts";
@@ -108,7 +107,7 @@ async function buildChunks(
     splitting: true,
     minify,
     sourcemap: "linked",
-    plugins: [ui, installedLmdbPlugin(), readerPlugin, await threadPlugin()],
+    plugins: [ui, readerPlugin, await threadPlugin()],
     naming: { entry: "[name].js" },
   });
 }
@@ -141,7 +140,7 @@ async function buildAgent(
     bytecode: true,
     minify,
     external: ["@xmldom/xmldom"],
-    plugins: [omissions, installedLmdbPlugin(), readerPlugin, await threadPlugin()],
+    plugins: [omissions, readerPlugin, await threadPlugin()],
     naming: { entry: "agent.js" },
   });
 }

@@ -8,7 +8,6 @@ import { extname, join } from "node:path";
 import { parseArgs } from "node:util";
 import type { BunPlugin } from "bun";
 import { buildApp } from "./build-app.ts";
-import { lmdbPlugin } from "./lmdb-plugin.ts";
 import { writeLicenses } from "./packages/licenses.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
@@ -42,7 +41,7 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
     format: "esm",
     banner: `#!/usr/bin/env node\n${node20Polyfills}`,
     define: definitions(options),
-    plugins: [lmdbPlugin("script"), readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
+    plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
   });
   const output = result.outputs.find((file) => file.kind === "entry-point");
   if (output === undefined) throw new Error("the bundler wrote no entry point");
@@ -56,10 +55,8 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
 export interface Platform {
   /** Bun's target name. */
   readonly target: Bun.Build.CompileTarget;
-  /** Local paths of the target's Bun runtime and LMDB addon. */
+  /** Local path of the target's Bun runtime. */
   readonly runtime: string;
-  /** `null` for Windows, which runs no server. */
-  readonly lmdbAddon: string | null;
 }
 
 /** Writes the executable `proconsul` or `proconsul.exe`, by default for this platform, and returns its path. */
@@ -75,12 +72,7 @@ export async function buildExecutable(options: BuildOptions, platform?: Platform
       splitting: true,
       minify: { syntax: true, whitespace: true, identifiers: false },
       define: definitions(options),
-      plugins: [
-        lmdbPlugin("executable", platform?.lmdbAddon),
-        readerPlugin,
-        await threadPlugin(),
-        options.ui ?? (await uiPlugin()),
-      ],
+      plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
       compile: {
         outfile: path,
         // Ignores .env and bunfig.toml in the working directory.

@@ -189,7 +189,6 @@ export const purePackages: ReadonlySet<string> = new Set([
 /** I/O modules, with their subpaths, that only `src/runtime` may import. */
 export const runtimeModules: ReadonlySet<string> = new Set([
   "bun",
-  "lmdb",
   "node:child_process",
   "node:cluster",
   "node:dgram",

@@ -22,6 +22,7 @@ function flip(file: string): void {
 }
 
 const logFile = ({ dataDir }: ClusterAgent, name: string): string => join(dataDir, "raft/log", name);
+const firstSegment = "segment-00000001";
 const exitOf = async (agent: ClusterAgent): Promise<number | null> => {
   await until("an exit", () => !agent.isRunning(), { explain: outputs([agent]) });
   return agent.end("SIGKILL");
@@ -79,18 +80,18 @@ describe("a server alone", () => {
       writeFileSync(marker, `${Number(format) + 1}\r\n`);
       expect(await refusal()).toContain(`${marker} shows data format ${Number(format) + 1}`);
       writeFileSync(marker, format);
-      const table = logFile(server, "data.mdb");
-      const intact = readFileSync(table);
-      rmSync(table);
-      expect(await refusal()).toContain(`${table} is missing`);
-      writeFileSync(table, intact);
-      truncateSync(table, 8_192);
+      const segment = logFile(server, firstSegment);
+      const intact = readFileSync(segment);
+      rmSync(segment);
+      expect(await refusal()).toContain(`${segment} is damaged: it is missing`);
+      writeFileSync(segment, intact);
+      truncateSync(segment, 8_192);
       const inspect = await server.cli("operator", "recover", "inspect", server.dataDir);
-      expect([inspect.code, inspect.stderr]).toEqual([1, expect.stringContaining(`${table} is damaged`)]);
-      writeFileSync(table, intact);
-      flip(table);
+      expect([inspect.code, inspect.stderr]).toEqual([1, expect.stringContaining(`${segment} is damaged`)]);
+      writeFileSync(segment, intact);
+      flip(segment);
       expect(await refusal()).toMatch(
-        /data\.mdb is damaged: the checksum of entry \d+ .*operator recover salvage/u,
+        /segment-\d+ is damaged: the record at byte \d+.*operator recover salvage/u,
       );
       const salvage = await server.cli("operator", "recover", "salvage", "-yes", server.dataDir);
       expect([salvage.code, salvage.stdout]).toEqual([0, expect.stringContaining("entries are lost")]);
@@ -120,7 +121,7 @@ describe("a server alone", () => {
       if (part === "log") {
         await server.end("SIGTERM");
         // The snapshot covers this entry, so only a follower needs it.
-        flip(logFile(server, "data.mdb"));
+        flip(logFile(server, firstSegment));
         server = start(cluster, 1, trailing);
         await leaderOf(server);
       } else {
@@ -135,7 +136,9 @@ describe("a server alone", () => {
       const joined = start(cluster, 2);
       await until("a complete log", async () => (await joined.send("/v1/agent/ready")).status === 200);
       expect(await get(joined, "account", "&stale")).toBe("ACCOUNT-1000");
-      expect(await findingOf(server, "damage-repaired")).toContain(part === "log" ? "data.mdb" : "snapshot");
+      expect(await findingOf(server, "damage-repaired")).toContain(
+        part === "log" ? firstSegment : "snapshot",
+      );
       expect(readdirSync(join(server.dataDir, "raft/damaged"))).not.toEqual([]);
     },
     slowMs,
@@ -179,7 +182,7 @@ describe("three servers", () => {
     async () => {
       const [leader, follower] = await settled();
       await follower.end("SIGTERM");
-      flip(logFile(follower, "data.mdb"));
+      flip(logFile(follower, firstSegment));
       const repaired = restart(follower);
       expect(await findingOf(leader, "damage-repaired")).toContain(
         `${follower.name} has repaired damaged data`,
@@ -229,7 +232,7 @@ describe("three servers", () => {
     async () => {
       const [, ...followers] = await settled();
       await Promise.all(servers.map((server) => server.end("SIGKILL")));
-      for (const follower of followers) truncateSync(logFile(follower, "journal-a"), 0);
+      for (const follower of followers) truncateSync(logFile(follower, firstSegment), 0);
       for (const server of servers) restart(server);
       for (const server of await settled()) expect(await get(server, "acknowledged", "&stale")).toBe("yes");
     },
@@ -264,7 +267,7 @@ describe("three servers", () => {
       await (await fetch(`${leader.url}/v1/snapshot`)).arrayBuffer();
       const stopAll = (): Promise<unknown> => Promise.all(servers.map((server) => server.end("SIGKILL")));
       await stopAll();
-      for (const server of servers) truncateSync(logFile(server, "journal-b"), 0);
+      for (const server of servers) truncateSync(logFile(server, "segment-00000002"), 0);
       for (const server of servers) restart(server);
       for (const server of servers) await findingOf(server, "damage");
       await stopAll();

@@ -18,7 +18,7 @@ import { MemoryNetwork } from "../../src/raft/node/transport/memory-transport.ts
 import { openRaftNode, type RaftNode } from "../../src/raft/node/raft-node.ts";
 import { snapshotMetaCodec } from "../../src/raft/node/snapshot-meta.ts";
 import { systemClock } from "../../src/runtime/clock.ts";
-import { openLmdbLogStore } from "../../src/runtime/raft-store/log-store.ts";
+import { openLogStore } from "../../src/runtime/raft-store/log-store.ts";
 import { openSnapshotStore } from "../../src/runtime/raft-store/snapshots.ts";
 
 const writerCount = 16;
@@ -74,7 +74,7 @@ export async function openServer(
 ): Promise<{ readonly node: RaftNode; readonly machine: HalvesMachine }> {
   const machine = new HalvesMachine();
   const log = silentLog;
-  const store = await openLmdbLogStore({ path: join(dir, "log"), codec: entryCodec, log });
+  const store = await openLogStore({ path: join(dir, "log"), codec: entryCodec, log });
   const snapshots = await openSnapshotStore({
     path: join(dir, "snapshots"),
     codec: snapshotMetaCodec,

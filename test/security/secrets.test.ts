@@ -172,7 +172,7 @@ test("agent data, snapshots and keys are readable only by their owner", async ()
   const data = join(folder, "data");
   const names = ["", ...readdirSync(data, { recursive: true }).map(String)];
   expect(names.filter((name) => (statSync(join(data, name)).mode & 0o077) !== 0)).toEqual([]);
-  const kinds = ["services/", "checks/", "acl-tokens.json", "serf/local.keyring", "raft/log/data.mdb"];
+  const kinds = ["services/", "checks/", "acl-tokens.json", "serf/local.keyring", "raft/log/segment-"];
   expect(kinds.filter((kind) => !names.some((name) => name.startsWith(kind)))).toEqual([]);
   const secretFiles = readdirSync(local).filter((name) => !name.endsWith("-ca.pem"));
   expect(secretFiles.map((name) => (statSync(join(local, name)).mode & 0o777).toString(8))).toEqual([

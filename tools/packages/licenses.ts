@@ -14,9 +14,6 @@ interface LockedPackage {
 /** Further license files, relative to the root, of native code inside a package. */
 const nativeLicenses: Readonly<Record<string, readonly string[]>> = {
   bun: ["bun.txt", "LGPL-2.0.txt", "LGPL-2.1.txt"].map((name) => `deploy/licenses/${name}`),
-  lmdb: ["lmdb/libraries/liblmdb/COPYRIGHT", "lmdb/libraries/liblmdb/LICENSE", "lz4/lib/LICENSE"].map(
-    (path) => `node_modules/lmdb/dependencies/${path}`,
-  ),
 };
 
 /** Sources whose leading comments are the only license notices of their package. Bundling removes them. */

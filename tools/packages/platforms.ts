@@ -1,7 +1,7 @@
 /**
  * Target platforms of the executable. Any host can build for all of them.
  *
- * The runtime and LMDB come from npm, with the versions and integrity hashes in package-lock.json.
+ * The runtimes come from npm, with the versions and integrity hashes in package-lock.json.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -14,8 +14,6 @@ interface Source {
   readonly target: Platform["target"];
   /** npm package, and the file to take from it. */
   readonly runtime: readonly [name: string, file: string];
-  /** `null` for Windows, which runs no server. */
-  readonly lmdb: readonly [name: string, file: string] | null;
   /** Architecture name for .deb and .rpm; absent for platforms without them. */
   readonly packageArch?: LinuxPackage["arch"];
 }
@@ -25,26 +23,22 @@ const platforms = {
   "linux-x64": {
     target: "bun-linux-x64",
     runtime: ["@oven/bun-linux-x64", "bin/bun"],
-    lmdb: ["@lmdb/lmdb-linux-x64", "node.napi.glibc.node"],
     packageArch: "amd64",
   },
   "linux-arm64": {
     target: "bun-linux-arm64",
     runtime: ["@oven/bun-linux-aarch64", "bin/bun"],
-    lmdb: ["@lmdb/lmdb-linux-arm64", "node.napi.glibc.node"],
     packageArch: "arm64",
   },
   "macos-arm64": {
     target: "bun-darwin-arm64",
     runtime: ["@oven/bun-darwin-aarch64", "bin/bun"],
-    lmdb: ["@lmdb/lmdb-darwin-arm64", "node.napi.node"],
   },
   "macos-x64": {
     target: "bun-darwin-x64",
     runtime: ["@oven/bun-darwin-x64", "bin/bun"],
-    lmdb: ["@lmdb/lmdb-darwin-x64", "node.napi.node"],
   },
-  "windows-x64": { target: "bun-windows-x64", runtime: ["@oven/bun-windows-x64", "bin/bun.exe"], lmdb: null },
+  "windows-x64": { target: "bun-windows-x64", runtime: ["@oven/bun-windows-x64", "bin/bun.exe"] },
 } as const satisfies Readonly<Record<string, Source>>;
 
 export type PlatformName = keyof typeof platforms;
@@ -70,12 +64,13 @@ export function packageArchOf(name: PlatformName): Source["packageArch"] {
   return source.packageArch;
 }
 
-/** Downloads the runtime and addon for `name` into `folder`, unless cached. Throws if npm fails. */
+/** Downloads the runtime for `name` into `folder`, unless cached. Throws if npm fails. */
 export async function fetchPlatform(name: PlatformName, { root, folder }: Folders): Promise<Platform> {
-  const { target, runtime, lmdb } = platforms[name];
-  const file = async ([name, path]: readonly [string, string]): Promise<string> =>
-    join(await fetchPackage(name, { root, folder }), path);
-  return { target, runtime: await file(runtime), lmdbAddon: lmdb && (await file(lmdb)) };
+  const {
+    target,
+    runtime: [packageName, path],
+  } = platforms[name];
+  return { target, runtime: join(await fetchPackage(packageName, { root, folder }), path) };
 }
 
 interface Folders {

@@ -22,15 +22,13 @@ test("the licenses cover the dependencies, the web UI's packages and the native 
     expect.arrayContaining([...Object.keys(description.dependencies), "preact", "style-mod"]),
   );
   expect(names).not.toContain("typescript");
-  for (const words of ["JavaScriptCore", "GNU LIBRARY GENERAL PUBLIC LICENSE", "The OpenLDAP Public License"])
-    expect(text).toContain(words);
+  for (const words of ["JavaScriptCore", "GNU LIBRARY GENERAL PUBLIC LICENSE"]) expect(text).toContain(words);
 }, 120_000);
 
 test("a package without a license file still gets its notices and terms", () => {
   const sections = thirdPartyLicenses(root).split(/^==== /mu);
   const sectionOf = (name: string) => sections.find((one) => one.startsWith(`${name} `));
   expect(sectionOf("@bufbuild/protobuf")).toMatch(/Buf Technologies.*Google Inc.*in binary form/su);
-  expect(sectionOf("weak-lru-cache")).toMatch(/Kris Zyp.*Permission is hereby granted/su);
 }, 120_000);
 
 test.each([

@@ -1,13 +1,12 @@
 /**
  * Makes the syncs of one server fail, through strace (Debian: `strace`) and the permission to trace that process.
  *
- * The journal is opened with O_DSYNC, so its syncs are writes.
+ * The log's segments are opened with O_DSYNC, so their syncs are writes.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { journalNames } from "../../src/runtime/raft-store/journal-file.ts";
 
 const scopeFile = "/proc/sys/kernel/yama/ptrace_scope";
 /** Limits strace's wait for threads that exit while it detaches from them. */
@@ -31,7 +30,8 @@ export async function failSyncs(
   ms: number,
 ): Promise<number> {
   const calls = target === "journal" ? "pwrite64,pwritev,fsync,fdatasync" : "fsync,fdatasync";
-  const paths = target === "journal" ? journalNames.flatMap((name) => ["-P", join(logFolder, name)]) : [];
+  const segments = readdirSync(logFolder).filter((name) => name.startsWith("segment-"));
+  const paths = target === "journal" ? segments.flatMap((name) => ["-P", join(logFolder, name)]) : [];
   const argv = ["-f", "-p", String(pid), ...paths, "-e", `trace=${calls}`, "-e", `inject=${calls}:error=EIO`];
   const strace = spawn("strace", argv, { stdio: ["ignore", "ignore", "pipe"] });
   let output = "";

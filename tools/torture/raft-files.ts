@@ -6,7 +6,7 @@ import { isMissing } from "../../src/runtime/data/missing-file.ts";
 import { damageFile, damageKinds } from "../../src/runtime/raft-store/testing/file-damage.ts";
 
 /** Hit three times as often as marks, locks and metadata. */
-const dataFile = /(?:data\.mdb|journal-.|state\.bin)$/u;
+const dataFile = /(?:manifest|segment-\d+|state\.bin)$/u;
 
 /** Damages one file of `raft/log` or `raft/snapshots`, also beside a running server. Returns a description. */
 export function damageRaftFile(dataDir: string, rng: Rng): string {

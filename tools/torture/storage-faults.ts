@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { must, unreachable } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { readEndMarker } from "../../src/runtime/raft-store/end-marker.ts";
-import { logFolderOf } from "../../src/runtime/raft-store/journal-file.ts";
+import { logFolderOf } from "../../src/runtime/raft-store/log-folder.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
 import { failSyncs } from "./failed-syncs.ts";

@@ -10,9 +10,9 @@ import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { readEndMarker } from "../../runtime/raft-store/end-marker.ts";
-import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
+import { logFolderOf } from "../../runtime/raft-store/log-folder.ts";
 import { readKnownVoters, requireLog } from "../../runtime/raft-store/known-voters.ts";
-import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
+import { openLogStore } from "../../runtime/raft-store/log-store.ts";
 import { hasPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import { lastSetAside, setFoldersAside } from "../../runtime/raft-store/set-aside.ts";
 import { openSnapshotStore } from "../../runtime/raft-store/snapshots.ts";
@@ -84,7 +84,7 @@ export function setAsideText(folder: string): string {
 /** Opens or creates both stores. Rejects with `StorageError` or `DataDirError`. */
 export async function openStores(raft: string, deps: StoreDeps, initial?: HardState): Promise<Stores> {
   const options = { path: logFolderOf(raft), codec: entryCodec, log: deps.log };
-  const store = await openLmdbLogStore(initial === undefined ? options : { ...options, initial });
+  const store = await openLogStore(initial === undefined ? options : { ...options, initial });
   try {
     return { store, snapshots: await openSnapshots(raft, deps) };
   } catch (error) {

@@ -10,8 +10,8 @@ import { storedLogOf } from "../../raft/node/stored-log.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { DataDirError } from "../../runtime/data/data-dir.ts";
 import { readEndMarker } from "../../runtime/raft-store/end-marker.ts";
-import { logFolderOf } from "../../runtime/raft-store/journal-file.ts";
-import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
+import { logFolderOf } from "../../runtime/raft-store/log-folder.ts";
+import { openLogStore } from "../../runtime/raft-store/log-store.ts";
 import { salvageLog, type SalvagedLog } from "../../runtime/raft-store/salvage.ts";
 import { lastSetAside } from "../../runtime/raft-store/set-aside.ts";
 import { lockStoppedServer, replaceLog, restoreSetAside } from "../../runtime/raft-store/stopped-server.ts";
@@ -85,7 +85,7 @@ async function writeLog(
   salvaged: SalvagedLog,
 ): Promise<void> {
   const initial = { term: term(salvaged.term), votedFor: undefined, repair: firstEntry };
-  const store = await openLmdbLogStore({ path, codec: entryCodec, log: silentLog, initial });
+  const store = await openLogStore({ path, codec: entryCodec, log: silentLog, initial });
   try {
     const unchanged = { hardState: undefined, restartAfter: undefined, truncateFrom: undefined };
     await store.commit({

@@ -4,7 +4,7 @@ import { mkdtempSync, existsSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
-import { openLmdbLogStore } from "../../runtime/raft-store/log-store.ts";
+import { openLogStore } from "../../runtime/raft-store/log-store.ts";
 import { openPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { openSnapshotStore } from "../../runtime/raft-store/snapshots.ts";
@@ -182,7 +182,7 @@ describe("on disk", () => {
 
   async function openStores(folder: string) {
     return {
-      store: await openLmdbLogStore({ path: join(folder, "log"), codec: entryCodec, log: silentLog }),
+      store: await openLogStore({ path: join(folder, "log"), codec: entryCodec, log: silentLog }),
       snapshots: await openSnapshotStore({
         path: join(folder, "snapshots"),
         codec: snapshotMetaCodec,
@@ -282,7 +282,7 @@ test("the status of a closed node does not read its store", async () => {
   using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) };
   await using cluster = new TestCluster(2);
   const open = async () => {
-    const store = await openLmdbLogStore({ path: folder, codec: entryCodec, log: silentLog });
+    const store = await openLogStore({ path: folder, codec: entryCodec, log: silentLog });
     return cluster.open(Object.assign(cluster.members[0]!, { store }));
   };
   const first = await open();

@@ -1,7 +1,7 @@
 /**
  * The agent's data directory: node ID, exclusive lock and PID file.
  *
- * The lock file names its owner, and a stale lock is taken over. LMDB also locks its own files; this lock gives a clear
+ * The lock file names its owner, and a stale lock is taken over. The Raft log has its own lock; this lock gives a clear
  * error before anything is opened.
  */
 import { randomUUID } from "node:crypto";

@@ -4,11 +4,11 @@ import { crc32 } from "../../lib/bytes/native-crc32.ts";
 export const checksumBytes = 4;
 
 /** Returns the checksum and the payload, in `scratch` if they fit. */
-export function withChecksum(payload: Uint8Array, seed = 0, scratch?: Uint8Array): Uint8Array {
+export function withChecksum(payload: Uint8Array, scratch?: Uint8Array): Uint8Array {
   const length = checksumBytes + payload.length;
   const value =
     scratch !== undefined && length <= scratch.length ? scratch.subarray(0, length) : new Uint8Array(length);
-  const sum = crc32(payload, seed);
+  const sum = crc32(payload);
   for (let at = 0; at < checksumBytes; at += 1) value[at] = sum >>> (8 * at);
   value.set(payload, checksumBytes);
   return value;

@@ -18,17 +18,18 @@ import { seededRng, type Rng } from "../../lib/rng.ts";
 import { isDamage, type StorageError } from "../../lib/errors/storage-error.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { serverId, type Entry } from "../../raft/core/entry.ts";
+import { serverId } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
 import type { Integrity } from "../../raft/node/integrity.ts";
 import { change } from "../../raft/node/testing/log-store-contract.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import { readSnapshot, type SnapshotStore } from "../../raft/node/snapshot-store.ts";
-import { openLmdbLogStore } from "./log-store.ts";
+import { openLogStore } from "./log-store.ts";
 import { salvageLog } from "./salvage.ts";
 import { openSnapshotStore } from "./snapshots.ts";
 import { damageFile, damageKinds, type DamageKind } from "./testing/file-damage.ts";
+import { sampleEntries, sampleHardState } from "./testing/kit.ts";
 
 const rounds = Number(process.env["DAMAGE_ROUNDS"] ?? 4);
 const root = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "damage-"));
@@ -36,7 +37,7 @@ const original = join(root, "original");
 afterAll(() => rmSync(root, { recursive: true }));
 
 const openLog = (raft: string): Promise<LogStore> =>
-  openLmdbLogStore({ path: join(raft, "log"), codec: entryCodec, log: silentLog });
+  openLogStore({ path: join(raft, "log"), codec: entryCodec, log: silentLog, segmentBytes: 131_072 });
 const openSnapshots = (raft: string): Promise<SnapshotStore> =>
   openSnapshotStore({
     path: join(raft, "snapshots"),
@@ -45,17 +46,11 @@ const openSnapshots = (raft: string): Promise<SnapshotStore> =>
     log: silentLog,
   });
 
-/** Every fortieth entry needs overflow pages. */
-function entryAt(index: number): Entry {
-  const data = new Uint8Array(index % 40 === 0 ? 9_000 : 60).fill(1 + (index % 250));
-  return { index: logIndex(index), term: term(1 + Math.floor(index / 200)), type: 0, data };
-}
-const entriesOf = (from: number, through: number): Entry[] =>
-  Array.from({ length: through - from + 1 }, (_, at) => entryAt(from + at));
+const entriesOf = sampleEntries;
 const append = (store: LogStore, count: number): Promise<void> =>
   store.commit({ changes: [change({ entries: entriesOf(store.lastIndex + 1, store.lastIndex + count) })] });
 
-const hardState = { term: term(4), votedFor: "a:8300" };
+const hardState = sampleHardState;
 const metadata = {
   index: logIndex(300),
   term: term(2),
@@ -63,24 +58,24 @@ const metadata = {
   configurationIndex: logIndex(1),
 };
 const state = seededRng(1).bytes(140_000);
+const lastCommit = 45;
 let snapshotId = "";
 
-/** Leaves entries 101 to 600 in LMDB, which has a free list, and 601 to 640 only in the journal, as after a kill. */
+/** Leaves entries 101 to 600 in sealed segments, and 601 to 640 after the last checkpoint, as after a kill. */
 beforeAll(async () => {
   const live = join(root, "live");
-  for (const compactThrough of [undefined, logIndex(100)]) {
+  // Small commits leave a packed segment, and large ones a segment as it was written.
+  for (const counts of [Array.from({ length: 30 }, () => 10), [300], []]) {
     const store = await openLog(live);
-    await append(store, 300);
-    await store.commit({ changes: [], compactThrough });
+    for (const count of counts) await append(store, count);
+    await store.commit({ changes: [], compactThrough: logIndex(100) });
     await store.close();
   }
   const store = await openLog(live);
   for (let count = 0; count < 10; count += 1) await append(store, 4);
-  const before = readFileSync(join(live, "log/log-end"));
   await store.commit({ changes: [change({ hardState })] });
   snapshotId = (await (await openSnapshots(live)).write(metadata, [state])).id;
-  while (readFileSync(join(live, "log/log-end")).readDoubleLE(4) < 15) await Bun.sleep(1);
-  expect(before.readDoubleLE(4)).toBeLessThan(15);
+  while (readFileSync(join(live, "log/log-end")).readDoubleLE(4) < lastCommit) await Bun.sleep(1);
   cpSync(live, original, { recursive: true });
   await store.close();
 });
@@ -124,7 +119,13 @@ function casesOf(files: readonly string[]): { file: string; kind: DamageKind }[]
   return files.flatMap((file) => damageKinds.map((kind) => ({ file, kind })));
 }
 const rngOf = (...labels: readonly (string | number)[]): Rng => seededRng(7).fork(labels.join());
-const logFiles = ["data.mdb", "journal-a", "journal-b", "log-end"];
+const [packed, sealed, active, next] = [
+  "segment-00000003",
+  "segment-00000002",
+  "segment-00000001",
+  "segment-00000004",
+];
+const logFiles = ["data.mdb", "log-end", "manifest", packed, sealed, active, next].sort();
 
 test("the cases cover every file of the stores", () => {
   const files = readdirSync(original, { recursive: true, encoding: "utf8" }).filter(
@@ -140,7 +141,7 @@ describe("a stopped server's log", () => {
       using folder = copy();
       damageFile(join(folder.raft, "log", file), kind, rngOf(file, kind, round));
       const damage = await damageOf(async () => {
-        // Each close moves the journal into LMDB, which must not destroy anything either.
+        // Each close writes a checkpoint, which must not destroy anything either.
         for (const through of [640, 650]) {
           const store = await openLog(folder.raft);
           try {
@@ -152,31 +153,33 @@ describe("a stopped server's log", () => {
         }
       });
       if (damage !== undefined) expect(damage).toContain(file);
-      if (file === "log-end") expect(damage).toBeUndefined();
+      if (file === "log-end" || file === "data.mdb") expect(damage).toBeUndefined();
       const { entries } = salvageLog(join(folder.raft, "log"), metadata, entryCodec);
       expect(Bun.deepEquals(entries, entriesOf(301, 300 + entries.length))).toBe(true);
-      if (file !== "data.mdb") expect(entries.length).toBeGreaterThanOrEqual(300);
+      if (file !== "manifest" && file !== sealed) expect(entries.length).toBeGreaterThanOrEqual(300);
     }
   });
 
   test("damage of the very last record is not taken for a torn write", async () => {
     using folder = copy();
-    const file = join(folder.raft, "log/journal-a");
+    const file = join(folder.raft, "log", active);
     const bytes = readFileSync(file);
     bytes[bytes.lastIndexOf("a:8300")]! ^= 1;
     writeFileSync(file, bytes);
-    expect(await damageOf(() => openLog(folder.raft).then((store) => store.close()))).toContain("commit 15");
+    expect(await damageOf(() => openLog(folder.raft).then((store) => store.close()))).toContain(
+      `commit ${lastCommit}`,
+    );
   });
 
-  test("an older copy of data.mdb is noticed", async () => {
+  test("an older copy of the manifest is noticed", async () => {
     using folder = copy();
     for (let round = 0; round < 2; round += 1) {
       const store = await openLog(folder.raft);
-      await append(store, 1);
+      for (let count = 0; count < 40; count += 1) await append(store, 1);
       await store.close();
     }
-    cpSync(join(original, "log/data.mdb"), join(folder.raft, "log/data.mdb"));
-    expect(await damageOf(() => openLog(folder.raft).then((store) => store.close()))).toContain("data.mdb");
+    cpSync(join(original, "log/manifest"), join(folder.raft, "log/manifest"));
+    expect(await damageOf(() => openLog(folder.raft).then((store) => store.close()))).toContain("is damaged");
   });
 });
 
@@ -190,7 +193,7 @@ describe("a running server's log", () => {
         damageFile(join(folder.raft, "log", file), kind, rngOf("running", file, kind, round));
         const [damage] = await scrub(store.integrity);
         await append(store, 5);
-        // A snapshot through 620 has made the entries in LMDB unnecessary.
+        // A snapshot through 620 has made the older entries unnecessary.
         if (damage !== undefined) await store.integrity?.repair(logIndex(620));
         if (damage !== undefined) expect(damage.message).toContain(file);
         await append(store, 5);
@@ -231,24 +234,6 @@ describe("a running server's log", () => {
       await again.close();
     },
   );
-
-  test.each([...damageKinds])("data.mdb, %s: a move never hands LMDB a damaged page", async (kind) => {
-    for (let round = 0; round < 2 * rounds; round += 1) {
-      using folder = copy();
-      const store = await openLog(folder.raft);
-      damageFile(join(folder.raft, "log/data.mdb"), kind, rngOf("move", kind, round));
-      await store.commit({ changes: [], compactThrough: logIndex(400) });
-      await store.close();
-      await damageOf(async () => {
-        const again = await openLog(folder.raft);
-        try {
-          expectIntact(again, 401, 640);
-        } finally {
-          await again.close();
-        }
-      });
-    }
-  });
 });
 
 test.each(casesOf(["meta.json", "state.bin"]))(

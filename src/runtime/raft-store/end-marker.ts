@@ -14,9 +14,10 @@ import { isMissing } from "../data/missing-file.ts";
 import { syncData } from "../data/sync.ts";
 import { checksumBytes, withChecksum, withoutChecksum } from "./checksum.ts";
 
-export const endMarkerName = "log-end";
+const endMarkerName = "log-end";
 
 const syncDelayMs = 1_000;
+/** The last field is unused since data format 13. */
 const fieldCount = 4;
 
 /**
@@ -30,8 +31,6 @@ export interface EndMarker {
   readonly sequence: number;
   /** The newest entry that was appended. */
   readonly end: LogEnd;
-  /** See `LogTable`. */
-  readonly fingerprint: number | undefined;
 }
 
 export interface EndMarkerWriter {
@@ -55,7 +54,6 @@ export function readEndMarker(folder: string, name = endMarkerName): EndMarker |
   return {
     sequence: field(0),
     end: { index: logIndex(field(1)), term: term(field(2)) },
-    fingerprint: field(3) < 0 ? undefined : field(3),
   };
 }
 
@@ -135,11 +133,10 @@ export class EndMarkerFile implements EndMarkerWriter {
     return syncData(this.#fd).catch(() => undefined);
   }
 
-  #encode({ sequence, end, fingerprint = -1 }: EndMarker): Uint8Array {
+  #encode({ sequence, end }: EndMarker): Uint8Array {
     this.#fields.setFloat64(0, sequence, true);
     this.#fields.setFloat64(8, end.index, true);
     this.#fields.setFloat64(16, end.term, true);
-    this.#fields.setFloat64(24, fingerprint, true);
-    return withChecksum(this.#payload, 0, this.#bytes);
+    return withChecksum(this.#payload, this.#bytes);
   }
 }

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import { logFolderOf } from "./journal-file.ts";
+import { logFolderOf } from "./log-folder.ts";
 
 /** File names of Consul's two log stores, BoltDB and WAL. */
 export const foreignNames = ["raft.db", "wal"] as const;

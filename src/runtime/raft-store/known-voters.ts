@@ -7,8 +7,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { DurableDirectory } from "../data/durable-folder.ts";
-import { logFolderOf } from "./journal-file.ts";
-import { tableName } from "./log-table.ts";
+import { logFolderOf } from "./log-folder.ts";
+import { tableName } from "./lmdb/stub.ts";
+import { manifestName } from "./segments/manifest.ts";
 
 function pathOf(dataDir: string): string {
   return join(dataDir, "known-voters");
@@ -30,8 +31,9 @@ export async function writeKnownVoters(dataDir: string, addresses: readonly stri
 /** Throws `StorageError` "corrupt" if a member's log is gone from a `raft` directory that has other data. */
 export function requireLog(dataDir: string): void {
   const raft = join(dataDir, "raft");
-  const table = join(logFolderOf(raft), tableName);
+  const log = logFolderOf(raft);
+  const hasLog = [manifestName, tableName].some((name) => existsSync(join(log, name)));
   const hasRest = ["snapshots", "peers.info"].some((name) => existsSync(join(raft, name)));
-  if (hasRest && !existsSync(table) && existsSync(pathOf(dataDir)))
-    throw new StorageError("corrupt", `${table} is missing`);
+  if (hasRest && !hasLog && existsSync(pathOf(dataDir)))
+    throw new StorageError("corrupt", `${join(log, manifestName)} is missing`);
 }

@@ -1,14 +1,10 @@
-/** Whatever LMDB writes passes the store's checks, also when resources run out. */
+/** Whatever the store writes passes its checks, also when resources run out. */
 import { afterAll, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { haveProgram } from "../../../test/support/needs.ts";
-import { silentLog } from "../../lib/log.ts";
-import { entryCodec } from "../../raft/node/entry-codec.ts";
-import { change, someEntries } from "../../raft/node/testing/log-store-contract.ts";
-import { openLmdbLogStore } from "./log-store.ts";
 import { runWorkload } from "./testing/workload.ts";
 
 const seedCount = Number(process.env["WORKLOAD_SEEDS"] ?? 2);
@@ -47,30 +43,6 @@ test.skipIf(!mounts)(
   120_000,
 );
 
-test("checkpoints while clients hold all file descriptors", () => {
+test("commits while clients hold all file descriptors", () => {
   expect(runShortOf("descriptors", "ulimit -n 200", [])).toBe("survived");
 }, 60_000);
-
-/** Returns the size of the pages of `file` that this process has mapped. */
-function mappedKib(file: string): number {
-  const mappings = readFileSync("/proc/self/smaps", "utf8").split(` ${file}\n`).slice(1);
-  return mappings.reduce((sum, fields) => sum + Number(/^Rss: +(\d+)/mu.exec(fields)?.[1]), 0);
-}
-
-test.skipIf(process.platform !== "linux")(
-  "a scrub unmaps the pages of data.mdb, which could not be evicted from the cache otherwise",
-  async () => {
-    const path = newFolder();
-    const store = await openLmdbLogStore({ path, codec: entryCodec, log: silentLog });
-    while (mappedKib(join(path, "data.mdb")) < 1_024) {
-      const entries = someEntries(store.lastIndex + 1, store.lastIndex + 1_000);
-      await store.commit({ changes: [change({ entries })] });
-    }
-    // A scrub during a checkpoint leaves them.
-    for (let pass = 0; pass < 100 && mappedKib(join(path, "data.mdb")) > 512; pass += 1)
-      for await (const _ of store.integrity?.scrub() ?? []);
-    expect(mappedKib(join(path, "data.mdb"))).toBeLessThanOrEqual(512);
-    await store.close();
-  },
-  60_000,
-);

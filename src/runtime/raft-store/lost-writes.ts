@@ -18,7 +18,7 @@ export function openCommitMarker(raft: string): CommitMarker {
   return {
     atStart: stored?.end,
     // The caller limits the rate.
-    update: (end) => file.update({ sequence: 0, end, fingerprint: undefined }, markerLagMs.onlyCopy),
+    update: (end) => file.update({ sequence: 0, end }, markerLagMs.onlyCopy),
     close: () => file.close(),
   };
 }

@@ -9,7 +9,7 @@ import { liveOwnerPid } from "../data/lock-owner.ts";
 import { syncPathNow } from "../data/sync.ts";
 import { markerPath } from "../etcd/marker.ts";
 import { lockFile, type DirLock } from "./dir-lock.ts";
-import { logFolderOf } from "./journal-file.ts";
+import { logFolderOf } from "./log-folder.ts";
 import { readKnownVoters } from "./known-voters.ts";
 import { setFoldersAside } from "./set-aside.ts";
 

@@ -12,7 +12,7 @@ import {
 import { snapshotMetaCodec } from "../../../src/raft/node/snapshot-meta.ts";
 import { serverId } from "../../../src/raft/core/entry.ts";
 import { parsePeersJson } from "../../../src/raft/node/peers-json.ts";
-import { decodeRecord, decodeRecordHead } from "../../../src/runtime/raft-store/journal-record.ts";
+import { decodeRecord, decodeRecordHead } from "../../../src/runtime/raft-store/segments/record.ts";
 import { monotonicMs } from "../../../src/lib/clock.ts";
 import { decodeMessage } from "../../../src/wire/dns/decode.ts";
 import { encodeMessage } from "../../../src/wire/dns/encode.ts";

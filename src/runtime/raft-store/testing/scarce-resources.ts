@@ -7,7 +7,7 @@ import { logIndex, term } from "../../../domain/log-index.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
 import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import type { LogStore } from "../../../raft/node/log-store.ts";
-import { openLmdbLogStore } from "../log-store.ts";
+import { openLogStore } from "../log-store.ts";
 import { noChange, runWorkload } from "./workload.ts";
 
 const [resource, root = ""] = process.argv.slice(2);
@@ -38,7 +38,7 @@ async function withoutRoomForRewrite(): Promise<string> {
 }
 
 function open(): Promise<LogStore> {
-  return openLmdbLogStore({ path: folder, codec: entryCodec, log: silentLog });
+  return openLogStore({ path: folder, codec: entryCodec, log: silentLog });
 }
 
 async function appendLargeEntries(store: LogStore, count: number): Promise<void> {
@@ -61,8 +61,9 @@ async function withoutDescriptors(): Promise<string> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EMFILE") throw error;
   }
-  // Enough for several checkpoints.
+  // Enough for several rotations.
   await appendLargeEntries(store, 20);
+  store.entries(store.firstIndex, store.lastIndex, Infinity);
   for (const fd of held) closeSync(fd);
   await store.close();
   return "survived";

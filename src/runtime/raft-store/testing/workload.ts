@@ -9,10 +9,8 @@ import { StorageError } from "../../../lib/errors/storage-error.ts";
 import type { Entry } from "../../../raft/core/entry.ts";
 import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import type { LogChange, LogCommit, LogStore } from "../../../raft/node/log-store.ts";
-import { readEndMarker } from "../end-marker.ts";
-import { openLmdbLogStore } from "../log-store.ts";
-import { TableFile, tableName } from "../log-table.ts";
-import { pageBytes } from "../mdb-reader.ts";
+import { openLogStore } from "../log-store.ts";
+import { blockBytes } from "../segments/record.ts";
 
 export interface WorkloadOptions {
   /** An empty directory. */
@@ -25,7 +23,7 @@ export interface WorkloadOptions {
   readonly fillsDisk?: boolean;
 }
 
-/** Entry sizes: many in a page, around the limit of a node, around one overflow page, and the largest KV value. */
+/** Entry sizes: many in a block, around half a block, around a block, and the largest KV value. */
 const sizeRanges = [
   { min: 0, spread: 100 },
   { min: 0, spread: 1_500 },
@@ -34,8 +32,8 @@ const sizeRanges = [
   { min: 0, spread: 40_000 },
   { min: 524_288, spread: 200 },
 ] as const;
-/** Indexes at which the length or the exponent of a key changes. */
-const keyBoundaries = [2 ** 8, 2 ** 17, 2 ** 18, 2 ** 29, 2 ** 32, 2 ** 48];
+/** Indexes at which the length of an encoded entry changes, and others. */
+const indexBoundaries = [2 ** 8, 2 ** 17, 2 ** 18, 2 ** 29, 2 ** 32, 2 ** 48];
 /** Space that each retry on a full disk gets. */
 const freedBytes = 1_048_576;
 const noise = seededRng(0).bytes(600_000);
@@ -94,22 +92,20 @@ class Workload {
 
   async reopen(): Promise<void> {
     await this.close();
-    // Without the marker, the next checkpoint rewrites the table.
     if (this.#store !== undefined && this.#rng.chance(1, 5)) rmSync(join(this.#path, "log-end"));
     this.#store = await this.#retryIfFull(() =>
-      openLmdbLogStore({ path: this.#path, codec: entryCodec, log: silentLog }),
+      openLogStore({
+        path: this.#path,
+        codec: entryCodec,
+        log: silentLog,
+        segmentBytes: this.#options.logBytesMax / 8,
+      }),
     );
     this.#store.integrity?.onDamage((damage) => (this.#damage = damage));
   }
 
   async close(): Promise<void> {
     await this.#store?.close();
-    if (this.#store === undefined) return;
-    const file = new TableFile(join(this.#path, tableName));
-    const fingerprint = file.reader.fingerprint();
-    file.close();
-    const recorded = readEndMarker(this.#path)?.fingerprint ?? fingerprint;
-    assert(recorded === fingerprint, "a clean stop leaves a table that needs no rewrite");
   }
 
   async scrub(): Promise<void> {
@@ -157,7 +153,7 @@ class Workload {
   }
 
   #restart(): Promise<void> {
-    const boundary = must(keyBoundaries[this.#rng.below(keyBoundaries.length)], "a boundary");
+    const boundary = must(indexBoundaries[this.#rng.below(indexBoundaries.length)], "a boundary");
     this.#entries = [];
     this.#base = boundary - this.#rng.below(200);
     return this.#commit({ changes: [{ ...noChange, restartAfter: logIndex(this.#base) }] });
@@ -182,7 +178,7 @@ class Workload {
   /** Leaves a few pages free, or many. */
   #fillDisk(): void {
     const { bavail, bsize } = statfsSync(this.#path);
-    const leftBytes = pageBytes * this.#rng.below(2 ** this.#rng.below(11));
+    const leftBytes = blockBytes * this.#rng.below(2 ** this.#rng.below(11));
     const fillerBytes = statSync(this.#filler, { throwIfNoEntry: false })?.size ?? 0;
     const addedBytes = Math.max(-fillerBytes, bavail * bsize - leftBytes);
     try {

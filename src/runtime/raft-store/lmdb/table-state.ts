@@ -1,50 +1,26 @@
-/**
- * The record in `data.mdb` that describes the log: a CRC-32 and JSON.
- *
- * Its key is `CurrentTerm`, where data formats 1 to 6 keep a number of 8 bytes. Their releases therefore refuse the
- * log, instead of misreading it.
- */
-import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term } from "../../domain/log-index.ts";
-import type { HardState } from "../../raft/core/entry.ts";
-import { dataFormat, refuseNewerFormat } from "../data/data-format.ts";
-import { withChecksum, withoutChecksum } from "./checksum.ts";
-import type { LogBounds } from "./plan.ts";
+/** Decodes the table `conf` of `data.mdb`: plain keys, or since data format 7 one record of a CRC-32 and JSON. */
+import { DecodeError } from "../../../lib/errors.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
+import type { HardState } from "../../../raft/core/entry.ts";
+import { refuseNewerFormat } from "../../data/data-format.ts";
+import { withoutChecksum } from "../checksum.ts";
+import type { LogBounds } from "../segments/layout.ts";
 
-export const stateKey = "CurrentTerm";
+const stateKey = "CurrentTerm";
 
-const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder();
 
 export interface TableState extends LogBounds {
   readonly hardState: HardState;
   /** Sequence of the newest commit moved from the journal, or 0. */
   readonly movedThrough: number;
-  /** Identifies this store's journal records and entries. */
-  readonly nonce: Uint8Array;
+  /** Identifies this store's journal records and entries. Absent if it never had a journal. */
+  readonly nonce: Uint8Array | undefined;
 }
 
 interface StateJson extends Omit<TableState, "nonce"> {
   readonly format: number;
-  readonly nonce: readonly number[];
-}
-
-export function encodeTableState({
-  hardState,
-  firstIndex,
-  lastIndex,
-  movedThrough,
-  nonce,
-}: TableState): Uint8Array {
-  const json: StateJson = {
-    format: dataFormat,
-    hardState,
-    firstIndex,
-    lastIndex,
-    movedThrough,
-    nonce: [...nonce],
-  };
-  return withChecksum(utf8.encode(JSON.stringify(json)));
+  readonly nonce?: readonly number[];
 }
 
 /** Returns `undefined` for formats 1 to 6. Throws `DecodeError`, or `DataDirError` for a newer format. */
@@ -58,6 +34,7 @@ export function decodeTableState(
   if (text === undefined) throw new DecodeError("the checksum of its term and vote does not match");
   const { format, nonce, hardState, ...rest } = JSON.parse(fromUtf8.decode(text)) as StateJson;
   refuseNewerFormat(format, file);
+  if (nonce === undefined) throw new DecodeError("it is the stub of a log whose manifest is missing");
   return {
     ...rest,
     hardState: { ...hardState, votedFor: hardState.votedFor },
@@ -65,14 +42,11 @@ export function decodeTableState(
   };
 }
 
-/** The state of formats 1 to 6. It has no nonce if the store never had a journal. */
-export type EarlierState = Omit<TableState, "nonce"> & { readonly nonce: Uint8Array | undefined };
-
 /** Decodes the keys of formats 1 to 6. `keys` are those of the entries, in order. Throws `DecodeError`. */
 export function decodeEarlierState(
   conf: ReadonlyMap<string, Uint8Array>,
   keys: Iterable<number>,
-): EarlierState {
+): TableState {
   const number = (key: string): number => {
     const bytes = conf.get(key) ?? new Uint8Array(8);
     const value =

@@ -10,14 +10,12 @@
  *
  * Integers are little-endian, and offsets count from byte 24. Source: `mdb.c` of the lmdb package, data version 2.
  */
-import { readSync } from "node:fs";
-import { must } from "../../lib/assert.ts";
-import { DecodeError } from "../../lib/errors.ts";
-import { crc32 } from "../../lib/bytes/native-crc32.ts";
+import { must } from "../../../lib/assert.ts";
+import { DecodeError } from "../../../lib/errors.ts";
+import type { LogFile } from "../log-folder.ts";
 
-/** Passed to LMDB as `pageSize`. */
-export const pageBytes = 4_096;
-export const metaPageCount = 2;
+const pageBytes = 4_096;
+const metaPageCount = 2;
 
 const headerBytes = 24;
 const nodeHeaderBytes = 8;
@@ -27,7 +25,7 @@ const depthMax = 32;
 const pageFlags = { branch: 0x01, leaf: 0x02, overflow: 0x04, meta: 0x08 } as const;
 const nodeFlags = { overflow: 0x01, tree: 0x02 } as const;
 const metaMagic = 0xbeefc0de;
-const metaOffsets = { magic: 24, freeTree: 48, mainTree: 96, transaction: 152, end: 168 } as const;
+const metaOffsets = { magic: 24, mainTree: 96, transaction: 152 } as const;
 
 const fromUtf8 = new TextDecoder();
 const float = new DataView(new ArrayBuffer(8));
@@ -47,11 +45,9 @@ interface Page {
 }
 
 /** The records of one page. A value is read on demand, since it may be on other pages. */
-export interface MdbLeaf {
+interface MdbLeaf {
   /** Ascending. */
   readonly keys: readonly number[];
-  /** Checks a record without reading its value. */
-  check(slot: number): void;
   value(slot: number): Uint8Array;
 }
 
@@ -61,21 +57,17 @@ interface KeyRange {
   readonly below: number;
 }
 
-/**
- * The file as of its last committed transaction. Stays valid during the next one, which overwrites no page of it.
- * Methods throw `DecodeError` or the system's error.
- */
+/** The file as of its last committed transaction. Methods throw `DecodeError` or the system's error. */
 export class MdbReader {
-  readonly #fd: number;
-  readonly #metas: Uint8Array;
+  readonly #file: LogFile;
   readonly #meta: DataView;
   readonly #transaction: number;
 
-  constructor(fd: number) {
-    this.#fd = fd;
-    this.#metas = this.#read(0, metaPageCount * pageBytes);
+  constructor(file: LogFile) {
+    this.#file = file;
+    const metas = this.#read(0, metaPageCount * pageBytes);
     const [newest] = [0, pageBytes]
-      .map((at) => viewOf(this.#metas.subarray(at)))
+      .map((at) => viewOf(metas.subarray(at)))
       .filter(isMetaPage)
       .sort((a, b) => uint64(b, metaOffsets.transaction) - uint64(a, metaOffsets.transaction));
     if (newest === undefined) throw new DecodeError("it has no LMDB header");
@@ -108,22 +100,6 @@ export class MdbReader {
     if (tree.depth > 0) yield* this.#descend(tree, { from: 0, below: Infinity }, from);
   }
 
-  /**
-   * Returns a checksum of LMDB's own bookkeeping: the meta pages, the free list and the list of tables. Nothing else
-   * can tell if those are intact, and a wrong free list makes LMDB overwrite live pages.
-   */
-  fingerprint(): number {
-    let sum = 0;
-    for (const at of [0, pageBytes]) sum = crc32(this.#metas.subarray(at, at + metaOffsets.end), sum);
-    for (const at of [metaOffsets.freeTree, metaOffsets.mainTree]) {
-      for (const page of this.#pages(treeAt(this.#meta, at))) {
-        sum = crc32(page.bytes, sum);
-        for (const at of recordsOf(page)) sum = crc32(this.#value(page, at), sum);
-      }
-    }
-    return sum;
-  }
-
   *#descend(tree: Tree, range: KeyRange, from: number): Generator<MdbLeaf> {
     const page = this.#page(tree);
     const keys = orderedKeys(page, range, { isBranch: tree.depth > 1 });
@@ -131,7 +107,6 @@ export class MdbReader {
     if (tree.depth === 1) {
       yield {
         keys,
-        check: (slot) => void this.#overflowPage(page, nodeAt(slot)),
         value: (slot) => this.#value(page, nodeAt(slot)),
       };
       return;
@@ -214,12 +189,9 @@ export class MdbReader {
 
   #read(at: number, length: number): Uint8Array {
     if (!Number.isSafeInteger(at + length)) throw new DecodeError("it refers to a page that cannot exist");
-    const bytes = new Uint8Array(length);
-    for (let done = 0; done < length;) {
-      const count = readSync(this.#fd, bytes, done, length - done, at + done);
-      if (count === 0) throw new DecodeError(`it ends before page ${Math.floor((at + done) / pageBytes)}`);
-      done += count;
-    }
+    const bytes = this.#file.read(at, length);
+    if (bytes.length < length)
+      throw new DecodeError(`it ends before page ${Math.floor((at + bytes.length) / pageBytes)}`);
     return bytes;
   }
 }

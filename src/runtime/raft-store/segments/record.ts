@@ -1,19 +1,19 @@
 /**
- * Journal record format. One commit fills whole blocks, so that no write touches an acknowledged block.
+ * Record format of the log's segments. One commit fills whole blocks, so that no write touches an acknowledged block.
  *
  *     0  magic     4  payload length     8  store nonce (8 bytes)
  *     16 sequence (u64)     24  operations (u32)     28  CRC-32 of bytes 0 … 27 and the payload
  *     32 payload: operations, each a kind byte and its fields     …  padding up to a multiple of 4,096
  *
- * Integers are little-endian. The sequence increases by one per commit across both files, so a stale record in a reused
- * block has a lower sequence. The nonce prevents client data from being mistaken for a record.
+ * Integers are little-endian. The sequence increases by one per commit across all segments, so a stale record in a
+ * reused block has a lower sequence. The nonce prevents client data from being mistaken for a record.
  */
-import { must } from "../../lib/assert.ts";
-import { DecodeError } from "../../lib/errors.ts";
-import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
-import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
-import type { EntryCodec, LogCommit } from "../../raft/node/log-store.ts";
-import { crc32 } from "../../lib/bytes/native-crc32.ts";
+import { must } from "../../../lib/assert.ts";
+import { DecodeError } from "../../../lib/errors.ts";
+import { logIndex, term, type LogIndex } from "../../../domain/log-index.ts";
+import type { Entry, HardState, LogEnd } from "../../../raft/core/entry.ts";
+import type { EntryCodec, LogCommit } from "../../../raft/node/log-store.ts";
+import { crc32 } from "../../../lib/bytes/native-crc32.ts";
 
 /** Record alignment: one physical sector and one page of the page cache. */
 export const blockBytes = 4_096;
@@ -61,7 +61,7 @@ export interface LoggedCommit {
   readonly bytes: number;
 }
 
-/** Encodes each entry once, for both the journal and LMDB. */
+/** Encodes the entries of a commit. */
 export function toLoggedCommit(commit: LogCommit, codec: EntryCodec): LoggedCommit {
   let bytes = 0;
   let entryCount = 0;
@@ -97,7 +97,7 @@ export class RecordWriter {
     for (const change of commit.changes) this.#change(change);
     if (commit.compactThrough !== undefined) this.#index(kinds.compactThrough, commit.compactThrough);
     const end = this.#at;
-    const paddedEnd = Math.ceil(end / blockBytes) * blockBytes;
+    const paddedEnd = roundUpToBlocks(end);
     this.#reserve(paddedEnd - end);
     this.#buffer.fill(0, end, paddedEnd);
     this.#at = 0;
@@ -175,6 +175,10 @@ export class RecordWriter {
     this.#buffer = buffer;
     this.#view = new DataView(buffer.buffer);
   }
+}
+
+export function roundUpToBlocks(bytes: number): number {
+  return Math.ceil(bytes / blockBytes) * blockBytes;
 }
 
 /** A record header whose checksum has not been verified yet. */

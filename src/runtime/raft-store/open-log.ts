@@ -1,0 +1,127 @@
+/**
+ * Opens the files of a log, and creates or migrates them first if there is no manifest.
+ *
+ *     segments and `manifest.new` ─▶ the stub replaces `data.mdb` ─▶ `manifest` ─▶ the old journal is removed
+ *
+ * The stub decides. Before it, an older release still finds its log whole, and a start begins again. After it, a start
+ * only completes the rest.
+ */
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { logIndex } from "../../domain/log-index.ts";
+import type { Log } from "../../lib/log.ts";
+import type { HardState } from "../../raft/core/entry.ts";
+import type { EntryCodec } from "../../raft/node/log-store.ts";
+import { isDiskFull } from "../data/disk-full.ts";
+import { damageOf } from "./error.ts";
+import type { LmdbLog } from "./lmdb/lmdb-log.ts";
+import { ensureStub, hasStub, journalNames, obsoleteNames, tableName } from "./lmdb/stub.ts";
+import type { LogFolder } from "./log-folder.ts";
+import { listedSegments, manifestName, readManifest, stagedManifestName } from "./segments/manifest.ts";
+import { blockBytes, nonceBytes } from "./segments/record.ts";
+import { SegmentFiles, segmentName, segmentsIn } from "./segments/segment-files.ts";
+import { SegmentedLog, stageLog } from "./segments/segmented-log.ts";
+
+export const segmentBytesDefault = 4 * 1_048_576;
+
+export interface OpenLogOptions {
+  readonly folder: LogFolder;
+  readonly codec: EntryCodec;
+  readonly log: Log;
+  /** The hard state of a log that this call creates. */
+  readonly initial: HardState;
+  /** The sequence in `log-end`; `undefined` without that file. */
+  readonly acknowledged: number | undefined;
+  readonly segmentBytes: number;
+}
+
+/** Returns the replayed log. Rejects with `StorageError` "corrupt", `DataDirError` or the system's error. */
+export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
+  const { folder, log, acknowledged = 0 } = options;
+  if (!folder.list().includes(manifestName)) await createLog(options);
+  // A killed process may have left a change of the directory only in the page cache.
+  await folder.sync();
+  const manifest = readManifest(folder);
+  const files = new SegmentFiles({ ...options, nonce: manifest.nonce });
+  try {
+    const listed = listedSegments(manifest);
+    for (const segment of listed) files.open(segment);
+    // A torn write may have left the last record without its padding.
+    files.open(manifest.active, manifest.offset - blockBytes + 1);
+    const stored = new SegmentedLog(files, manifest);
+    const damage = stored.replay(acknowledged);
+    if (damage !== undefined) throw damage;
+    const commits = stored.layout.state.sequence - manifest.state.sequence;
+    if (commits > 0) log.info("found commits in the journal", { commits, path: folder.path });
+    stored.rewriteReplayed();
+    const unlisted = segmentsIn(folder).filter((segment) => !listed.has(segment));
+    for (const name of [
+      ...unlisted.map(segmentName),
+      ...folder.list().filter((one) => obsoleteNames.includes(one)),
+    ])
+      await folder.remove(name);
+    await ensureStub(folder).catch((error: unknown) => {
+      if (!isDiskFull(error)) throw error;
+    });
+    return stored;
+  } catch (error) {
+    files.close();
+    throw error;
+  }
+}
+
+async function createLog(options: OpenLogOptions): Promise<void> {
+  const { folder } = options;
+  if (!hasStub(folder)) {
+    await stageFirstLog(options);
+    await ensureStub(folder);
+  }
+  if (!folder.list().includes(stagedManifestName))
+    throw damageOf("it is missing", join(folder.path, manifestName));
+  // The stub must be durable first, also if a killed process has put it there.
+  await folder.sync();
+  await folder.rename(stagedManifestName, manifestName);
+}
+
+async function stageFirstLog(options: OpenLogOptions): Promise<void> {
+  const { folder, initial: hardState } = options;
+  using old = await openOldLog(options);
+  for (const segment of segmentsIn(folder)) await folder.remove(segmentName(segment));
+  const files = new SegmentFiles({
+    ...options,
+    nonce: old?.nonce ?? new Uint8Array(randomBytes(nonceBytes)),
+  });
+  try {
+    const state = old?.state ?? { hardState, firstIndex: logIndex(1), lastIndex: logIndex(0), sequence: 0 };
+    await stageLog(files, state, old?.entriesFrom(state.firstIndex) ?? []);
+  } finally {
+    files.close();
+  }
+}
+
+/** Returns the log of an earlier data format, or `undefined` if the directory has never had a log. */
+async function openOldLog({
+  folder,
+  codec,
+  log,
+  acknowledged,
+}: OpenLogOptions): Promise<LmdbLog | undefined> {
+  if (folder.sizeOf(tableName) === 0) {
+    const segments = segmentsIn(folder).map(segmentName);
+    if (
+      acknowledged === undefined &&
+      [...journalNames, ...segments].every((name) => folder.sizeOf(name) <= blockBytes)
+    )
+      return undefined;
+    const name = segments.length > 0 ? manifestName : tableName;
+    throw damageOf("it is missing or empty, but the log has been used", join(folder.path, name));
+  }
+  const old = new (await import("./lmdb/lmdb-log.ts")).LmdbLog(folder, codec, acknowledged ?? 0);
+  if (old.damage !== undefined) {
+    old[Symbol.dispose]();
+    throw old.damage;
+  }
+  const { firstIndex, lastIndex } = old.state;
+  log.info("converting the raft log to segments", { entries: lastIndex - firstIndex + 1, path: folder.path });
+  return old;
+}
