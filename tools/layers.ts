@@ -115,7 +115,8 @@ export const mayImport: Readonly<Record<Area, Row>> = {
   http: { ...base, wire: "value", acl: "value", mesh: "value", config: "value", agent: "type" },
   dns: { ...base, wire: "value", acl: "value", config: "value", agent: "type" },
   grpc: { ...base, wire: "value", acl: "value", mesh: "value", agent: "type", rpc: "type" },
-  cli: { ...base, aws: "value", config: "value", client: "value", mesh: "value" },
+  // `migrate tokens` runs the servers' rule parser.
+  cli: { ...base, acl: "value", aws: "value", config: "value", client: "value", mesh: "value" },
   // The policy editor runs the servers' rule parser.
   ui: { ...base, client: "value", acl: "value" },
   // The public client. Its types come from the API tables.

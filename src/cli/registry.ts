@@ -5,6 +5,7 @@
  * inspect`. Groups have their own table.
  */
 import { aclCommands } from "./acl-registry.ts";
+import { migrateCommands } from "./commands/migrate/registry.ts";
 import { mirrorCommands } from "./commands/mirror/registry.ts";
 import { namespaceCommands } from "./commands/namespace/registry.ts";
 import { sitesCommands } from "./commands/sites/registry.ts";
@@ -200,6 +201,7 @@ const commands: readonly RegistryEntry[] = [
     synopsis: "Streams the agent's log",
     load: async () => (await import("./commands/monitor.ts")).monitorCommand,
   },
+  ...migrateCommands,
   ...mirrorCommands,
   ...namespaceCommands,
   {

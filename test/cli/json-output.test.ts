@@ -121,7 +121,7 @@ const others = `
   config write, connect ca set-config, connect envoy, connect envoy pipe-bootstrap, connect expose, connect proxy,
   connect redirect-traffic, debug, event, exec, force-leave, intention create, intention delete, join, keygen,
   barrier, kv add, kv renew, queue configure, queue discard, queue push, queue retry, queue run,
-  mirror create, mirror delete, mirror pause, mirror resume, mirror update,
+  migrate tokens, mirror create, mirror delete, mirror pause, mirror resume, mirror update,
   namespace create, namespace delete, namespace update, namespace write,
   kv delete, kv import, kv purge, kv put, kv revert, kv sync, sites rollout, sites ui, leave, lock, login, logout, monitor,
   operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,

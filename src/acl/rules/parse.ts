@@ -3,7 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { positionAt } from "../../lib/text/text-position.ts";
-import { nestedMax, parseHclTreeSliced, type HclTree } from "../../wire/hcl/syntax.ts";
+import { nestedMax, parseHclTreeSliced, type HclItem, type HclTree } from "../../wire/hcl/syntax.ts";
 import { parseJsonTree } from "../../wire/hcl/json-syntax.ts";
 import type { NamedBlock } from "./blocks.ts";
 import { decodeBlockPolicy, decodeRawRules, type RawRule } from "./decode.ts";
@@ -53,6 +53,47 @@ export function parseStoredRules(source: string, honorsBlocks = false): RuleSet 
 
 export function* parseStoredRulesSliced(source: string, honorsBlocks = false): SlicedWork<RuleSet> {
   return (yield* read(source, honorsBlocks)).rules;
+}
+
+/** Keywords of the legacy syntax. It ignores all others, also `acl` and `key_prefix`. */
+const legacyWords = new Set("agent event key keyring node operator query service session".split(" "));
+
+/**
+ * Translates the rules of a legacy token, in which every name is a prefix. Rules that differ only in syntax or order
+ * give the same text. Throws `RulesError`.
+ *
+ * Source: `parseLegacy` in Consul 1.9's acl/policy.go. Its `TranslateLegacyRules` only renames keywords, which
+ * activates the ignored ones and misses those in upper case.
+ */
+export function translateLegacyRules(source: string): string {
+  try {
+    const tree = completeWork(readTree(source));
+    const items = tree.items.filter(({ keys }) => legacyWords.has(keys[0]?.value.toLowerCase() ?? ""));
+    if (hasSentinelCode(items)) throw new RulesError("Sentinel code has no equivalent in a policy");
+    const raw = completeWork(decodeRawRules({ ...tree, items }));
+    if (hasAmbiguousLevel(raw)) throw new RulesError("A repeated rule has a level that is not in lower case");
+    const rules = raw
+      .map(checked)
+      .map((rule): Rule => (rule.scope === "all" ? rule : { ...rule, scope: "prefix" }));
+    return [...new Set(rules.map(renderRule))].sort().join("\n");
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new RulesError(`Failed to parse ACL rules: ${error.message}`, { cause: error });
+  }
+}
+
+function hasSentinelCode(items: readonly HclItem[]): boolean {
+  return items.some(({ keys, value }) =>
+    value.kind === "object" ? hasSentinelCode(value.items) : keys.at(-1)?.value.toLowerCase() === "code",
+  );
+}
+
+/** Consul accepts a level in any case, but ranks only lower-case ones when two rules have the same name. */
+function hasAmbiguousLevel(rules: readonly RawRule[]): boolean {
+  const named = rules.filter((rule) => "name" in rule);
+  return named
+    .filter(({ policy, intentions }) => /[A-Z]/u.test(policy + intentions))
+    .some((a) => named.some((b) => a !== b && a.block === b.block && a.name === b.name));
 }
 
 function* findLostRule(sections: readonly Section[]): SlicedWork<LostRule | undefined> {
@@ -109,12 +150,16 @@ interface ParsedRules {
   readonly sections: readonly Section[];
 }
 
-function* read(source: string, honorsBlocks: boolean): SlicedWork<ParsedRules> {
+function* readTree(source: string): SlicedWork<RulesTree> {
   const text = source.startsWith("\ufeff") ? source.slice(1) : source;
+  return text.trimStart().startsWith("{")
+    ? { ...parseJsonTree(text), text }
+    : yield* parseHclTreeSliced(text);
+}
+
+function* read(source: string, honorsBlocks: boolean): SlicedWork<ParsedRules> {
   try {
-    const tree = text.trimStart().startsWith("{")
-      ? { ...parseJsonTree(text), text }
-      : yield* parseHclTreeSliced(text);
+    const tree = yield* readTree(source);
     yield;
     const sections = honorsBlocks ? sectionsOf(tree) : [{ items: tree.items }];
     return { rules: yield* decodeSections(tree, sections), tree, sections };

@@ -16,6 +16,7 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   health: "Shows the health of services and its history",
   intention: "Manages which services may connect to each other",
   kv: "Reads and writes the key-value store",
+  migrate: "Prepares the switch from Consul",
   mirror: "Copies KV prefixes from other clusters",
   namespace: "Manages namespaces and their quotas",
   operator: "Provides tools for cluster operators",

@@ -71,6 +71,7 @@ healthy share of a service.
     $ {program} kv get -detailed redis/config/connections
     $ {program} kv delete redis/config/connections`,
   },
+  migrate: { tail: "<subcommand> [options]", about: "Prepares a running Consul cluster for the switch." },
   mirror: {
     tail: withArgs,
     about: `Manages mirrors. A mirror copies a KV prefix from another cluster, and keeps serving it while that one is down.
