@@ -170,7 +170,7 @@ async function migrateTokens(context: Context): Promise<number> {
 
 export const migrateTokensCommand = defineCommand({
   usage: "migrate tokens [options]",
-  about: `Converts the legacy ACL tokens of a Consul cluster to tokens with policies. Secrets and permissions stay the same.
+  about: `Converts the legacy ACL tokens of a Consul cluster to policies, with the same secrets and permissions.
 
     $ {program} migrate tokens -dry-run
     $ {program} migrate tokens
