@@ -40,6 +40,7 @@ export class Fsm implements StateMachine {
   readonly #parts: readonly SnapshotPart[];
   readonly #gaps = new Map<number, number>();
   #gapListener: (type: number) => void = () => undefined;
+  #restoreListener: () => void = () => undefined;
   #checkpointListener: CheckpointListener | undefined;
   #appliedIndex = 0;
   /** True from a restore until the next command. */
@@ -102,6 +103,11 @@ export class Fsm implements StateMachine {
     this.#gapListener = listener;
   }
 
+  /** Calls `listener` after a snapshot has replaced the state. */
+  onRestore(listener: () => void): void {
+    this.#restoreListener = listener;
+  }
+
   snapshot(): Iterable<Uint8Array> {
     return snapshotStream(this.#capture(), this.#appliedIndex);
   }
@@ -151,6 +157,7 @@ export class Fsm implements StateMachine {
       this.#appliedIndex = LastIndex;
       this.#isRestored = true;
       this.#checkpointListener?.restored();
+      this.#restoreListener();
     };
   }
 

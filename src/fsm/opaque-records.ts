@@ -31,11 +31,15 @@ function keepOpaque(scope: Scope, type: number, body: Uint8Array): void {
   opaqueRecords.put(scope, 0, { type, position: opaqueRecords.scan(scope).size, body: new Uint8Array(body) });
 }
 
+export function opaqueBodies(scope: Scope, type: number): readonly Uint8Array[] {
+  return opaqueRecords.ownedBy(scope, `${type}`).map(({ body }) => body);
+}
+
 /** Returns the part for a record type that is never interpreted. */
 export function opaquePart(type: number): SnapshotPart {
   const kind = { table: opaqueRecords.spec.name, type, codec: rawValueCodec };
   return {
-    records: (view) => opaqueRecords.ownedBy(view, `${type}`).map(({ body }) => snapshotRecord(kind, body)),
+    records: (view) => opaqueBodies(view, type).map((body) => snapshotRecord(kind, body)),
     restore: [
       restoreRecord({ type, codec: rawValueCodec, put: (scope, body) => keepOpaque(scope, type, body) }),
     ],

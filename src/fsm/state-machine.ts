@@ -21,6 +21,7 @@ import { Fsm } from "./fsm.ts";
 import { historyPart } from "./history-records.ts";
 import { kvsCommand, tombstoneCommand, tombstonePart } from "./kv-commands.ts";
 import { kvHistoryCommand } from "./kv-history-commands.ts";
+import { legacyAclCommand } from "./acl/legacy-tokens.ts";
 import { envelopeCommand, namespacesPart } from "./namespaces/envelopes.ts";
 import { namespaceCommand } from "./namespaces/namespace-command.ts";
 import { opaquePart, tolerantPart } from "./opaque-records.ts";
@@ -56,6 +57,7 @@ const commands: readonly AnyCommand[] = [
   federationCommand,
   leaderCommand,
   ...aclCommands,
+  legacyAclCommand,
   ...caCommands,
   ...configCommands,
   ...peeringCommands,

@@ -92,6 +92,24 @@ describe("routing", () => {
       body: "Invalid URL path: not a recognized HTTP API endpoint\n",
     },
     {
+      method: "PUT",
+      url: "/v1/acl/destroy/a-secret",
+      status: 404,
+      body: "Invalid URL path: /v1/acl/destroy belongs to the legacy ACL system, which was removed; use DELETE /v1/acl/token/{accessor}\n",
+    },
+    {
+      method: "GET",
+      url: "/v1/acl/list",
+      status: 404,
+      body: "Invalid URL path: /v1/acl/list belongs to the legacy ACL system, which was removed; use GET /v1/acl/tokens\n",
+    },
+    {
+      method: "GET",
+      url: "/v1/acl/lists",
+      status: 404,
+      body: "Invalid URL path: not a recognized HTTP API endpoint\n",
+    },
+    {
       method: "GET",
       url: "/health",
       status: 404,

@@ -4,6 +4,7 @@
  * Statuses, headers and messages match Consul. Paths are matched undecoded. A path with empty or dot segments is
  * redirected to its canonical form, except under `/v1/kv/`, where they are part of the key.
  */
+import { legacyAclAdvice } from "./acl/legacy-routes.ts";
 import { errorResponseParts } from "./errors/status.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
@@ -340,7 +341,7 @@ function unknownPath({ path }: HttpRequest, uiPath: string | undefined): HttpRes
     );
   }
   const problem = path.includes("/v1/")
-    ? "not a recognized HTTP API endpoint"
+    ? (legacyAclAdvice(path) ?? "not a recognized HTTP API endpoint")
     : "if attempting to use the HTTP API, ensure the path starts with '/v1/'";
   return plainResponse(codes.unknownPath.status, `${codes.unknownPath.text}: ${problem}\n`);
 }

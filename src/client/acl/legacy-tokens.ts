@@ -2,7 +2,8 @@
 import { findLegacyTokens, type LegacyToken } from "../../wire/acl/legacy-tokens.ts";
 import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { flag, listOf, mapOf, objectOf, text } from "../json/reader.ts";
+import { flag, objectOf, text } from "../json/reader.ts";
+import { serverVersions } from "../operator/operator.ts";
 import { eachRecord } from "../snapshot/items.ts";
 
 export type { LegacyToken };
@@ -21,12 +22,6 @@ export async function readAclSource(client: HttpClient): Promise<string | undefi
 
 /** Reports whether all servers are known to run Consul 1.10 or older. */
 export async function honorsLegacyRules(client: HttpClient): Promise<boolean> {
-  const servers = await call(client, "GET /v1/catalog/service/{service}", {
-    service: "consul",
-    to: listOf(objectOf({ ServiceMeta: mapOf(text) })),
-  });
-  return (
-    servers.length > 0 &&
-    servers.every(({ ServiceMeta }) => /^1\.(?:\d|10)\./u.test(ServiceMeta["version"] ?? ""))
-  );
+  const servers = await serverVersions(client);
+  return servers.length > 0 && servers.every(({ Version }) => /^1\.(?:\d|10)\./u.test(Version));
 }

@@ -120,10 +120,17 @@ export async function serviceUsage(
 
 /** Returns the leader's version, or `undefined` without a leader. */
 export async function leaderVersion(client: HttpClient): Promise<string | undefined> {
+  return (await serverVersions(client)).find(({ Leader }) => Leader)?.Version;
+}
+
+/** Returns the Consul versions that the servers advertise now. Those in the catalog may be outdated. */
+export async function serverVersions(
+  client: HttpClient,
+): Promise<readonly { readonly Leader: boolean; readonly Version: string }[]> {
   // An unhealthy cluster answers 429, with the same body.
   const reply = await client.request({
     ...apiRoute("GET /v1/operator/autopilot/health"),
     accept: [200, 429],
   });
-  return toHealth(await readJson(reply.body)).Servers.find(({ Leader }) => Leader)?.Version;
+  return toHealth(await readJson(reply.body)).Servers;
 }

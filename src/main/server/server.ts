@@ -44,6 +44,7 @@ import { openQuorum, openTimeSync, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
+import { countLegacyTokens } from "../../fsm/acl/legacy-tokens.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
@@ -66,6 +67,8 @@ export interface RunningServer {
 }
 
 const defaultSessionTtlMinMs = 10_000;
+const legacyTokensText =
+  'the snapshot holds legacy ACL tokens, whose rules grant nothing: see "proconsul migrate tokens -help"';
 const gapText =
   "skipping log commands that this version does not support: this server should not become leader or serve snapshots";
 
@@ -170,6 +173,10 @@ async function openEngine(
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
   fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
+  fsm.onRestore(() => {
+    const count = countLegacyTokens(store);
+    if (count > 0) deps.log.named("server").warn(legacyTokensText, { count });
+  });
   fsm.onCheckpoint(checkpoints);
   const measured = instrumentFsm(fsm, deps);
   const machine = deps.host?.watch(measured, store) ?? measured;

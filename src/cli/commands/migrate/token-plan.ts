@@ -71,7 +71,7 @@ function describeStep(step: TokenStep): string {
     case "links":
       return "keeps its policies, roles and identities";
     case "empty":
-      return "gets no policy: it has no rules";
+      return "gets no policy: it has no effective rules";
     case "ignored":
       return `stays as it is: this cluster ignores its ${step.token.grant === "rules" ? "rules" : "management type"}`;
     case "blocked":

@@ -150,7 +150,8 @@ async function migrateTokens(context: Context): Promise<number> {
   for (const line of planLines(steps)) context.out(context.inline(line));
   if (steps.some(({ kind }) => kind === "ignored"))
     context.out(
-      "Ignored rules grant nothing, before or after the switch. -grant-ignored-rules converts them too.",
+      "Not all servers are known to run Consul 1.10 or older. Newer ones ignore legacy rules,\n" +
+        "so converting them would add permissions. To do so, pass -grant-ignored-rules.",
     );
   const conversions = steps.filter((step) => step.kind !== "ignored" && step.kind !== "blocked");
   let remaining = steps.filter(({ kind }) => kind === "blocked").length;
