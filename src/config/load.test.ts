@@ -82,7 +82,7 @@ describe("invalid flags", () => {
     ],
     ["-server-port=0", "server-port must be greater than zero"],
     ["-http-port 99999", "1 error occurred:\n\t* ports.http: invalid port: 99999\n\n"],
-    ["-raft-protocol=2", "raft_protocol version 2 is not supported by this version of Consul"],
+    ["-raft-protocol=4", "raft_protocol version 4 is not supported by this version of Consul"],
     ["-node-meta :x", "node_meta invalid: Couldn't load metadata pair ('', 'x'): Key cannot be blank"],
     ["-encrypt xx", "encrypt has invalid key: illegal base64 data at input byte 0"],
     ["-recursor unix://x", "DNS Recursors cannot be unix sockets: unix://x"],

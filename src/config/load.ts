@@ -11,6 +11,7 @@ import { defaultSettings, devInternalSettings, devSettings, internalSettings } f
 import { enterpriseWarnings } from "./keys/enterprise.ts";
 import { ignoredKeyWarnings } from "./keys/ignored-keys.ts";
 import { mergeSettings } from "./merge.ts";
+import { migrateGrpcPort, precedenceWarnings } from "./older-settings.ts";
 import { Problems } from "./problems.ts";
 import type { BuildContext } from "./readers.ts";
 import { fileSchema } from "./schema.ts";
@@ -96,9 +97,11 @@ function mergeSources(
   const fragments = args.fragments.map((text, index): ConfigSource => {
     return { name: `flags-${index}.hcl`, format: "hcl", text };
   });
+  let written: SettingTree = {};
   const parse = (source: ConfigSource): SettingTree => {
     const parsed = parseSource(source);
     for (const warning of parsed.warnings) problems.warn(warning);
+    written = mergeSettings(fileSchema, written, parsed.given);
     return parsed.tree;
   };
   const given = (flags: SettingTree): SettingTree => {
@@ -120,7 +123,8 @@ function mergeSources(
     (earlier, later) => mergeSettings(fileSchema, earlier, later),
     defaultSettings(),
   );
-  return environmentSettings(merged, sources, problems);
+  for (const warning of precedenceWarnings(written, merged)) problems.warn(warning);
+  return environmentSettings(migrateGrpcPort(merged, problems), sources, problems);
 }
 
 function checkHost({ problems, settings }: BuildContext, sources: ConfigSources, config: Config): void {

@@ -35,6 +35,14 @@ export function withSetting(tree: SettingTree, path: string, value: SettingValue
   return { ...tree, [head]: withSetting(below, rest.join("."), value) };
 }
 
+/** Returns a copy of `tree` without the value at a dotted path. */
+export function withoutSetting(tree: SettingTree, path: string): SettingTree {
+  const [head = "", ...rest] = path.split(".");
+  const { [head]: value, ...others } = tree;
+  if (rest.length === 0 || typeof value !== "object" || value === null || Array.isArray(value)) return others;
+  return { ...others, [head]: withoutSetting(value as SettingTree, rest.join(".")) };
+}
+
 type Text = KeyPath<"string" | "duration">;
 type Count = KeyPath<"int" | "uint" | "float">;
 

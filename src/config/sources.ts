@@ -13,6 +13,7 @@ import { parseSettingsText } from "../wire/hcl/settings-text.ts";
 import { decodeSettings, renderDecodeProblems } from "./decode.ts";
 import { moveDeprecated } from "./keys/deprecated.ts";
 import { enterpriseWarnings } from "./keys/enterprise.ts";
+import { removedKeys, version8AclsEffect } from "./keys/keys-removed.ts";
 import { goKind, isTree } from "./go-text.ts";
 import { foldSingleDefinitions } from "./merge.ts";
 import { ConfigError } from "./problems.ts";
@@ -50,6 +51,8 @@ export interface FoundSources {
 /** Settings and warnings of one source. */
 export interface ParsedSource {
   readonly tree: SettingTree;
+  /** The settings with their deprecated keys in place. */
+  readonly given: SettingTree;
   readonly warnings: readonly string[];
 }
 
@@ -164,8 +167,14 @@ function parseText({ text, format }: ConfigSource, warn: (message: string) => vo
 }
 
 /** Returns a warning for removed keys that are still tolerated. */
-function knownOldKey(key: string): string | undefined {
-  if (key === "acl_enforce_version_8") return `config key "${key}" is deprecated and should be removed`;
+function knownOldKey(key: string, file: SettingTree): string | undefined {
+  const path = key.toLowerCase();
+  const effect = removedKeys.get(path);
+  if (effect !== undefined) return `The '${path}' field was removed and is ignored. ${effect}`;
+  if (path === "acl_enforce_version_8") {
+    const warning = `config key "${path}" is deprecated and should be removed`;
+    return file[key] === false ? `${warning}. ${version8AclsEffect}` : warning;
+  }
   if (key.startsWith("audit.sink[") && key.endsWith("].name")) {
     return "config key audit.sink[].name is deprecated and should be removed";
   }
@@ -174,24 +183,25 @@ function knownOldKey(key: string): string | undefined {
 
 /** Parses one source and migrates deprecated keys. Throws `ConfigError` prefixed with the source's name. */
 export function parseSource(source: ConfigSource): ParsedSource {
-  if (source.text === "") return { tree: {}, warnings: [] };
+  if (source.text === "") return { tree: {}, given: {}, warnings: [] };
   const warnings: string[] = [];
   const warn = (message: string): void => void warnings.push(`${source.name}: ${message}`);
   try {
-    const decoded = decodeSettings(fileSchema, parseText(source, warn), source.format);
+    const file = parseText(source, warn);
+    const decoded = decodeSettings(fileSchema, file, source.format);
     decoded.warnings.forEach(warn);
     if (decoded.problems.length > 0) throw new ConfigError(renderDecodeProblems(decoded.problems));
-    const unknown = decoded.unknownKeys.filter((key) => knownOldKey(key) === undefined);
+    const unknown = decoded.unknownKeys.filter((key) => knownOldKey(key, file) === undefined);
     if (unknown.length > 0) {
       throw new ConfigError(
         renderMultiError(unknown.map((key) => `invalid config key ${escapeInline(key)}`)),
       );
     }
-    const oldKeys = decoded.unknownKeys.map((key) => knownOldKey(key) ?? "");
+    const oldKeys = decoded.unknownKeys.map((key) => knownOldKey(key, file) ?? "");
     const modern = moveDeprecated(decoded.tree);
     const enterprise = enterpriseWarnings(modern.tree);
     warnings.push(...oldKeys, ...enterprise, ...modern.warnings);
-    return { tree: foldSingleDefinitions(modern.tree), warnings };
+    return { tree: foldSingleDefinitions(modern.tree), given: decoded.tree, warnings };
   } catch (error) {
     if (!(error instanceof ConfigError || error instanceof DecodeError)) throw error;
     throw new ConfigError(`failed to parse ${source.name}: ${error.message}`, { cause: error });

@@ -69,7 +69,8 @@ export async function runTrialCluster(
   host.stdout.write(summary(servers));
   const join = servers.map(({ ports }) => `-retry-join=127.0.0.1:${ports.get("serf-lan-port")}`);
   const codes = servers.map(({ name, ports }) => {
-    const portArgs = [...ports].map(([flag, port]) => `-${flag}=${port}`);
+    // Disables the other ports by name: a file's `ports.grpc` that means TLS must not open in plaintext.
+    const portArgs = Object.keys(portFlags).map((flag) => `-${flag}=${ports.get(flag) ?? -1}`);
     const stdout = labelled(host.stdout, name);
     return run([...data(`${folder}/${name}`), `-node=${name}`, ...portArgs, ...join], { ...host, stdout });
   });

@@ -195,11 +195,31 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
   return { lan, wan, tagged: { ...settings.map("tagged_addresses"), ...Object.fromEntries(known) } };
 }
 
+/** Yields to an HTTP listener on the same port, which was free before Consul 1.14. */
+function defaultGrpcTlsPort({ settings, problems }: BuildContext): number | undefined {
+  const port = 8503;
+  const addressOf = (listener: "http" | "https" | "grpc_tls"): string | undefined =>
+    nonEmpty(settings.text(`addresses.${listener}`)) ?? settings.text("client_addr");
+  const owner = (["http", "https"] as const).find((listener) => {
+    const [its, ours] = [addressOf(listener), addressOf("grpc_tls")];
+    const overlaps = its === ours || its === "0.0.0.0";
+    return settings.number(`ports.${listener}`) === port && overlaps;
+  });
+  if (owner === undefined) return port;
+  problems.warn(
+    `gRPC over TLS is disabled, because ports.${owner} uses its default port: set ports.grpc_tls`,
+  );
+  return undefined;
+}
+
 /** Ports of all listeners. `server` decides the default of `ports.grpc_tls`. */
 export function buildPorts(context: BuildContext, server: boolean): PortsConfig {
   const { settings, problems } = context;
   const at = (path: KeyPath<"int">): number | undefined => portAt(context, path);
-  const grpcTls = settings.number("ports.grpc_tls") === undefined && server ? 8503 : at("ports.grpc_tls");
+  const grpcTls =
+    settings.number("ports.grpc_tls") === undefined && server
+      ? defaultGrpcTlsPort(context)
+      : at("ports.grpc_tls");
   const serverPort = at("ports.server");
   const serfLan = at("ports.serf_lan");
   if (serverPort === undefined) problems.stop("server-port must be greater than zero");

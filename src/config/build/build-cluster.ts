@@ -19,11 +19,14 @@ export function buildRaft(context: BuildContext): RaftConfig {
     );
   }
   const protocol = settings.number("raft_protocol") ?? 3;
-  if (protocol !== 3) {
+  // Consul 1.7 accepts versions 1 and 2, and 0 for its default.
+  if (protocol >= 0 && protocol < 3) {
+    problems.warn(`raft_protocol = ${protocol} has no effect: servers always use Raft protocol 3`);
+  } else if (protocol !== 3) {
     problems.stop(`raft_protocol version ${protocol} is not supported by this version of Consul`);
   }
   return {
-    protocol,
+    protocol: 3,
     multiplier,
     electionTimeoutMs: durationMs(context, "consul.raft.election_timeout") * multiplier,
     heartbeatTimeoutMs: durationMs(context, "consul.raft.heartbeat_timeout") * multiplier,

@@ -2,24 +2,12 @@
 import { curveProblems } from "../../lib/tls/tls-curves.ts";
 import type { TlsConfig, TlsProtocolConfig } from "../config.ts";
 import { nonEmpty, type BuildContext } from "../readers.ts";
+import { parseCipherSuites } from "./cipher-suites.ts";
 
 type Interface = "internal_rpc" | "https" | "grpc";
 type Version = TlsProtocolConfig["minVersion"];
 
 const versions: readonly Version[] = ["TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2", "TLSv1_3"];
-
-const cipherSuites: ReadonlySet<string> = new Set([
-  "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
-  "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
-  "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
-  "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
-  "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
-  "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
-  "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
-  "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
-  "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
-  "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
-]);
 
 function minVersion(context: BuildContext, stanza: Interface | "defaults"): Version | undefined {
   const path = `tls.${stanza}.tls_min_version` as const;
@@ -45,12 +33,15 @@ function suites(
   const text = context.settings.text(path)?.trim();
   if (text === undefined) return undefined;
   if (version === "TLSv1_3") {
-    context.problems.add(`${path}: TLS 1.3 cipher suites are not configurable`);
+    const problem = `${path}: TLS 1.3 cipher suites are not configurable`;
+    // Before 1.12, Consul had only the default list, and ignored it with TLS 1.3.
+    if (stanza === "defaults") context.problems.warn(`${problem}, so the list has no effect`);
+    else context.problems.add(problem);
     return [];
   }
   if (text === "") return [];
-  const names = text.split(",");
-  const unknown = names.filter((name) => !cipherSuites.has(name));
+  const { suites: names, unknown, warnings } = parseCipherSuites(text);
+  for (const warning of warnings) context.problems.warn(`${path}: ${warning}`);
   if (unknown.length === 0) return names;
   context.problems.add(
     `${path}: invalid TLS cipher suites: no matching Consul Agent TLS cipher suite found for ${unknown.join(",")}`,

@@ -199,13 +199,6 @@ function checkAutomation({ settings, problems }: BuildContext, config: Config): 
   if (server && (settings.text("advertise_reconnect_timeout") ?? "0s") !== "0s") {
     problems.stop("advertise_reconnect_timeout can only be used on a client");
   }
-  if (config.tls.grpc.certFile !== undefined && config.ports.grpc !== undefined) {
-    if (settings.number("ports.grpc_tls") === undefined) {
-      problems.stop(
-        "the `ports.grpc` listener no longer supports TLS. Use `ports.grpc_tls` instead. This message is appearing because GRPC is configured to use TLS, but `ports.grpc_tls` is not defined",
-      );
-    }
-  }
 }
 
 /** Parses every duration, so that invalid values of unused keys are reported too. */

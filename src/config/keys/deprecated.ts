@@ -1,7 +1,7 @@
 /** Migrates the deprecated keys of one source to their current names. */
-import { goValue, isList, isTree } from "../go-text.ts";
+import { goValue, isList } from "../go-text.ts";
 import { deprecatedKeys } from "./keys-deprecated.ts";
-import { settingAt, withSetting, type SettingTree, type SettingValue } from "../settings.ts";
+import { settingAt, withoutSetting, withSetting, type SettingTree, type SettingValue } from "../settings.ts";
 
 /** Settings under current key names, with deprecation warnings. */
 export interface MigratedSettings {
@@ -19,13 +19,6 @@ export const oldTlsVersions: ReadonlyMap<string, string> = new Map(
     tls13: "TLSv1_3",
   }),
 );
-
-function withoutSetting(tree: SettingTree, path: string): SettingTree {
-  const [head = "", ...rest] = path.split(".");
-  const { [head]: value, ...others } = tree;
-  if (rest.length === 0 || !isTree(value)) return others;
-  return { ...others, [head]: withoutSetting(value, rest.join(".")) };
-}
 
 /** Applies the other settings that a deprecated key implies. */
 function sideEffects(tree: SettingTree, oldPath: string): SettingTree {

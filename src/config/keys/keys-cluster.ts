@@ -7,7 +7,7 @@ export const clusterKeys = [
   ["protocol", "int", 2, "restart", "RPCProtocol",
     "Consul protocol version to use.", "protocol"],
   ["raft_protocol", "int", 3, "restart", "RaftProtocol",
-    "Raft protocol version; only 3 is supported.", "raft-protocol"],
+    "Raft protocol version. Servers always use 3; a lower value logs a warning.", "raft-protocol"],
   ["raft_snapshot_threshold", "int", 16384, "reload", "RaftSnapshotThreshold",
     "Minimum number of new log entries before a snapshot is taken."],
   ["raft_snapshot_interval", "duration", "30s", "reload", "RaftSnapshotInterval",

@@ -40,7 +40,7 @@ export const networkKeys = [
   ["ports.https", "int", -1, "restart", "HTTPSPort",
     "Port for HTTPS; -1 disables it.", "https-port"],
   ["ports.grpc", "int", -1, "restart", "GRPCPort",
-    "Port for gRPC; -1 disables it. 8502 in development mode.", "grpc-port"],
+    "Port for gRPC; -1 disables it. 8502 in development mode. With a certificate, serves TLS if `ports.grpc_tls` is unset.", "grpc-port"],
   ["ports.grpc_tls", "int", unset, "restart", "GRPCTLSPort",
     "Port for gRPC over TLS. Defaults to 8503 on servers; disabled on clients.", "grpc-tls-port"],
   ["ports.serf_lan", "int", 8301, "restart", "SerfPortLAN",

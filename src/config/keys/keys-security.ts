@@ -63,7 +63,7 @@ export const securityKeys = [
   ["tls.defaults.tls_min_version", "string", "TLSv1_2", "reload", "",
     "Minimum TLS version for all interfaces: TLSv1_0 to TLSv1_3, or TLS_AUTO."],
   ["tls.defaults.tls_cipher_suites", "string", unset, "reload", "",
-    "Comma-separated cipher suites for all interfaces; not configurable with TLSv1_3."],
+    "Comma-separated cipher suites for all interfaces; ignored with TLSv1_3."],
   ["tls.defaults.verify_incoming", "bool", unset, "reload", "",
     "Requires client certificates for all interfaces."],
   ["tls.defaults.verify_outgoing", "bool", unset, "reload", "",

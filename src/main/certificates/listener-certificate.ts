@@ -56,6 +56,8 @@ export class ListenerCertificate {
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
   prepareReload(config: Config): () => void {
+    // A listener stays open until a restart, so it keeps its certificate and its rules.
+    if (!this.#listener.rules(config).isOpen) return () => undefined;
     const material = this.#read(config);
     return () => {
       this.#material = material;

@@ -108,3 +108,20 @@ test("startup fails if an explicitly configured port is in use", async () => {
   expect(refusal).toContain("address already in use");
   other.close();
 });
+
+test("a ports.grpc with a certificate serves TLS, also after a reload that asks for plaintext", async () => {
+  const authority = await testAuthority(mkdtempSync(join(folder, "older-")));
+  const { certFile, keyFile } = await authority.issue(["old.test"]);
+  const port = await freePortRun(1);
+  const load = (file: object): Config => testLoad("-config-file f.json", { "f.json": file }).config;
+  const listeners = await open(load({ ports: { grpc: port }, cert_file: certFile, key_file: keyFile }));
+  try {
+    const options = { ca: readFileSync(authority.caFile), servername: "old.test" };
+    const greeting = await greet(port, options);
+    expect(greeting).toContain("old.test");
+    listeners.prepareReload(load({ ports: { grpc: port } }))();
+    expect(await greet(port, options)).toBe(greeting);
+  } finally {
+    await listeners.close();
+  }
+});

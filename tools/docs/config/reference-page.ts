@@ -10,6 +10,7 @@ import {
   type FieldRow,
 } from "../../../src/config/keys/keys-definitions.ts";
 import { deprecatedKeys } from "../../../src/config/keys/keys-deprecated.ts";
+import { removedKeys, version8AclsEffect } from "../../../src/config/keys/keys-removed.ts";
 import { keyGroups } from "../../../src/config/keys/keys.ts";
 import { notesOf } from "../notes.ts";
 import { cloudJoinSection } from "./cloud-join.ts";
@@ -162,6 +163,9 @@ export function referencePage(): string {
   const old = deprecatedKeys.map(([path, , today]) => {
     return `| \`${path}\` | ${today === "" ? "(ignored)" : `\`${today}\``} |`;
   });
+  const removed = [["acl_enforce_version_8", version8AclsEffect], ...removedKeys].map(
+    ([path, effect]) => `| \`${path}\` | ${effect} |`,
+  );
   const newer = newerServiceFields.map(([path, type, help]) => `| \`${path}\` | ${type} | ${help} |`);
   return [
     introduction,
@@ -174,5 +178,7 @@ export function referencePage(): string {
     cloudJoinSection,
     snapshotAgentSection,
     `## Deprecated keys\n\nThese keys still work, and log a warning.\n\n| Deprecated key | Replacement |\n|---|---|\n${old.join("\n")}\n`,
+    `## Removed keys\n\nThese keys of Consul 1.7 to 1.14 are ignored, and log a warning.\n\n| Removed key | Behavior with any value |\n|---|---|\n${removed.join("\n")}\n`,
+    ...notesOf("configuration", "Removed keys"),
   ].join("\n");
 }

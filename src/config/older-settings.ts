@@ -1,0 +1,73 @@
+/** Handles combinations of keys whose meaning changed between Consul 1.7 and 1.16. */
+import { deprecatedKeys } from "./keys/keys-deprecated.ts";
+import type { Problems } from "./problems.ts";
+import { Settings, settingAt, withoutSetting, withSetting, type SettingTree } from "./settings.ts";
+
+/** Returns why some Consul from 1.7 to 1.13 served TLS on `ports.grpc`, or `undefined` if it is plaintext. */
+function grpcTlsReason(settings: Settings): string | undefined {
+  const certFile = settings.text("tls.grpc.cert_file") ?? settings.text("tls.defaults.cert_file") ?? "";
+  if (certFile !== "") return "gRPC has a certificate";
+  if (settings.bool("auto_encrypt.tls") !== true && settings.bool("auto_config.enabled") !== true) {
+    return undefined;
+  }
+  // The key exists from 1.13.2 on. Up to 1.12, the HTTPS port decided.
+  const useAutoCert = settings.bool("tls.grpc.use_auto_cert");
+  if (useAutoCert !== undefined) return useAutoCert ? "tls.grpc.use_auto_cert is true" : undefined;
+  const hasHttps = (settings.number("ports.https") ?? 0) > 0;
+  return hasHttps ? "ports.https is set and the servers issue this agent's certificate" : undefined;
+}
+
+/**
+ * Moves a `ports.grpc` that meant TLS before Consul 1.14 to `ports.grpc_tls`, with its addresses. A file does not name
+ * its version, so TLS wins where versions disagree. Any value of `ports.grpc_tls` selects today's meaning.
+ */
+export function migrateGrpcPort(tree: SettingTree, problems: Problems): SettingTree {
+  const settings = new Settings(tree);
+  const port = settings.number("ports.grpc") ?? 0;
+  if (port <= 0 || settings.number("ports.grpc_tls") !== undefined) return tree;
+  const reason = grpcTlsReason(settings);
+  if (reason === undefined) return tree;
+  problems.warn(
+    `ports.grpc (${port}) serves TLS, as before Consul 1.14, because ${reason} and ports.grpc_tls is not set. ` +
+      "To keep TLS, rename ports.grpc and addresses.grpc to grpc_tls. For plaintext, set ports.grpc_tls = -1.",
+  );
+  const moved = withSetting(withSetting(tree, "ports.grpc", -1), "ports.grpc_tls", port);
+  const address = settings.text("addresses.grpc");
+  const rest = withoutSetting(withoutSetting(moved, "addresses.grpc"), "addresses.grpc_tls");
+  return address === undefined ? rest : withSetting(rest, "addresses.grpc_tls", address);
+}
+
+/**
+ * Warns where older versions resolved two conflicting keys the other way. `given` holds the merged files with their
+ * deprecated keys in place. No warning contains a value, since some are secrets.
+ */
+export function precedenceWarnings(given: SettingTree, effective: SettingTree): readonly string[] {
+  const warnings: string[] = [];
+  for (const [path, stanza, listener] of [
+    ["verify_incoming_rpc", "internal_rpc", "RPC"],
+    ["verify_incoming_https", "https", "HTTPS"],
+  ] as const) {
+    const conflicts = given["verify_incoming"] === true && given[path] === false;
+    if (!conflicts || settingAt(effective, `tls.${stanza}.verify_incoming`) !== false) continue;
+    warnings.push(
+      `${path} = false overrides verify_incoming = true, so ${listener} requires no client certificate. Before Consul 1.12 it required one: remove ${path} to keep that.`,
+    );
+  }
+  const aclKeys = deprecatedKeys.filter(([path]) => /^(?:enable_)?acl_/u.test(path));
+  for (const [oldPath, , newPath] of aclKeys) {
+    const [old, current] = [given[oldPath], settingAt(given, newPath)];
+    if (old === undefined || current === undefined || old === current) continue;
+    if (settingAt(effective, newPath) !== old) continue;
+    warnings.push(
+      `${oldPath} overrides ${newPath}, because its file is read later. In Consul 1.9, ${newPath} applied: remove ${oldPath} to keep that.`,
+    );
+  }
+  const isOverridden =
+    settingAt(given, "acl.enabled") === false && settingAt(effective, "acl.enabled") === true;
+  if (isOverridden && given["acl_datacenter"] !== undefined) {
+    warnings.push(
+      "acl_datacenter enables ACLs despite acl.enabled = false. In Consul 1.9 they were disabled: use primary_datacenter to keep that.",
+    );
+  }
+  return warnings;
+}
