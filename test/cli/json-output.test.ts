@@ -88,6 +88,8 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "operator recover inspect": [stopped],
   "operator recover plan": [stopped],
   "operator security": [""],
+  // The fragment is invalid alone, so the verdict does not depend on the names of the nodes.
+  "migrate check": [`-config-file=${join(folder, "agent.json")}`],
   "operator upgrade check": [snapshot],
   "operator usage instances": [""],
   "peering exported-services": ["-name=west"],

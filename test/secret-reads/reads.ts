@@ -264,6 +264,7 @@ export const otherCommands = words(`
   exec, force-leave, intention create, intention delete, join, keygen, keyring, kv delete, kv import,
   barrier, queue configure, queue discard, queue push, queue retry, queue run, kv add, kv renew,
   kv purge, kv put, kv revert, kv sync, sites rollout, leave, lock, login, logout, monitor,
+  migrate check, migrate tokens,
   mirror create, mirror delete, mirror pause, mirror resume, mirror update, sites ui,
   namespace create, namespace delete, namespace update, namespace write, operator autopilot get-config,
   operator autopilot set-config, operator autopilot state, operator diagnose, operator feature get,

@@ -3,6 +3,7 @@
  *
  * Each is one file, loaded on first use.
  */
+import { unsupportedProviders } from "../../domain/auto-join.ts";
 import { parseJoinQuery, type JoinQuery } from "../../config/join-query.ts";
 import { isSecret, withoutPasswords } from "../../lib/text/secret-text.ts";
 import { isAwsThrottling } from "../../aws/replies.ts";
@@ -25,9 +26,6 @@ const clouds: ReadonlyMap<string, () => Promise<Discover>> = new Map([
   ["vsphere", async () => (await import("./vsphere.ts")).discoverVsphere],
 ]);
 
-/** Consul providers that are not supported. */
-const missing: readonly string[] = ["hcp", "mdns", "packet", "triton"];
-
 /** Retries single requests: starting a throttled listing over at the next join attempt would be throttled again. */
 const retries: RetryPolicy = {
   retriesMax: 3,
@@ -44,7 +42,7 @@ export async function discoverAddresses(query: string, host: CloudHost): Promise
   const settings = settingsOf(query);
   const name = settings.get("provider") ?? "";
   if (name === "") throw new DiscoveryError("discover: no provider");
-  if (missing.includes(name))
+  if (unsupportedProviders.includes(name))
     throw new DiscoveryError(
       `discover: provider ${name} is not supported: give addresses or a DNS name instead`,
     );

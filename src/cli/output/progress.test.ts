@@ -54,6 +54,7 @@ test.each([
   ["health service web", "Reading"],
   ["leave", "Leaving the cluster"],
   ["keyring -list", "Waiting for all nodes"],
+  ["migrate check", "Reading the members and Raft peers"],
   ["operator diagnose", "Querying the servers"],
   ["operator may-stop -wait=1m", "Waiting until the agent may stop"],
   ["operator upgrade check", "Waiting for a snapshot of the cluster"],

@@ -9,7 +9,7 @@ import { parseExactJson } from "../json/exact-json.ts";
 import type { ApiRoute } from "./route.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { assert } from "../../lib/assert.ts";
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { StatusError, TransportError } from "./errors.ts";
@@ -103,8 +103,8 @@ export async function readJson(body: AsyncIterable<Uint8Array>): Promise<unknown
   try {
     return JSON.parse(text);
   } catch (cause) {
-    const reason = messageOf(cause);
-    throw new DecodeError(`failed to decode the agent's reply: ${reason}`, { cause });
+    // The parser's message may quote a secret.
+    throw new DecodeError("failed to decode the agent's reply: it is not valid JSON", { cause });
   }
 }
 

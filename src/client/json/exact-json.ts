@@ -1,4 +1,4 @@
-import { DecodeError, messageOf } from "../../lib/errors.ts";
+import { DecodeError } from "../../lib/errors.ts";
 
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/gsu;
 
@@ -20,6 +20,7 @@ export function parseExactJson(text: string): unknown {
       typeof value === "string" && value.startsWith(marker) ? BigInt(value.slice(marker.length)) : value,
     );
   } catch (cause) {
-    throw new DecodeError(`failed to decode the agent's reply: ${messageOf(cause)}`, { cause });
+    // The parser's message may quote a secret.
+    throw new DecodeError("failed to decode the agent's reply: it is not valid JSON", { cause });
   }
 }

@@ -78,7 +78,16 @@ function findingsOf(before: StateItems, after: StateItems): readonly ReplayFindi
       if (paths.length > 0) findings.push({ kind, key, outcome: "dropped", paths });
     }
   }
-  return findings;
+  return findings.filter((finding) => !isMovedName(finding));
+}
+
+/** Consul 1.13 moved the service name of a virtual IP. The item's key is that name, so it is unchanged. */
+function isMovedName({ kind, paths }: ReplayFinding): boolean {
+  return (
+    kind === "virtual-ip" &&
+    paths.length > 0 &&
+    paths.every((path) => /^Service\.(?:ServiceName\.)?Name$/u.test(path))
+  );
 }
 
 /** Compares the plain MessagePack: this program's schemas hide the fields that it does not know on both sides. */

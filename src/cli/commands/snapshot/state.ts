@@ -26,7 +26,17 @@ export function loadLiveSnapshot(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<SnapshotState> {
-  const loading = withProgress(host, "Waiting for a snapshot of the cluster", async (progress) => {
+  const loading = receiveSnapshot(host, client, options);
+  return orFail(loading, (reason) => `Error taking a snapshot of the cluster: ${reason}`);
+}
+
+/** As `loadLiveSnapshot`, but rejects with the client's error. */
+export function receiveSnapshot(
+  host: CliHost,
+  client: HttpClient,
+  options: ReadOptions = {},
+): Promise<SnapshotState> {
+  return withProgress(host, "Waiting for a snapshot of the cluster", async (progress) => {
     const { archive } = await snapshotSave(client, {
       ...options,
       onBytes: (count, total) => progress.add(count, total),
@@ -34,7 +44,6 @@ export function loadLiveSnapshot(
     progress.begin("Receiving the snapshot", "bytes");
     return readSnapshotState(archive);
   });
-  return orFail(loading, (reason) => `Error taking a snapshot of the cluster: ${reason}`);
 }
 
 /** Rejects with `CommandFailure`. */

@@ -1,0 +1,116 @@
+/** Judges a migration from Consul, and orders its steps. A pure function of the facts. */
+import { consulBetween } from "./cluster-facts.ts";
+import { clusterRules } from "./cluster-rules.ts";
+import type { Finding, MigrationFacts } from "./finding.ts";
+import { hasAgentBefore, needsTokenConversion, versionRules } from "./version-rules.ts";
+
+export interface Assessment {
+  readonly Status: "passing" | "warning" | "critical";
+  /** Most severe first. */
+  readonly Findings: readonly Finding[];
+  /** The two ways to migrate, each complete. */
+  readonly Steps: { readonly Rolling: readonly string[]; readonly Snapshot: readonly string[] };
+}
+
+const severities = ["critical", "warning", "info"] as const;
+
+export function assessMigration(facts: MigrationFacts): Assessment {
+  const found = [...clusterRules, ...versionRules].flatMap(({ find, ...finding }) => {
+    const result = find(facts);
+    if (typeof result === "boolean") return result ? [{ ...finding, Items: [] }] : [];
+    return result.length > 0 ? [{ ...finding, Items: result }] : [];
+  });
+  const Findings = severities.flatMap((severity) => found.filter(({ Severity }) => Severity === severity));
+  const worst = Findings[0]?.Severity ?? "info";
+  const first = present([
+    needsTokenConversion(facts) && 'Convert the legacy tokens with "proconsul migrate tokens".',
+    worst === "critical" && "Resolve what blocks the switch, and run this check again.",
+    primaryStep(facts),
+  ]);
+  return {
+    Status: worst === "info" ? "passing" : worst,
+    Findings,
+    Steps: { Rolling: [...first, ...rollingSteps(facts)], Snapshot: [...first, ...snapshotSteps(facts)] },
+  };
+}
+
+function present(steps: readonly (string | false)[]): readonly string[] {
+  return steps.filter((step) => step !== false);
+}
+
+function primaryStep({ agent, remote }: MigrationFacts): string | false {
+  const { primaryDatacenter: primary, datacenter } = agent;
+  return (
+    primary !== datacenter &&
+    remote.some((server) => server.datacenter === primary && !server.isProconsul) &&
+    `Migrate the primary datacenter, ${primary}, first.`
+  );
+}
+
+function rollingSteps(facts: MigrationFacts): readonly string[] {
+  const { lan } = facts;
+  const hasNewerClients = consulBetween(lan, { from: "1.19" }).some(({ isServer }) => !isServer);
+  const clients =
+    lan.some(({ isServer, isProconsul }) => !isServer && !isProconsul) &&
+    "Replace the client agents: stop Consul with leave_on_terminate = false, and start Proconsul with the same " +
+      `configuration and data directory.${envoyStep(facts)}`;
+  return present([
+    'Save a snapshot with "consul snapshot save", and keep it.',
+    hasNewerClients && clients,
+    serverStep(facts),
+    historyStep(facts),
+    !hasNewerClients && clients,
+    'Link "consul" to "proconsul" for your scripts.',
+  ]);
+}
+
+function serverStep(facts: MigrationFacts): string | false {
+  const replaced = new Set(facts.lan.filter(({ isProconsul }) => isProconsul).map(({ name }) => name));
+  const names = facts.peers
+    .filter(({ Node }) => !replaced.has(Node))
+    .sort((a, b) => Number(a.Leader) - Number(b.Leader))
+    .map(({ Node, Leader }) => (Leader ? `${Node} (the leader, last)` : Node));
+  if (names.length === 0) return false;
+  // With fewer voters, the others cannot keep the quorum, or the data, while one starts empty.
+  const inPlace =
+    facts.peers.filter(({ Voter }) => Voter).length >= 3
+      ? "Without a spare host, stop Consul, move its raft directory aside, and start Proconsul there."
+      : "Do not replace a server in place: this cluster has fewer than three voters.";
+  return present([
+    `Replace the servers one at a time: ${names.join(", ")}.`,
+    "Join a Proconsul server, wait until it is a healthy voter, and have an old one leave.",
+    facts.lan.some(({ tags }) => tags["bootstrap"] === "1") &&
+      "Omit bootstrap and bootstrap_expect = 1 on the new servers.",
+    inPlace,
+    hasAgentBefore(facts, "1.16") &&
+      "Do not pause: old servers may not understand what a Proconsul leader writes.",
+  ]).join(" ");
+}
+
+function snapshotSteps(facts: MigrationFacts): readonly string[] {
+  return present([
+    'Stop the writers, save a snapshot with "consul snapshot save", and keep it.',
+    "Stop the old servers, or give the new cluster its own gossip key. Otherwise one client that moves without " +
+      "leaving merges the two clusters, Consul's leader takes over the new servers, and acknowledged writes are lost.",
+    'Start the new servers on empty data directories, and run "proconsul snapshot restore".',
+    historyStep(facts),
+    `Start Proconsul on the clients, and join them to the new servers.${envoyStep(facts)} ` +
+      "With a new gossip key, first delete serf/local.keyring in their data directories.",
+    'Link "consul" to "proconsul" for your scripts.',
+  ]);
+}
+
+function envoyStep(facts: MigrationFacts): string {
+  return hasAgentBefore(facts, "1.16") && facts.data.proxies.length > 0 ? " Upgrade Envoy with each." : "";
+}
+
+const prefixesInlineMax = 5;
+
+function historyStep({ data: { secretPrefixes } }: MigrationFacts): string | false {
+  const Rules = secretPrefixes.slice(0, prefixesInlineMax).map((Prefix) => ({ Prefix, MaxVersions: 0 }));
+  const rest = secretPrefixes.length > Rules.length ? ", and rules for the other prefixes" : "";
+  return (
+    Rules.length > 0 &&
+    `Turn off the history of secrets: PUT /v1/kv-history/limits with ${JSON.stringify({ Rules })}${rest}.`
+  );
+}

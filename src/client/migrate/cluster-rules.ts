@@ -1,0 +1,162 @@
+/** Rules for a migration from any version of Consul. */
+import { consulBetween } from "./cluster-facts.ts";
+import { describeMembers, type Rule } from "./finding.ts";
+
+const blockers: readonly Omit<Rule, "Severity">[] = [
+  {
+    Code: "agents-too-old",
+    Fact: "These agents are older than Consul 1.7.",
+    Remedy: "Upgrade them to Consul 1.7 or newer first.",
+    find: ({ lan, remote }) => describeMembers(consulBetween([...lan, ...remote], { before: "1.7" })),
+  },
+  {
+    Code: "snapshot-refused",
+    Fact: "Proconsul's servers would refuse this cluster's snapshot.",
+    Remedy: 'Remove that data. "snapshot restore -skip-unknown-records" omits records of unknown types.',
+    find: ({ replay }) => replay.refusals,
+  },
+  {
+    Code: "records-lost",
+    Fact: "These records would not survive unchanged.",
+    Remedy: "Rewrite them without those fields, or delete them.",
+    find: ({ replay }) =>
+      replay.findings.map(
+        ({ kind, key, outcome, paths }) => `${kind} ${key}: ${[outcome, paths.join(", ")].join(" ").trim()}`,
+      ),
+  },
+  {
+    Code: "config-invalid",
+    Fact: "Proconsul would not start with this configuration.",
+    Remedy: 'Correct it, and check it with "proconsul validate".',
+    find: ({ config }) => config?.errors ?? [],
+  },
+  {
+    Code: "servers-down",
+    Fact: "These Raft peers are not alive, or the token cannot read their nodes.",
+    Remedy: "Start or remove them. Replacing another server now could cost the quorum.",
+    find: ({ peers, lan }) =>
+      peers
+        .map(({ Node }) => Node)
+        .filter((node) => !lan.some(({ name, isAlive }) => isAlive && name === node)),
+  },
+  {
+    Code: "segments-or-partitions",
+    Fact: "These agents are in a network segment or an admin partition, which Proconsul does not support.",
+    Remedy: "Move them to the default one. Use peering or WAN federation between networks.",
+    find: ({ lan }) =>
+      describeMembers(
+        lan.filter(
+          ({ tags }) => (tags["segment"] ?? "") !== "" || !["", "default"].includes(tags["ap"] ?? ""),
+        ),
+      ),
+  },
+  {
+    Code: "network-areas",
+    Fact: "The cluster has network areas, which Proconsul does not support.",
+    Remedy: "Replace them with peering or WAN federation.",
+    find: ({ data }) => data.networkAreaCount > 0,
+  },
+  {
+    Code: "enterprise-entries",
+    Fact: "These config entries use ExtAuthz, ExtProc or credential injection, which Proconsul does not support.",
+    Remedy: "Do not switch while requests depend on them.",
+    find: ({ data }) => data.enterpriseEntries,
+  },
+  {
+    Code: "vault-login",
+    Fact: "The CA logs in to Vault with alicloud, or gcp of type iam. Proconsul cannot sign that proof.",
+    Remedy: "Use another auth method, or put the signed proof in Params.",
+    find: ({ data }) => data.vault?.hasUnsupportedLogin === true,
+  },
+];
+
+const warnings: readonly Omit<Rule, "Severity">[] = [
+  {
+    Code: "agents-unchecked",
+    Fact: "The versions of these agents are unknown.",
+    Remedy: "Check them yourself, or use a token that can read every node.",
+    find: ({ lan, data }) => {
+      const known = new Set(lan.map(({ name }) => name.toLowerCase()));
+      return [
+        ...data.agentNodes.filter((node) => !known.has(node.toLowerCase())),
+        ...describeMembers(lan.filter(({ version }) => version === "")),
+      ];
+    },
+  },
+  {
+    Code: "agents-filter-at-servers",
+    Fact: "Agents of Consul 1.19 and newer can return critical instances once a Proconsul server answers them.",
+    Remedy: "Replace such clients before the servers, and send no queries to such servers meanwhile.",
+    find: ({ lan, remote }) => describeMembers(consulBetween([...lan, ...remote], { from: "1.19" })),
+  },
+  {
+    Code: "agents-untested",
+    Fact: "Agents of Consul 1.17 and newer were never run with Proconsul.",
+    Remedy: "Rehearse the switch. If your data has fields that Consul 1.16 lacks, migrate by snapshot.",
+    find: ({ lan, remote }) => describeMembers(consulBetween([...lan, ...remote], { from: "1.17" })),
+  },
+  {
+    Code: "secrets-in-history",
+    Fact: "These keys hold secrets, and the key history would keep their old values readable for 30 days.",
+    Remedy: "Turn their history off, as the steps say.",
+    find: ({ data }) => data.secretPrefixes,
+  },
+  {
+    Code: "auto-join-unsupported",
+    Fact: "The agent uses these auto-join providers, which Proconsul does not support.",
+    Remedy: "Give addresses or a DNS name instead.",
+    find: ({ agent }) => agent.unsupportedProviders,
+  },
+  {
+    Code: "circonus",
+    Fact: "The agent sends metrics to Circonus, which Proconsul does not support.",
+    Remedy: "Use Prometheus, StatsD or DogStatsD.",
+    find: ({ agent }) => agent.usesCirconus,
+  },
+  {
+    Code: "config-warnings",
+    Fact: "The configuration works, with warnings.",
+    Remedy: "",
+    find: ({ config }) => config?.warnings ?? [],
+  },
+];
+
+const notes: readonly Omit<Rule, "Severity">[] = [
+  {
+    Code: "key-history",
+    Fact: "Overwritten and deleted keys stay readable for 30 days, for every token that can read the key.",
+    Remedy:
+      "Only Vault's storage, uncompressed Terraform state and PEM keys are detected. Look for other secrets.",
+    find: ({ replay }) => (replay.counts["kv"] ?? 0) > 0,
+  },
+  {
+    Code: "matches-absent-key",
+    Fact: 'The operator "matches" is false for an absent key or claim. In Consul it is true.',
+    Remedy: "Review your binding rules and service subsets.",
+    find: ({ replay }) => "acl-binding-rule" in replay.counts || "service-resolver" in replay.counts,
+  },
+  {
+    Code: "catalog-permissions",
+    Fact: "Catalog writes also need permission on the service, check or node that they replace.",
+    Remedy: "",
+    find: ({ agent }) => agent.hasAcls,
+  },
+  {
+    Code: "config-unchecked",
+    Fact: "No configuration files were checked.",
+    Remedy: 'Pass -config-dir, or run "proconsul validate" on each host.',
+    find: ({ config }) => config === undefined,
+  },
+  {
+    Code: "wan-unchecked",
+    Fact: "A client agent does not know the servers of other datacenters.",
+    Remedy: "If the cluster is federated, run this check against a server.",
+    find: ({ agent }) => !agent.isServer,
+  },
+];
+
+export const clusterRules: readonly Rule[] = [
+  ...blockers.map((rule): Rule => ({ ...rule, Severity: "critical" })),
+  ...warnings.map((rule): Rule => ({ ...rule, Severity: "warning" })),
+  ...notes.map((rule): Rule => ({ ...rule, Severity: "info" })),
+];

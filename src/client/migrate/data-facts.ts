@@ -1,0 +1,136 @@
+/** Facts about a snapshot's data that matter for a migration. They hold names and counts, but no values. */
+import { at, listAt, textAt } from "../../lib/text/json-path.ts";
+import { hidden } from "../../lib/text/secret-text.ts";
+import { configKinds } from "../../wire/structs/config/entry.ts";
+import type { JsonRecord } from "../json/shape.ts";
+import { leavesOf } from "../snapshot/fields.ts";
+import { fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
+
+export interface DataFacts {
+  /** Nodes whose agent is alive, according to the catalog. */
+  readonly agentNodes: readonly string[];
+  /** Keys and prefixes that are known to hold secrets. */
+  readonly secretPrefixes: readonly string[];
+  /** Sidecars and gateways. */
+  readonly proxies: readonly string[];
+  /** Services and config entries with raw Envoy configuration. */
+  readonly escapeHatches: readonly string[];
+  readonly enterpriseEntries: readonly string[];
+  readonly lambdaEntries: readonly string[];
+  readonly overridesWithoutPeer: readonly string[];
+  readonly hasDefaults: boolean;
+  readonly hasNomad: boolean;
+  readonly peerings: readonly string[];
+  readonly legacyIntentionCount: number;
+  /** Legacy intentions that name a namespace, which the conversion drops. */
+  readonly namespacedIntentions: readonly string[];
+  readonly networkAreaCount: number;
+  /** `undefined` unless Vault is the CA provider. */
+  readonly vault: { readonly hasUnsupportedLogin: boolean } | undefined;
+}
+
+type Row = readonly [name: string, fields: JsonRecord];
+
+function rowsOf(items: StateItems, kind: string): readonly Row[] {
+  return [...(items.get(kind) ?? [])].map(([key, record]) => [key, fieldsOf(record)]);
+}
+
+function namesOf(rows: readonly Row[], matches: (fields: JsonRecord) => boolean): readonly string[] {
+  return rows.filter(([, fields]) => matches(fields)).map(([name]) => name);
+}
+
+function hasPath(pattern: RegExp): (fields: JsonRecord) => boolean {
+  return (fields) => [...leavesOf(fields).keys()].some((path) => pattern.test(path));
+}
+
+const hasEnterpriseField = hasPath(
+  /^(?:ExtAuthz|CredentialInjection|Services\[\d+\]\.Credential)\.|\.Filters\.Ext(?:Authz|Proc)\b/u,
+);
+
+/** Throws `DecodeError`. */
+export function dataFactsOf(items: StateItems): DataFacts {
+  const services = rowsOf(items, "service").filter(([, fields]) => textAt(fields, "PeerName") === "");
+  const proxies = services.filter(([, fields]) => textAt(fields, "Kind") !== "");
+  const entries = configKinds.flatMap((kind) =>
+    rowsOf(items, kind).map(([name, fields]): Row => [`${kind} ${name}`, fields]),
+  );
+  const intentions = rowsOf(items, "legacy-intention");
+  const [[, ca] = []] = rowsOf(items, "ca-config");
+  return {
+    agentNodes: rowsOf(items, "check")
+      .map(([, check]) => check)
+      .filter((check) => check["CheckID"] === "serfHealth" && check["Status"] === "passing")
+      .filter((check) => textAt(check, "PeerName") === "")
+      .map((check) => textAt(check, "Node")),
+    secretPrefixes: secretPrefixesOf(items),
+    proxies: proxies.map(([name]) => name),
+    escapeHatches: namesOf([...proxies, ...entries], hasPath(/\.(?:envoy_\w+_json|Envoy\w+JSON)$/u)),
+    enterpriseEntries: namesOf(
+      entries,
+      (entry) =>
+        hasEnterpriseField(entry) ||
+        listAt(entry, "EnvoyExtensions").some((one) => textAt(one, "Name") === "builtin/ext-proc"),
+    ),
+    lambdaEntries: namesOf(entries, hasPath(/^Meta\.serverless\.consul\.hashicorp\.com\//u)),
+    overridesWithoutPeer: namesOf(entries, (entry) =>
+      listAt(entry, "UpstreamConfig", "Overrides").some((one) => textAt(one, "Peer") === ""),
+    ),
+    hasDefaults: items.has("proxy-defaults") || items.has("service-defaults"),
+    hasNomad: services.some(([, { Service }]) => Service === "nomad" || Service === "nomad-client"),
+    peerings: [...(items.get("peering")?.keys() ?? [])],
+    legacyIntentionCount: intentions.length,
+    namespacedIntentions: namesOf(intentions, (intention) =>
+      ["SourceNS", "DestinationNS"].some((name) => !["", "default", "*"].includes(textAt(intention, name))),
+    ),
+    networkAreaCount: items.get("record-10")?.size ?? 0,
+    vault: textAt(ca, "Provider") === "vault" ? { hasUnsupportedLogin: hasUnsupportedLogin(ca) } : undefined,
+  };
+}
+
+/** The CA configuration keeps the spelling of its source: `AuthMethod` or `auth_method`. */
+function hasUnsupportedLogin(ca: unknown): boolean {
+  const leaves = [...leavesOf(at(ca, "Config"))];
+  const settings = new Map(
+    leaves.map(([path, value]) => [path.toLowerCase().replaceAll(/_|\[0\]/gu, ""), value]),
+  );
+  const type = settings.get("authmethod.type");
+  if (type === "alicloud") return !settings.has("authmethod.params.identityrequesturl");
+  return (
+    type === "gcp" &&
+    settings.get("authmethod.params.type") === "iam" &&
+    !settings.has("authmethod.params.jwt")
+  );
+}
+
+/** Finds Vault's storage by its keyring, and Terraform's state and private keys by their text. */
+function secretPrefixesOf(items: StateItems): readonly string[] {
+  const found = new Set<string>();
+  const decoder = new TextDecoder();
+  for (const [key, record] of items.get("kv") ?? []) {
+    const storage = /^vault\/|^.+\/(?=core\/keyring$)/u.exec(key)?.[0];
+    if (storage !== undefined) found.add(storage);
+    else if (
+      /"terraform_version"|PRIVATE KEY-----/u.test(decoder.decode(kvEntryOf(record).Value ?? undefined))
+    )
+      found.add(key);
+  }
+  const folders = [...found].filter((prefix) => prefix.endsWith("/"));
+  return [...found]
+    .filter((key) => !folders.some((folder) => key !== folder && key.startsWith(folder)))
+    .sort();
+}
+
+const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/giu;
+
+/**
+ * Returns a function that hides the IDs which grant access: of sessions and prepared queries, and tokens' secrets.
+ * They also occur in names, such as the keys of a semaphore. Throws `DecodeError`.
+ */
+export function idRedactorOf(items: StateItems): (text: string) => string {
+  const secrets = [
+    ...["session", "prepared-query"].flatMap((kind) => [...(items.get(kind)?.keys() ?? [])]),
+    ...rowsOf(items, "acl-token").map(([, token]) => textAt(token, "SecretID")),
+  ];
+  const ids = new Set(secrets.flatMap((secret) => secret.toLowerCase().match(uuid) ?? []));
+  return (text) => text.replaceAll(uuid, (id) => (ids.has(id.toLowerCase()) ? hidden : id));
+}

@@ -1,0 +1,179 @@
+/** Rules for the releases that a migration skips. Source: Consul's "Upgrading specific versions", 1.8 to 1.16. */
+import { consulBetween } from "./cluster-facts.ts";
+import { describeMembers, type MigrationFacts, type Rule } from "./finding.ts";
+
+/** Tests whether an agent of this datacenter is older than a release series. */
+export function hasAgentBefore({ lan }: MigrationFacts, before: string): boolean {
+  return consulBetween(lan, { before }).length > 0;
+}
+
+function hasServerBetween({ lan }: MigrationFacts, range: Parameters<typeof consulBetween>[1]): boolean {
+  return consulBetween(lan, range).some(({ isServer }) => isServer);
+}
+
+/** Value of the `acls` tag while a server cannot use policies. */
+const legacyAclMode = "2";
+
+/** Consul 1.11 and newer already ignore legacy rules, so their tokens lose nothing. */
+export function needsTokenConversion(facts: MigrationFacts): boolean {
+  return facts.legacyTokens.length > 0 && hasServerBetween(facts, { before: "1.11" });
+}
+
+export const versionRules: readonly Rule[] = [
+  {
+    Code: "legacy-tokens",
+    Severity: "critical",
+    Fact: "The legacy ACL tokens with these accessor IDs would stop working.",
+    Remedy: 'Convert them with "proconsul migrate tokens". They keep their secrets.',
+    find: (facts) => needsTokenConversion(facts) && facts.legacyTokens,
+  },
+  {
+    Code: "legacy-tokens-ignored",
+    Severity: "info",
+    Fact: "The tokens with these accessor IDs have legacy rules, which this cluster ignores, as Proconsul does.",
+    Remedy: "",
+    find: (facts) => !needsTokenConversion(facts) && facts.legacyTokens,
+  },
+  {
+    Code: "raft-protocol",
+    Severity: "critical",
+    Fact: "These servers use a Raft protocol before 3.",
+    Remedy: "Set raft_protocol = 3 and restart them first, or migrate by snapshot.",
+    find: ({ lan }) => describeMembers(lan.filter(({ tags }) => Number(tags["raft_vsn"]) < 3)),
+  },
+  {
+    Code: "legacy-acl-mode",
+    Severity: "critical",
+    Fact: "The ACL system of these servers is still in legacy mode.",
+    Remedy:
+      "They leave it once all servers here and in the primary datacenter run Consul 1.4 or newer with ACLs.",
+    find: ({ lan }) =>
+      describeMembers(lan.filter(({ isServer, tags }) => isServer && tags["acls"] === legacyAclMode)),
+  },
+  {
+    Code: "experimental-peerings",
+    Severity: "critical",
+    Fact: "These peerings of Consul 1.13 are incompatible with later versions.",
+    Remedy: "Delete them, and create them again after the switch.",
+    find: (facts) => hasServerBetween(facts, { before: "1.14" }) && facts.data.peerings,
+  },
+  {
+    Code: "no-way-back",
+    Severity: "warning",
+    Fact: "Below Consul 1.16, the only way back is a snapshot from before the switch, which loses later writes.",
+    Remedy: "",
+    find: (facts) => hasServerBetween(facts, { before: "1.16" }),
+  },
+  {
+    Code: "old-federation",
+    Severity: "warning",
+    Fact: "These federated servers are older than Consul 1.9, and cannot replicate newer config entries.",
+    Remedy:
+      "Until all datacenters are done, change intentions only by ID, and write no newer kinds of config entries.",
+    find: ({ lan, remote }) =>
+      remote.length > 0 &&
+      describeMembers(
+        consulBetween([...lan, ...remote], { before: "1.9" }).filter(({ isServer }) => isServer),
+      ),
+  },
+  {
+    Code: "acl-version-8",
+    Severity: "warning",
+    Fact: "acl_enforce_version_8 = false loses its effect: rules for nodes, agents and sessions are enforced.",
+    Remedy: "Add those rules to your policies first.",
+    find: ({ agent }) => agent.hasAcls && agent.skipsVersion8Acls,
+  },
+  {
+    Code: "namespaced-intentions",
+    Severity: "warning",
+    Fact: "These intentions name a namespace, and are dropped, as in Consul 1.9.",
+    Remedy: "",
+    find: ({ data }) => data.namespacedIntentions,
+  },
+  {
+    Code: "central-service-config",
+    Severity: "warning",
+    Fact: "enable_central_service_config defaults to true, so proxy-defaults and service-defaults apply to sidecars.",
+    Remedy: "Review those entries, or set it to false.",
+    find: (facts) => hasAgentBefore(facts, "1.9") && facts.data.hasDefaults,
+  },
+  {
+    Code: "envoy-version",
+    Severity: "warning",
+    Fact: "If these proxies are Envoy, they need version 1.26 or newer, and xDS v3.",
+    Remedy: 'Upgrade Envoy with each client agent, and bootstrap it again with "proconsul connect envoy".',
+    find: (facts) => hasAgentBefore(facts, "1.16") && facts.data.proxies,
+  },
+  {
+    Code: "envoy-escape-hatches",
+    Severity: "warning",
+    Fact: "These have raw Envoy configuration, which may be written for xDS v2.",
+    Remedy: "Rewrite their envoy_*_json settings for xDS v3.",
+    find: (facts) => hasAgentBefore(facts, "1.11") && facts.data.escapeHatches,
+  },
+  {
+    Code: "envoy-grpc-ca",
+    Severity: "warning",
+    Fact: '"connect envoy" has its own CA setting for gRPC.',
+    Remedy: "If the agents serve gRPC over TLS, pass -grpc-ca-file.",
+    find: (facts) =>
+      hasAgentBefore(facts, "1.14") && facts.agent.hasGrpcPort && facts.data.proxies.length > 0,
+  },
+  {
+    Code: "vault-policy",
+    Severity: "warning",
+    Fact: "The CA tunes its intermediate mount in Vault.",
+    Remedy: 'Grant "update" on sys/mounts/<intermediate PKI path>/tune in its Vault policy.',
+    find: (facts) => hasServerBetween(facts, { before: "1.14" }) && facts.data.vault !== undefined,
+  },
+  {
+    Code: "nomad-mesh",
+    Severity: "warning",
+    Fact: "Nomad 1.4.3 and older cannot use the service mesh of Consul 1.14 and newer, nor Proconsul's.",
+    Remedy: "Upgrade Nomad first.",
+    find: (facts) => hasAgentBefore(facts, "1.14") && facts.data.hasNomad && facts.data.proxies.length > 0,
+  },
+  {
+    Code: "lambda-meta",
+    Severity: "warning",
+    Fact: "These entries configure AWS Lambda in Meta, which has no effect any more.",
+    Remedy: "Use the Envoy extension builtin/aws/lambda.",
+    find: (facts) => hasAgentBefore(facts, "1.15") && facts.data.lambdaEntries,
+  },
+  {
+    Code: "peer-overrides",
+    Severity: "warning",
+    Fact: "Upstream overrides without Peer no longer apply to a peer's service of that name.",
+    Remedy: "Add overrides with Peer to these entries.",
+    find: (facts) =>
+      hasAgentBefore(facts, "1.16") && facts.data.peerings.length > 0 && facts.data.overridesWithoutPeer,
+  },
+  {
+    Code: "mesh-default",
+    Severity: "info",
+    Fact: "The service mesh and peering are on by default, and servers listen for gRPC over TLS on port 8503.",
+    Remedy: "To keep them off, set connect.enabled and peering.enabled to false, and ports.grpc_tls to -1.",
+    find: (facts) => hasServerBetween(facts, { before: "1.14" }) && facts.agent.isMeshDisabled,
+  },
+  {
+    Code: "intentions-converted",
+    Severity: "info",
+    Fact: "The first Proconsul leader converts the intentions to service-intentions entries. They keep their IDs.",
+    Remedy: "",
+    find: ({ data }) => data.legacyIntentionCount > 0,
+  },
+  {
+    Code: "mesh-health-denied",
+    Severity: "info",
+    Fact: "Without service:read, /v1/health/connect/ and /v1/health/ingress/ answer 403 instead of an empty list.",
+    Remedy: "",
+    find: (facts) => hasAgentBefore(facts, "1.16") && facts.agent.hasAcls && facts.data.proxies.length > 0,
+  },
+  {
+    Code: "http-metrics",
+    Severity: "info",
+    Fact: "The metrics consul.http.* no longer exist.",
+    Remedy: "Use consul.api.http.",
+    find: (facts) => hasAgentBefore(facts, "1.13"),
+  },
+];

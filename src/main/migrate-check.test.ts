@@ -1,0 +1,198 @@
+/** Tests `migrate check` against a fake Consul agent, with the real state machine. */
+import { expect, test } from "bun:test";
+import { runFake, type FakeReply } from "../cli/testing/fake-host.ts";
+import type { Assessment } from "../client/migrate/assessment.ts";
+import { encodeState, packArchive } from "../client/snapshot/testing/archives.ts";
+import { snapshotTools } from "./snapshot-tools.ts";
+
+type Records = Parameters<typeof encodeState>[0];
+
+interface Cluster {
+  readonly version?: string;
+  readonly records?: Records;
+  readonly members?: readonly object[];
+  readonly wan?: readonly object[];
+  readonly settings?: object;
+  readonly servers?: readonly string[];
+  readonly failure?: readonly [path: string, reply: FakeReply];
+}
+
+const indexes = { CreateIndex: 1n, ModifyIndex: 1n };
+const key = (Key: string, Value: string, more = {}) => [2, { Key, Value, ...indexes, ...more }] as const;
+const node = { Node: "s1", Address: "10.0.0.1" };
+const proxy = (Config = {}): Records => [
+  [0, node],
+  [
+    0,
+    {
+      ...node,
+      Service: {
+        Kind: "connect-proxy",
+        ID: "p",
+        Service: "p",
+        Weights: { Passing: 1n, Warning: 1n },
+        Proxy: { DestinationServiceName: "w", Config },
+      },
+    },
+  ],
+];
+const legacyToken = [
+  17,
+  { AccessorID: "accessor", SecretID: "SECRET", Type: "client", Rules: "SECRET" },
+] as const;
+
+function member(Name: string, version: string, tags = {}): object {
+  return {
+    Name,
+    Addr: "10.0.0.1",
+    Port: 8301,
+    Status: 1,
+    Tags: { role: "node", dc: "dc1", build: `${version}:a`, ...tags },
+  };
+}
+
+async function run(cluster: Cluster, ...flags: readonly string[]) {
+  const { version = "1.16.4", servers = ["s1", "s2", "s3"], failure } = cluster;
+  const lan = [
+    ...["s1", "s2", "s3"].map((name) => member(name, version, { role: "consul" })),
+    ...(cluster.members ?? []),
+  ];
+  const archive = await packArchive(encodeState(cluster.records ?? []));
+  const json: Readonly<Record<string, unknown>> = {
+    "/v1/operator/raft/configuration": {
+      Servers: servers.map((Node) => ({ Node, Voter: true, Leader: Node === "s1" })),
+    },
+    "/v1/agent/self": { Config: { Datacenter: "dc1", Server: true }, DebugConfig: cluster.settings },
+    "/v1/agent/members?segment=_all": lan,
+    "/v1/agent/members?wan=1": cluster.wan ?? [],
+  };
+  return runFake(["migrate", "check", ...flags], {
+    snapshotTools,
+    config: { validate: async () => ({ kind: "invalid", problem: "invalid config key old" }) },
+    respond: ({ target }) => {
+      if (target === failure?.[0]) return failure[1];
+      return { body: target === "/v1/snapshot" ? archive : JSON.stringify(json[target]) };
+    },
+  });
+}
+
+async function assess(cluster: Cluster, ...flags: readonly string[]): Promise<Assessment & { exit: number }> {
+  const { exit, stdout, stderr } = await run(cluster, "-format=json", ...flags);
+  expect(stderr).toBe("");
+  return { ...(JSON.parse(stdout) as Assessment), exit };
+}
+
+test("a plain cluster passes, and receives only reads", async () => {
+  const { exit, stdout, sent } = await run({ records: [key("a", "1")] });
+  expect([exit, new Set(sent.map(({ method }) => method))]).toEqual([0, new Set(["GET"])]);
+  expect(stdout).toContain("Consul 1.16.4 servers in dc1: 3");
+  expect(stdout).toContain("s2, s3, s1 (the leader, last)");
+  expect(stdout).toMatch(/own gossip key[^]*snapshot restore/u);
+});
+
+const vaultCa = (Config = {}) => [15, { Provider: "vault", Config, ...indexes }] as const;
+const remote = (version: string) => [member("r.dc2", version, { role: "consul", dc: "dc2" })];
+
+test.each<[code: string, exit: number, items: readonly string[], cluster: Cluster]>([
+  ["agents-too-old", 3, ["c (1.6.10)"], { members: [member("c", "1.6.10")] }],
+  ["agents-too-old", 3, ["r.dc2 (1.4.0)"], { wan: remote("1.4.0") }],
+  ["legacy-tokens", 3, ["accessor"], { version: "1.10.3", records: [legacyToken] }],
+  ["legacy-tokens-ignored", 0, ["accessor"], { records: [legacyToken] }],
+  ["records-lost", 3, ["kv a: dropped Owner"], { records: [key("a", "1", { Owner: "x" })] }],
+  ["snapshot-refused", 3, ["records of unknown types: type 99 (1 record)"], { records: [[99, {}]] }],
+  ["servers-down", 3, ["s4"], { servers: ["s1", "s4"] }],
+  ["segments-or-partitions", 3, ["c (1.16.4)"], { members: [member("c", "1.16.4", { segment: "a" })] }],
+  ["raft-protocol", 3, ["c (1.8.0)"], { members: [member("c", "1.8.0", { raft_vsn: "2" })] }],
+  ["vault-login", 3, [], { records: [vaultCa({ auth_method: { type: "gcp", params: { type: "iam" } } })] }],
+  ["vault-policy", 2, [], { version: "1.9.1", records: [vaultCa({ Token: "SECRET" })] }],
+  ["agents-filter-at-servers", 2, ["c (2.0.0)"], { members: [member("b", "1.18.2"), member("c", "2.0.0")] }],
+  ["no-way-back", 2, [], { version: "1.15.9" }],
+  ["old-federation", 2, ["r.dc2 (1.8.0)"], { wan: remote("1.8.0") }],
+  [
+    "envoy-escape-hatches",
+    2,
+    ["s1/p"],
+    { version: "1.9.1", records: proxy({ envoy_local_cluster_json: "{}" }) },
+  ],
+  [
+    "auto-join-unsupported",
+    2,
+    ["mdns"],
+    { settings: { RetryJoinLAN: ["provider=aws", "provider=mdns a=b"] } },
+  ],
+  ["circonus", 2, [], { settings: { Telemetry: { CirconusAPIApp: "consul" } } }],
+  [
+    "secrets-in-history",
+    2,
+    ["other/", "tf", "vault/"],
+    {
+      records: [
+        key("other/core/keyring", "SECRET"),
+        key("other/pem", "-----BEGIN PRIVATE KEY-----"),
+        key("plain", ""),
+        key("tf", '{"terraform_version":"SECRET"}'),
+        key("vault/a", "SECRET"),
+      ],
+    },
+  ],
+])("%s exits with %d and lists %j", async (...[code, exit, items, cluster]) => {
+  const report = await assess(cluster);
+  expect([report.exit, report.Findings.find(({ Code }) => Code === code)?.Items]).toEqual([exit, items]);
+  expect(JSON.stringify(report)).not.toContain("SECRET");
+});
+
+test("Proconsul agents, departed agents and the virtual IPs of Consul 1.12 cause no finding", async () => {
+  const members = [member("p", "1.19.0", { ft_proconsul: "1" }), { ...member("gone", "1.2.0"), Status: 3 }];
+  const records = [[32, { Service: { Name: "web" }, IP: "\0\0\0\u0001" }]] as const;
+  expect((await assess({ members, records })).Status).toBe("passing");
+});
+
+test("an invalid configuration blocks the switch", async () => {
+  const { exit, Findings } = await assess({}, "-config-dir=d");
+  expect([exit, Findings[0]]).toMatchObject([
+    3,
+    { Code: "config-invalid", Items: ["invalid config key old"] },
+  ]);
+});
+
+test("the steps follow the cluster", async () => {
+  const steps = async (cluster: Cluster): Promise<string> => (await assess(cluster)).Steps.Rolling.join("\n");
+  expect(await steps({ members: [member("c", "1.18.0")] })).toMatch(
+    /Replace the servers[^]*Replace the client/u,
+  );
+  expect(await steps({ members: [member("c", "1.19.0")] })).toMatch(
+    /Replace the client[^]*Replace the servers/u,
+  );
+  expect(await steps({ version: "1.7.3", records: [legacyToken] })).toStartWith("Convert the legacy tokens");
+  expect(await steps({ servers: ["s1"] })).toContain("Do not replace a server in place");
+  expect(await steps({ wan: remote("1.16.4"), settings: { PrimaryDatacenter: "dc2" } })).toContain(
+    "dc2, first",
+  );
+});
+
+test("IDs that grant access are hidden, also within names", async () => {
+  const [ID, SecretID] = ["5e551011-0000-4000-8000-000000000000", "5ec2e700-0000-4000-8000-000000000000"];
+  const records: Records = [
+    [0, node],
+    [3, { ID, Node: "s1", Owner: "x" }],
+    [17, { AccessorID: "accessor", SecretID }],
+    key(`semaphore/${ID}/${SecretID.toUpperCase()}`, "", { Owner: "x" }),
+  ];
+  for (const format of ["pretty", "json"]) {
+    const { stdout } = await run({ records }, `-format=${format}`);
+    expect(stdout).toContain("kv semaphore/hidden/hidden: dropped");
+    expect(stdout).toContain("session hidden: dropped");
+  }
+});
+
+test.each<[Cluster["failure"] & {}, string]>([
+  [["/v1/snapshot", { status: 403, body: "Permission denied" }], "needs a management token"],
+  [["/v1/agent/self", { status: 403, body: "ACL not found" }], "needs a management token"],
+  [["/v1/operator/raft/configuration", { status: 500, body: "No cluster leader" }], "has no leader"],
+  [["/v1/agent/self", { body: '{"Token": SECRET}' }], "Error checking the cluster"],
+  [["/v1/snapshot", { body: "SECRET" }], "Error checking the cluster"],
+])("the failure %j is explained", async (failure, text) => {
+  const { exit, stdout, stderr } = await run({ failure });
+  expect([exit, stdout, stderr]).toEqual([1, "", expect.stringContaining(text)]);
+  expect(stderr).not.toContain("SECRET");
+});
