@@ -1,9 +1,14 @@
 /** Tests `migrate check` against a fake Consul agent, with the real state machine. */
 import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ConfigVerdict } from "../cli/host.ts";
 import { runFake, type FakeReply } from "../cli/testing/fake-host.ts";
 import type { Assessment } from "../client/migrate/assessment.ts";
 import { encodeState, packArchive } from "../client/snapshot/testing/archives.ts";
+import { openTempDirectory } from "../runtime/data/scratch-folder.ts";
 import { snapshotTools } from "./snapshot-tools.ts";
+import { validate } from "./validate-files.ts";
 
 type Records = Parameters<typeof encodeState>[0];
 
@@ -13,6 +18,8 @@ interface Cluster {
   readonly members?: readonly object[];
   readonly wan?: readonly object[];
   readonly settings?: object;
+  /** Content of the configuration file. */
+  readonly config?: object;
   readonly servers?: readonly string[];
   readonly failure?: readonly [path: string, reply: FakeReply];
 }
@@ -51,6 +58,15 @@ function member(Name: string, version: string, tags = {}): object {
   };
 }
 
+function validateSettings(settings: object | undefined): ConfigVerdict {
+  using folder = openTempDirectory("validate-");
+  writeFileSync(
+    join(folder.path, "a.json"),
+    JSON.stringify({ data_dir: folder.path, bind_addr: "127.0.0.1", ...settings }),
+  );
+  return validate([folder.path], "");
+}
+
 async function run(cluster: Cluster, ...flags: readonly string[]) {
   const { version = "1.16.4", servers = ["s1", "s2", "s3"], failure } = cluster;
   const lan = [
@@ -62,13 +78,16 @@ async function run(cluster: Cluster, ...flags: readonly string[]) {
     "/v1/operator/raft/configuration": {
       Servers: servers.map((Node) => ({ Node, Voter: true, Leader: Node === "s1" })),
     },
-    "/v1/agent/self": { Config: { Datacenter: "dc1", Server: true }, DebugConfig: cluster.settings },
+    "/v1/agent/self": {
+      Config: { Datacenter: "dc1", NodeName: "s1", Server: true },
+      DebugConfig: cluster.settings,
+    },
     "/v1/agent/members?segment=_all": lan,
     "/v1/agent/members?wan=1": cluster.wan ?? [],
   };
   return runFake(["migrate", "check", ...flags], {
     snapshotTools,
-    config: { validate: async () => ({ kind: "invalid", problem: "invalid config key old" }) },
+    config: { validate: async () => validateSettings(cluster.config) },
     respond: ({ target }) => {
       if (target === failure?.[0]) return failure[1];
       return { body: target === "/v1/snapshot" ? archive : JSON.stringify(json[target]) };
@@ -148,11 +167,28 @@ test("Proconsul agents, departed agents and the virtual IPs of Consul 1.12 cause
 });
 
 test("an invalid configuration blocks the switch", async () => {
-  const { exit, Findings } = await assess({}, "-config-dir=d");
+  const { exit, Findings } = await assess({ config: { old: 1 } }, "-config-dir=d");
   expect([exit, Findings[0]]).toMatchObject([
     3,
-    { Code: "config-invalid", Items: ["invalid config key old"] },
+    { Code: "config-invalid", Items: [expect.stringContaining("invalid config key old")] },
   ]);
+});
+
+const grpc = { cert_file: "c.pem", key_file: "k.pem", ports: { grpc: 8502 } };
+const issued = { auto_encrypt: { tls: true }, ports: { grpc: 8502, https: 8501 } };
+const relaxed = { verify_incoming: true, verify_incoming_rpc: false };
+
+test.each<[string, boolean, Cluster]>([
+  ["config-meaning", true, { version: "1.11.2", config: relaxed }],
+  ["config-meaning", false, { version: "1.12.0", config: relaxed }],
+  ["config-meaning", true, { version: "1.9.1", config: { acl_datacenter: "dc1", acl: { enabled: false } } }],
+  ["grpc-becomes-tls", true, { version: "1.12.0", config: grpc }],
+  ["grpc-becomes-tls", false, { version: "1.12.0", config: grpc, settings: { HTTPSPort: 8501 } }],
+  ["grpc-becomes-tls", false, { version: "1.13.2", config: grpc }],
+  ["grpc-becomes-tls", true, { version: "1.14.0", config: issued }],
+])("%s is %p for %j", async (code, isFound, cluster) => {
+  const codes = (await assess(cluster, "-config-dir=d")).Findings.map(({ Code }) => Code);
+  expect([codes.includes(code), codes.includes("config-invalid")]).toEqual([isFound, false]);
 });
 
 test("the steps follow the cluster", async () => {
@@ -164,6 +200,9 @@ test("the steps follow the cluster", async () => {
     /Replace the client[^]*Replace the servers/u,
   );
   expect(await steps({ version: "1.7.3", records: [legacyToken] })).toStartWith("Convert the legacy tokens");
+  expect((await assess({ wan: remote("1.16.4") })).Steps.Snapshot.join("\n")).toMatch(
+    /restore".\nOnly then join/u,
+  );
   expect(await steps({ servers: ["s1"] })).toContain("Do not replace a server in place");
   expect(await steps({ wan: remote("1.16.4"), settings: { PrimaryDatacenter: "dc2" } })).toContain(
     "dc2, first",

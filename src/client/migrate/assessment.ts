@@ -83,7 +83,7 @@ function serverStep(facts: MigrationFacts): string | false {
       "Omit bootstrap and bootstrap_expect = 1 on the new servers.",
     inPlace,
     hasAgentBefore(facts, "1.16") &&
-      "Do not pause: old servers may not understand what a Proconsul leader writes.",
+      "Use no new feature until the last one is replaced: old servers drop the fields that they do not know.",
   ]).join(" ");
 }
 
@@ -93,6 +93,8 @@ function snapshotSteps(facts: MigrationFacts): readonly string[] {
     "Stop the old servers, or give the new cluster its own gossip key. Otherwise one client that moves without " +
       "leaving merges the two clusters, Consul's leader takes over the new servers, and acknowledged writes are lost.",
     'Start the new servers on empty data directories, and run "proconsul snapshot restore".',
+    facts.remote.length > 0 &&
+      "Only then join them to the WAN. Secondary datacenters would replicate a primary's empty state.",
     historyStep(facts),
     `Start Proconsul on the clients, and join them to the new servers.${envoyStep(facts)} ` +
       "With a new gossip key, first delete serf/local.keyring in their data directories.",

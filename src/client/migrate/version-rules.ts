@@ -11,6 +11,19 @@ function hasServerBetween({ lan }: MigrationFacts, range: Parameters<typeof cons
   return consulBetween(lan, range).some(({ isServer }) => isServer);
 }
 
+/** Selects warnings of the configuration by their text. A test keeps the patterns in step with the loader. */
+function warningsLike({ config }: MigrationFacts, pattern: RegExp): readonly string[] {
+  return (config?.warnings ?? []).filter((warning) => pattern.test(warning));
+}
+
+/** Up to 1.12, the HTTPS port turned on TLS for gRPC. From 1.13.2, an issued certificate needed `use_auto_cert`. */
+function grpcTlsWarnings(facts: MigrationFacts): readonly string[] {
+  const self = facts.lan.filter(({ name }) => name === facts.agent.name);
+  if (consulBetween(self, { before: "1.13" }).length === 0)
+    return warningsLike(facts, /^ports\.grpc \(\d+\) serves TLS.* because ports\.https is set/u);
+  return facts.agent.hasHttpsPort ? [] : warningsLike(facts, /^ports\.grpc \(\d+\) serves TLS/u);
+}
+
 /** Value of the `acls` tag while a server cannot use policies. */
 const legacyAclMode = "2";
 
@@ -56,6 +69,28 @@ export const versionRules: readonly Rule[] = [
     Fact: "These peerings of Consul 1.13 are incompatible with later versions.",
     Remedy: "Delete them, and create them again after the switch.",
     find: (facts) => hasServerBetween(facts, { before: "1.14" }) && facts.data.peerings,
+  },
+  {
+    Code: "config-meaning",
+    Severity: "critical",
+    Fact: "These settings would change their meaning, and with it who has access.",
+    Remedy: "Remove the conflicts.",
+    find: (facts) => [
+      ...(hasAgentBefore(facts, "1.12")
+        ? warningsLike(facts, /^verify_incoming_\w+ = false overrides/u)
+        : []),
+      ...(hasAgentBefore(facts, "1.11")
+        ? warningsLike(facts, /^acl_\w+ (?:overrides|enables ACLs despite)/u)
+        : []),
+    ],
+  },
+  {
+    Code: "grpc-becomes-tls",
+    Severity: "warning",
+    Fact: "The agent's gRPC port is plaintext now, and would serve TLS. Its proxies would lose their connection.",
+    Remedy:
+      "Give Envoy the CA, or add ports.grpc_tls = -1 at the switch. Consul before 1.14 rejects that key.",
+    find: (facts) => grpcTlsWarnings(facts).length > 0,
   },
   {
     Code: "no-way-back",
@@ -153,13 +188,14 @@ export const versionRules: readonly Rule[] = [
     Severity: "info",
     Fact: "The service mesh and peering are on by default, and servers listen for gRPC over TLS on port 8503.",
     Remedy: "To keep them off, set connect.enabled and peering.enabled to false, and ports.grpc_tls to -1.",
-    find: (facts) => hasServerBetween(facts, { before: "1.14" }) && facts.agent.isMeshDisabled,
+    find: (facts) =>
+      hasServerBetween(facts, { before: "1.14" }) && facts.agent.isServer && facts.agent.isMeshDisabled,
   },
   {
     Code: "intentions-converted",
     Severity: "info",
-    Fact: "The first Proconsul leader converts the intentions to service-intentions entries. They keep their IDs.",
-    Remedy: "",
+    Fact: "The intentions become service-intentions entries once the last old server is gone. They keep their IDs.",
+    Remedy: "Until then they stay in force, but a Proconsul leader refuses to change them.",
     find: ({ data }) => data.legacyIntentionCount > 0,
   },
   {
