@@ -3,7 +3,7 @@ import { anyNamespace, foldNamespace } from "../domain/namespaces.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
-import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
+import { getSystemMetadata, setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { configEntries, configLinkOf, legacyIntentions } from "../state/mesh/config-entries.ts";
 import { linkConfig, unlinkConfig, type WrittenLink } from "../state/mesh/config-links.ts";
 import { newObjectProblem } from "../state/namespaces/object-quota.ts";
@@ -26,11 +26,16 @@ import { graphProblem } from "./config-graph.ts";
 import { entryChangeOf } from "./intention-changes.ts";
 import { encodeCommand, proposeEncoded, type CommandOrigin } from "./propose.ts";
 
+/** Tests if a leader has ended the migration of legacy intentions. */
+export function isIntentionFormatSet(scope: Scope): boolean {
+  return getSystemMetadata(scope, "intention-format") === "config-entry";
+}
+
 /**
  * Applies intention commands. Consul before 1.9 stored legacy intentions outside config entries, until a newer leader
  * migrates them and sends `delete-all`. After that, a `Mutation` changes the service-intentions entries.
  */
-function applyIntention(
+export function applyIntention(
   scope: Scope,
   index: number,
   request: Encoded<IntentionRequest>,
@@ -47,9 +52,12 @@ function applyIntention(
     case "create":
     case "update":
       upsertEncoded(scope, legacyIntentions, { row, index });
+      // Intention queries block on the config entries.
+      configEntries.touch(scope, index);
       return undefined;
     case "delete":
       legacyIntentions.delete(scope, index, row.get("ID"));
+      configEntries.touch(scope, index);
       return undefined;
     case "delete-all":
       for (const one of legacyIntentions.all(scope)) legacyIntentions.delete(scope, index, one.get("ID"));

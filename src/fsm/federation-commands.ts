@@ -9,7 +9,8 @@ import { FederationState, FederationStateRequest } from "../wire/structs/federat
 import { commandType, encodedCommand } from "./command.ts";
 import { proposeEncoded } from "./propose.ts";
 
-const write = { type: commandType.federationState, codec: FederationStateRequest } as const;
+/** Optional, because Consul 1.7 would panic. */
+const write = { type: commandType.federationState, codec: FederationStateRequest, isOptional: true } as const;
 
 export const federationCommand = encodedCommand(write, (store, index, request) => {
   const state = request.child("State", FederationState);

@@ -16,6 +16,8 @@ import { applyCompactionRequest } from "../state/cluster/log-use.ts";
 export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>, Refusal | undefined> = {
   type: commandType.systemMetadata,
   codec: SystemMetadataRequest,
+  // Consul before 1.9 would panic.
+  isOptional: true,
   apply: (store, index, { Op, Entry }) => {
     if (Entry === null || Entry.Key === "") return new Refusal("missing key on system metadata");
     if (Op === "upsert") setSystemMetadata(store, index, Entry);

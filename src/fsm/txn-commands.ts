@@ -2,10 +2,23 @@
 import { recordReceipt } from "../state/txn/receipts.ts";
 import { recordingKeys } from "../state/kv/history.ts";
 import { runBranch, txnApply, txnApplyExtended } from "../state/txn/txn.ts";
-import { TxnRequest, type TxnResponse } from "../wire/structs/txn.ts";
+import { TxnRequest, TxnResponse, type TxnOp } from "../wire/structs/txn.ts";
 import { commandType, type Command } from "./command.ts";
+import type { Scope } from "../state/store/scope.ts";
+import { encodeMsgpack } from "../wire/schema/codec.ts";
+import { Encoded } from "../wire/schema/encoded.ts";
+import { IntentionRequest } from "../wire/structs/intention.ts";
+import { applyIntention, isIntentionFormatSet } from "./config-commands.ts";
 import { recordLogUse } from "../state/cluster/log-use.ts";
 import { handOverLocks } from "../state/coordination/handover.ts";
+
+/** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
+function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
+  for (const { Intention } of ops)
+    if (Intention?.Mutation === null && Intention.Op !== "delete-all")
+      applyIntention(scope, index, new Encoded(IntentionRequest, encodeMsgpack(IntentionRequest, Intention)));
+  return TxnResponse.make({ Index: index });
+}
 
 /** The response's errors identify the rejected operations. */
 function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
@@ -15,6 +28,7 @@ function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest,
     isSparse: true,
     apply: (store, index, request) => {
       const { Ops, Stamp } = request;
+      if (Ops?.[0]?.Intention && !isIntentionFormatSet(store)) return replicateIntentions(store, index, Ops);
       // The leader's own catalog transactions have no stamp.
       const keysOf = Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : [];
       const { Results, Errors, Succeeded } = recordingKeys(store, { index, stamp: Stamp, keysOf }, () => {

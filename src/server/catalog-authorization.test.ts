@@ -9,6 +9,7 @@ import { DeregisterRequest, HealthCheck, Node } from "../wire/structs/catalog.ts
 import { EventFireRequest, UserEvent } from "../wire/structs/gossip.ts";
 import { Session, SessionRequest } from "../wire/structs/session.ts";
 import { TxnOp } from "../wire/structs/txn.ts";
+import { IntentionRequest } from "../wire/structs/intention.ts";
 import { RulesWorld } from "./testing/rules.ts";
 import { nodes } from "../state/catalog/tables.ts";
 
@@ -115,7 +116,7 @@ describe("a transaction", () => {
   });
 
   test("rejects intention operations", async () => {
-    const op = { ...nodeOp("get", "ext"), Intention: { Op: "delete-all" } };
+    const op = { ...nodeOp("get", "ext"), Intention: IntentionRequest.make({ Op: "delete-all" }) };
     expect(await errorsOf(await world(), mine, [op])).toEqual([
       "intention operations are not allowed in transactions",
     ]);

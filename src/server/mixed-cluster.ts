@@ -15,6 +15,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { Feature } from "../wire/gossip/agent-tags.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
+import { olderConsulError } from "./older-consul.ts";
 import { replicatedAdditions, storedAdditions } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
@@ -55,6 +56,10 @@ function requireKnownPeers(
 export function withFeatureGate(consensus: Consensus, cluster: StoringCluster): Consensus & Proposer {
   return {
     ...delegateConsensus(consensus),
+    propose: (command, decoded) => {
+      const error = olderConsulError(cluster, command);
+      return error === undefined ? consensus.propose(command, decoded) : Promise.reject(error);
+    },
     admit: (feature) => {
       if (feature.loggedAs !== undefined && appliedFeatures.read(cluster.store).has(feature.loggedAs)) return;
       clusterLevel(cluster).require(feature);

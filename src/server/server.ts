@@ -29,6 +29,7 @@ import { trackCatchUp } from "./catching-up.ts";
 import { NamespaceDispatcher } from "./namespaces/dispatch.ts";
 import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
+import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
@@ -373,7 +374,7 @@ export class Server implements RpcService {
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
-    return this.#forwarder.forward(leader, call, caller.signal);
+    return this.#forwarder.forward(leader, forOlderLeader(this.#context, call), caller.signal);
   }
 
   #otherLeader(): LeaderAddress | undefined {

@@ -22,6 +22,7 @@ import {
   configEntryReplication,
   type EntryReplicationDeps,
 } from "../../server/leader/mesh/entry-replication.ts";
+import { legacyIntentionReplication } from "../../server/leader/mesh/intention-format.ts";
 import { federationRoutines } from "../../server/leader/mesh/federation-maintenance.ts";
 import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";
 import { writeBootstrapEntries } from "../../server/leader/mesh/bootstrap-entries.ts";
@@ -148,6 +149,7 @@ function replicationRoutines(deps: ServerDeps, context: LeaderDeps["context"]): 
   const token = (): string => deps.tokens?.of("replication") ?? "";
   return [
     ...entryRoutines(context, { token, log: deps.log.named("leader.replication.config") }),
+    legacyIntentionReplication(context, deps.log.named("leader.replication.intentions"), token),
     ...federationRoutines({
       context,
       token,

@@ -3,6 +3,7 @@ import { type QualifiedName, localName, patternsOf } from "../../domain/qualifie
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import {
   configEntriesIndex,
+  legacyIntentions,
   ownEntryRows,
   readConfigEntry,
   readEntriesOf,
@@ -16,21 +17,46 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { hasLegacyIntentions, legacyEntries } from "./legacy-intentions.ts";
 
 /** Returns `intentionsOf`, computed once for each stored entry. */
 function expander(scope: Scope): typeof intentionsOf {
   return (entry) => scope.retention.derive(entry, "intentions", () => intentionsOf(entry));
 }
 
+/** Returns the legacy table's intentions, with the indexes of their rows. */
+function legacyRows(scope: Scope): Intention[] {
+  return legacyEntries(scope)
+    .flatMap(intentionsOf)
+    .map((one) => {
+      const { CreateIndex, ModifyIndex } = legacyIntentions.get(scope, one.ID)?.decode() ?? one;
+      return { ...one, CreateIndex, ModifyIndex };
+    });
+}
+
+function unsortedIntentions(scope: Scope): Intention[] {
+  const legacy = legacyRows(scope);
+  return legacy.length > 0 ? legacy : readEntriesOf(scope, "service-intentions").flatMap(expander(scope));
+}
+
+/** Returns the intentions whose destination is exactly `name`. */
+export function intentionsTo(scope: Scope, name: string): readonly Intention[] {
+  if (hasLegacyIntentions(scope))
+    return allIntentions(scope).filter((one) => foldName(destinationOf(one)) === foldName(name));
+  const entry = readConfigEntry(scope, { kind: "service-intentions", name });
+  return entry === undefined ? [] : expander(scope)(entry);
+}
+
 /** Returns all intentions by precedence. */
 export function allIntentions(scope: Scope): readonly Intention[] {
   return scope.cluster.cached("intentions", null, (recording) =>
-    readEntriesOf(recording, "service-intentions").flatMap(expander(recording)).sort(byPrecedence),
+    unsortedIntentions(recording).sort(byPrecedence),
   );
 }
 
 /** Returns the intentions whose destination is in the scope's namespace, by precedence. */
 export function ownIntentions(scope: Scope): readonly Intention[] {
+  if (scope.namespace === "" && hasLegacyIntentions(scope)) return allIntentions(scope);
   return scope.cached("own intentions", null, (recording) =>
     ownEntryRows(recording, "service-intentions")
       .flatMap(({ qualified }) =>
@@ -55,7 +81,7 @@ export function withNamespaces<
 function intentionsBySource(scope: Scope): ReadonlyMap<string, readonly Intention[]> {
   return scope.cluster.cached("intentions by source", null, (recording) => {
     const bySource = new Map<string, Intention[]>();
-    for (const one of readEntriesOf(recording, "service-intentions").flatMap(expander(recording))) {
+    for (const one of unsortedIntentions(recording)) {
       getOrCreate(bySource, sourceName(one), () => []).push(one);
     }
     return bySource;
@@ -87,8 +113,7 @@ export function matchIntentions(
 ): readonly Intention[] {
   if (side === "destination") {
     return patternsOf(name)
-      .flatMap((one) => readConfigEntry(scope, { kind: "service-intentions", name: one }) ?? [])
-      .flatMap(expander(scope))
+      .flatMap((one) => intentionsTo(scope, one))
       .sort(byPrecedence);
   }
   const bySource = intentionsBySource(scope);

@@ -16,7 +16,7 @@ import { clockSteps, type Survey } from "./clock-steps.ts";
 import { FloorMonitor } from "./floor-monitor.ts";
 import { gatewayBinding } from "./mesh/gateway-binding.ts";
 import { healthRecording } from "./health-recording.ts";
-import { migrateLegacyIntentions } from "./mesh/intention-format.ts";
+import { intentionMigration, migrateLegacyIntentions } from "./mesh/intention-format.ts";
 import { KvExpiry, removeExpired } from "./kv-expiry.ts";
 import { kvHistoryTrim } from "./kv-history-trim.ts";
 import type { TombstoneGc } from "./tombstone-gc.ts";
@@ -49,6 +49,7 @@ export class StateMaintenance {
   readonly #scoped: Routine;
   readonly #flags: VirtualIpFlags;
   readonly #binding: LeaderRoutine;
+  readonly #migration: LeaderRoutine;
   readonly #release: LeaderRoutine;
   readonly #removal: LeaderRoutine;
   readonly #steps: LeaderRoutine;
@@ -60,6 +61,7 @@ export class StateMaintenance {
     this.#scoped = perNamespace(context, (bound) => namespaceRoutines({ ...deps, context: bound }));
     this.#flags = new VirtualIpFlags(context, log);
     this.#binding = gatewayBinding(context, log);
+    this.#migration = intentionMigration(context, log);
     this.#release = virtualIpRelease(context, log);
     this.#removal = namespaceRemoval(context, log);
     this.#steps = clockSteps(context, deps);
@@ -78,7 +80,7 @@ export class StateMaintenance {
     await endLegacyRules(context);
     if (context.authority !== undefined) {
       this.#binding.start();
-      await migrateLegacyIntentions(context, log);
+      if (!(await migrateLegacyIntentions(context, log))) this.#migration.start();
     }
     await this.#flags.start();
   }
@@ -87,6 +89,7 @@ export class StateMaintenance {
   stop(): void {
     this.#scoped.stop();
     this.#binding.stop();
+    this.#migration.stop();
     this.#flags.stop();
     this.#release.stop();
     this.#removal.stop();

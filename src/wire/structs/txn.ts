@@ -1,12 +1,13 @@
 /** Transactions over keys, nodes, services, checks and sessions. Source: protocol reference, RPC section 9. */
 import type { Infer } from "../schema/codec.ts";
-import { any, list, ptr } from "../schema/collections.ts";
+import { list, ptr } from "../schema/collections.ts";
 import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } from "../schema/scalars.ts";
 import { added, field, struct } from "../schema/struct.ts";
 import { HealthCheck, Node } from "./catalog.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 import { DirEntry, stamped, idempotent, receiptHead } from "./kv.ts";
 import { NodeService } from "../definitions/service.ts";
+import { IntentionRequest } from "./intention.ts";
 import { Session } from "./session.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { featureLevels } from "../gossip/agent-tags.ts";
@@ -36,8 +37,8 @@ export const TxnSessionOp = struct("TxnSessionOp", { Verb: str, Session });
  * spells out `default`.
  */
 export const TxnOp = namespacedStruct("TxnOp", {
-  /** Legacy intentions: kept as sent, so that a peer's entry survives; never applied. */
-  Intention: field(any, { json: null }),
+  /** Legacy intentions: only a leader of Consul before 1.9 writes them. */
+  Intention: field(ptr(IntentionRequest), { json: null }),
   KV: ptr(TxnKVOp),
   Node: ptr(TxnNodeOp),
   Service: ptr(TxnServiceOp),

@@ -52,6 +52,7 @@ import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { isStranger } from "../../../acl/authorizer.ts";
+import { requireMigratedIntentions } from "../../config/legacy-intentions.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
 function knownKind(kind: string): ConfigKind {
@@ -67,6 +68,7 @@ function refuseIf(problem: string | undefined): void {
 function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Caller): ConfigEntry {
   if (given.Kind === "service-intentions" && authority === undefined)
     throw new RpcError(codes.connectOff.text);
+  if (given.Kind === "service-intentions") requireMigratedIntentions(scope);
   const entry = normalizeEntry({ ...given, Namespace: namespaceOf(given) || scope.namespace });
   refuseIf(nameProblem(entry));
   return entry;

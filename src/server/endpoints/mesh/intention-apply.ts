@@ -22,6 +22,7 @@ import { namespaceOf } from "../../../domain/namespaces.ts";
 import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { permits } from "../../../acl/declared-checks.ts";
+import { requireMigratedIntentions } from "../../config/legacy-intentions.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
 
 /** Maximum check-and-set attempts under contention. */
@@ -60,6 +61,7 @@ export const intentionApply = endpoint({
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
     const startMs = server.clock.monotonicMs();
     const change = changeOf({ server, scope }, authorizer, { op: request.Op, given });
+    requireMigratedIntentions(scope);
     await write({ server, scope }, authorizer, change);
     server.metrics.timer("intention.apply", server.clock.monotonicMs() - startMs);
     // Only legacy intentions have an ID.

@@ -4,10 +4,10 @@ import { allowsUnmatched } from "../../../acl/access.ts";
 import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
-import { configEntriesIndex, ownEntriesIndex, readConfigEntry } from "../../../state/mesh/config-entries.ts";
+import { configEntriesIndex, ownEntriesIndex } from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { decide } from "../../../mesh/intentions/decide.ts";
-import { anyService, destinationOf, intentionsOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
+import { anyService, destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
 import { asMultiError } from "../../../wire/structs/config/rules/problems.ts";
@@ -20,11 +20,13 @@ import { blockingRead, type ReadResult } from "../../blocking.ts";
 import {
   allIntentions,
   intentionById,
+  intentionsTo,
   matchIndex,
   matchIntentions,
   ownIntentions,
   withNamespaces,
 } from "../../config/intention-reads.ts";
+import { hasLegacyIntentions } from "../../config/legacy-intentions.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../../context.ts";
 import { servicesOfGateway, tenantGatewayIndex } from "../../mesh/gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
@@ -71,8 +73,7 @@ function findExact(scope: Scope, given: IntentionQueryExact): Intention | undefi
     name === "" ? [`${field} is missing`] : [],
   );
   for (const problem of asMultiError(missing)) throw new RpcError(problem);
-  const entry = readConfigEntry(scope, { kind: "service-intentions", name: destinationOf(exact) });
-  const stored = entry === undefined ? [] : intentionsOf(entry);
+  const stored = intentionsTo(scope, destinationOf(exact));
   return stored.find((one) => sourceName(one) === sourceName(exact) && one.SourcePeer === SourcePeer);
 }
 
@@ -110,15 +111,18 @@ const list = endpoint({
     const read = stableAcrossNamespaces(
       (scope) => ({
         index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
-        // All legacy intentions have been migrated to config entries.
-        value: request.Legacy ? [] : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
+        value:
+          request.Legacy && !hasLegacyIntentions(scope)
+            ? []
+            : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
       }),
       (rows) => stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     const Intentions = aclFilter.rows(withoutForeign(caller.authorizer, value), mayRead, { filter });
-    return { Intentions, DataOrigin: request.Legacy ? "legacy" : "config", ...aclFilter.markFiltered(meta) };
+    const DataOrigin = request.Legacy || hasLegacyIntentions(caller.scope) ? "legacy" : "config";
+    return { Intentions, DataOrigin, ...aclFilter.markFiltered(meta) };
   },
 });
 

@@ -2,59 +2,103 @@
  * Migrates pre-1.9 intentions to config entries and sets the `intention-format` marker. Consul servers do not read or
  * write intentions until it is set. Source: Consul's leader_intentions.go.
  */
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
-import { readConfigEntry, legacyIntentions } from "../../../state/mesh/config-entries.ts";
+import { isIntentionFormatSet, proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { commandType } from "../../../fsm/command.ts";
 import { proposeEncoded } from "../../../fsm/propose.ts";
+import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
-import { ServiceIntentions, SourceIntention } from "../../../wire/structs/config/intentions.ts";
-import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
-import { normalizeIntentions } from "../../../wire/structs/config/rules/intention-rules.ts";
-import { Intention, IntentionRequest } from "../../../wire/structs/intention.ts";
+import { legacyIntentions, readConfigEntry } from "../../../state/mesh/config-entries.ts";
+import { intentionList } from "../../../wire/rpc/intention-methods.ts";
+import { type Intention, IntentionListRequest, IntentionRequest } from "../../../wire/structs/intention.ts";
+import { hasLegacyIntentions, legacyEntries } from "../../config/legacy-intentions.ts";
 import type { RootContext } from "../../context.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { getSystemMetadata } from "../../../state/cluster/system-metadata.ts";
+import { findConsulBefore, intentionEntriesMinor } from "../../older-consul.ts";
+import { LeaderRoutine } from "../leader-routine.ts";
+import { runReplicationLoop } from "../replication-loop.ts";
 
-function sourceOf(one: Intention): SourceIntention {
-  return SourceIntention.make({
-    Name: one.SourceName,
-    Action: one.Action,
-    Type: one.SourceType,
-    Description: one.Description,
-    LegacyID: one.ID,
-    LegacyMeta: one.Meta,
-    LegacyCreateTime: one.CreatedAt,
-    LegacyUpdateTime: one.UpdatedAt,
-  });
+async function proposeLegacy({ consensus }: RootContext, request: Partial<IntentionRequest>): Promise<void> {
+  const command = { type: commandType.intention, codec: IntentionRequest, origin: "copy" } as const;
+  await proposeEncoded(consensus, command, IntentionRequest.make(request));
 }
 
-/** One entry for each destination. */
-function entriesOf(intentions: readonly Intention[]): readonly ServiceIntentions[] {
-  const byName = new Map<string, SourceIntention[]>();
-  for (const one of intentions) {
-    const sources = getOrCreate(byName, one.DestinationName, () => []);
-    sources.push(sourceOf(one));
-  }
-  return [...byName].map(([Name, Sources]) =>
-    withHash(normalizeIntentions(ServiceIntentions.make({ Name, Sources }), "legacy")),
-  );
-}
-
-/** No-op if the marker is set. Rejects if a Raft proposal fails. */
-export async function migrateLegacyIntentions(
-  { store, consensus, primary, settings }: RootContext,
-  log: Log,
-): Promise<void> {
-  if (getSystemMetadata(store, "intention-format") === "config-entry") return;
-  const old = legacyIntentions.all(store).map((row) => row.decode());
-  // Secondary datacenters replicate the entries.
-  const entries = primary === undefined ? entriesOf(old) : [];
-  for (const Entry of entries) {
+/**
+ * Resolves to false if the migration must wait for a server before 1.9, or for the primary's entries. Rejects
+ * if a Raft proposal fails.
+ */
+export async function migrateLegacyIntentions(context: RootContext, log: Log): Promise<boolean> {
+  const { store, consensus, primary, settings } = context;
+  const intentions = legacyIntentions.scan(store).size;
+  if (intentions === 0 && isIntentionFormatSet(store)) return true;
+  if (findConsulBefore(context, intentionEntriesMinor) !== undefined) return false;
+  if (primary !== undefined && intentions > 0) return false;
+  for (const Entry of legacyEntries(store)) {
     // An earlier leader may have been stopped halfway.
     if (readConfigEntry(store, { kind: Entry.Kind, name: Entry.Name }) !== undefined) continue;
     const request = { Datacenter: settings.datacenter, Entry, Op: "upsert-cas", Token: "" };
     await proposeConfigEntry(consensus, request);
   }
-  const end = IntentionRequest.make({ Op: "delete-all" });
-  await proposeEncoded(consensus, { type: 12, codec: IntentionRequest }, end);
-  if (old.length > 0) log.info("migrated intentions to config entries", { intentions: old.length });
+  await proposeLegacy(context, { Op: "delete-all" });
+  if (intentions > 0) log.info("migrated intentions to config entries", { intentions });
+  return true;
+}
+
+/** Repeats `step` every second until it resolves to true, and backs off after a failure. */
+function untilDone(
+  { clock }: RootContext,
+  log: Log,
+  step: (signal: AbortSignal) => Promise<boolean>,
+): LeaderRoutine {
+  return new LeaderRoutine((leading) => {
+    const done = new AbortController();
+    const round = async (): Promise<number> => {
+      if (await step(leading)) done.abort();
+      return 0;
+    };
+    const failed = (error: unknown): void =>
+      log.warn("failed to check for legacy intentions, will retry", { error: messageOf(error) });
+    return runReplicationLoop({ clock, round, failed }, AbortSignal.any([leading, done.signal]));
+  });
+}
+
+/** Retries a migration that had to wait. */
+export function intentionMigration(context: RootContext, log: Log): LeaderRoutine {
+  return untilDone(context, log, () => migrateLegacyIntentions(context, log));
+}
+
+/** Replicates legacy intentions in a secondary datacenter, until its servers and the primary's use config entries. */
+export function legacyIntentionReplication(
+  context: RootContext,
+  log: Log,
+  token: () => string,
+): LeaderRoutine {
+  const { store, primary, settings } = context;
+  return untilDone(context, log, async (signal) => {
+    if (primary === undefined || context.authority === undefined) return true;
+    // An anonymous listing would be nearly empty.
+    if (context.access !== undefined && token() === "") return false;
+    const request = IntentionListRequest.make({ Datacenter: settings.primaryDatacenter, Token: token() });
+    const reply = await primary.call(intentionList, request, signal);
+    const listed = reply.Intentions ?? [];
+    if (reply.DataOrigin !== "config" || findConsulBefore(context, intentionEntriesMinor) !== undefined) {
+      await copyLegacy(context, listed);
+      return false;
+    }
+    if (!hasLegacyIntentions(store)) return true;
+    const isReplicated = ({ DestinationName: name, ID }: Intention): boolean =>
+      ID === "" || readConfigEntry(store, { kind: "service-intentions", name }) !== undefined;
+    if (!listed.every(isReplicated)) return false;
+    await proposeLegacy(context, { Op: "delete-all" });
+    return true;
+  });
+}
+
+/** The legacy table holds only intentions with an ID. Deletes come first, since Consul refuses a repeated pair. */
+async function copyLegacy(context: RootContext, listed: readonly Intention[]): Promise<void> {
+  const wanted = new Map(listed.filter(({ ID }) => ID !== "").map((one) => [one.ID, one]));
+  for (const local of legacyIntentions.all(context.store).map((row) => row.decode())) {
+    const remote = wanted.get(local.ID);
+    if (remote === undefined) await proposeLegacy(context, { Op: "delete", Intention: local });
+    else if (remote.UpdatedAt === local.UpdatedAt) wanted.delete(local.ID);
+  }
+  for (const one of wanted.values()) await proposeLegacy(context, { Op: "update", Intention: one });
 }
