@@ -11,7 +11,7 @@ import { defaultSettings, devInternalSettings, devSettings, internalSettings } f
 import { enterpriseWarnings } from "./keys/enterprise.ts";
 import { ignoredKeyWarnings } from "./keys/ignored-keys.ts";
 import { mergeSettings } from "./merge.ts";
-import { migrateGrpcPort, precedenceWarnings } from "./older-settings.ts";
+import { migrateOlderSettings, precedenceWarnings } from "./older-settings.ts";
 import { Problems } from "./problems.ts";
 import type { BuildContext } from "./readers.ts";
 import { fileSchema } from "./schema.ts";
@@ -124,7 +124,7 @@ function mergeSources(
     defaultSettings(),
   );
   for (const warning of precedenceWarnings(written, merged)) problems.warn(warning);
-  return environmentSettings(migrateGrpcPort(merged, problems), sources, problems);
+  return environmentSettings(migrateOlderSettings(merged, problems), sources, problems);
 }
 
 function checkHost({ problems, settings }: BuildContext, sources: ConfigSources, config: Config): void {

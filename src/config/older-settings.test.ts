@@ -37,6 +37,27 @@ describe("removed keys", () => {
   });
 });
 
+test("a native service without a port is registered as an ordinary service", () => {
+  const service = { name: "job", connect: { native: true } };
+  const { config, warnings } = load({ services: [service, { ...service, name: "web", port: 80 }] });
+  expect(config.settings.objects("services").map((one) => one["connect"])).toEqual([{}, { native: true }]);
+  expect(warnings).toEqual([expect.stringContaining('service "job": connect.native has no effect')]);
+});
+
+test("servers and clients can share an auto_encrypt stanza", () => {
+  const shared = { auto_encrypt: { tls: true, allow_tls: true } };
+  const stanzaOf = (server: boolean): unknown => load(shared, { server }).config.settings.at("auto_encrypt");
+  expect(stanzaOf(true)).toMatchObject({ tls: false, allow_tls: true });
+  expect(stanzaOf(false)).toMatchObject({ tls: true, allow_tls: false });
+  expect(warningsOf(shared)).toBe("auto_encrypt.allow_tls has no effect on a client");
+});
+
+test("an empty ACL policy selects the default, unless that would allow every request", () => {
+  const empty = { acl: { default_policy: "", down_policy: "" } };
+  expect(load(empty).config.acl).toMatchObject({ defaultPolicy: "allow", downPolicy: "extend-cache" });
+  expect(() => load(empty, { acl: { enabled: true } })).toThrow("Unsupported default ACL policy");
+});
+
 describe("cipher suites", () => {
   const [removed, kept] = ["TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"];
   const suitesOf = (list: string): readonly string[] =>

@@ -1,4 +1,8 @@
 /** Handles combinations of keys whose meaning changed between Consul 1.7 and 1.16. */
+import { must } from "../lib/assert.ts";
+import { quoteGo } from "../lib/go/quote.ts";
+import { defaultSettings } from "./defaults.ts";
+import { isEmptySetting } from "./keys/ignored-keys.ts";
 import { deprecatedKeys } from "./keys/keys-deprecated.ts";
 import type { Problems } from "./problems.ts";
 import { Settings, settingAt, withoutSetting, withSetting, type SettingTree } from "./settings.ts";
@@ -21,7 +25,7 @@ function grpcTlsReason(settings: Settings): string | undefined {
  * Moves a `ports.grpc` that meant TLS before Consul 1.14 to `ports.grpc_tls`, with its addresses. A file does not name
  * its version, so TLS wins where versions disagree. Any value of `ports.grpc_tls` selects today's meaning.
  */
-export function migrateGrpcPort(tree: SettingTree, problems: Problems): SettingTree {
+function migrateGrpcPort(tree: SettingTree, problems: Problems): SettingTree {
   const settings = new Settings(tree);
   const port = settings.number("ports.grpc") ?? 0;
   if (port <= 0 || settings.number("ports.grpc_tls") !== undefined) return tree;
@@ -35,6 +39,48 @@ export function migrateGrpcPort(tree: SettingTree, problems: Problems): SettingT
   const address = settings.text("addresses.grpc");
   const rest = withoutSetting(withoutSetting(moved, "addresses.grpc"), "addresses.grpc_tls");
   return address === undefined ? rest : withSetting(rest, "addresses.grpc_tls", address);
+}
+
+/** Clears `connect.native` of services without a port, which Consul 1.9 accepts and today's catalog rejects. */
+function migrateNativeServices(tree: SettingTree, problems: Problems): SettingTree {
+  const given = new Settings(tree).objects("services");
+  const services = given.map((service) => {
+    const { name, port = 0, ports = [], socket_path: socket = "" } = service;
+    const isReachable = port !== 0 || socket !== "" || !isEmptySetting(ports);
+    if (isReachable || settingAt(service, "connect.native") !== true) return service;
+    problems.warn(
+      `service ${quoteGo(typeof name === "string" ? name : "")}: connect.native has no effect without a port. The service can still get certificates and call other services.`,
+    );
+    return withoutSetting(service, "connect.native");
+  });
+  return given.length === 0 ? tree : { ...tree, services };
+}
+
+/** Drops the `auto_encrypt` key of the other role. Consul 1.7 ignores it, so servers and clients can share a file. */
+function migrateAutoEncrypt(tree: SettingTree, problems: Problems): SettingTree {
+  const [path, role] =
+    tree["server"] === true ? ["auto_encrypt.tls", "server"] : ["auto_encrypt.allow_tls", "client"];
+  if (settingAt(tree, path) !== true) return tree;
+  problems.warn(`${path} has no effect on a ${role}`);
+  return withSetting(tree, path, false);
+}
+
+/** Reads an empty ACL policy as the default, except where that would allow every request. */
+function migrateEmptyPolicies(tree: SettingTree, problems: Problems): SettingTree {
+  const hasAcls = settingAt(tree, "acl.enabled") === true;
+  let result = tree;
+  for (const path of hasAcls ? ["acl.down_policy"] : ["acl.down_policy", "acl.default_policy"]) {
+    if (settingAt(tree, path) !== "") continue;
+    problems.warn(`${path} is empty, so its default applies`);
+    result = withSetting(result, path, must(settingAt(defaultSettings(), path), "the key has a default"));
+  }
+  return result;
+}
+
+/** Rewrites merged settings of Consul 1.7 to 1.14 to their current form, and warns of each change. */
+export function migrateOlderSettings(tree: SettingTree, problems: Problems): SettingTree {
+  const steps = [migrateAutoEncrypt, migrateGrpcPort, migrateNativeServices, migrateEmptyPolicies];
+  return steps.reduce((result, step) => step(result, problems), tree);
 }
 
 /**

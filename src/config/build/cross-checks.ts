@@ -191,11 +191,6 @@ function checkCaSettings(settings: BuildContext["settings"], problems: BuildCont
 
 function checkAutomation({ settings, problems }: BuildContext, config: Config): void {
   const { server } = config;
-  const encryptTls = settings.bool("auto_encrypt.tls") === true;
-  if (server && encryptTls) problems.stop("auto_encrypt.tls can only be used on a client.");
-  if (!server && settings.bool("auto_encrypt.allow_tls") === true) {
-    problems.stop("auto_encrypt.allow_tls can only be used on a server.");
-  }
   if (server && (settings.text("advertise_reconnect_timeout") ?? "0s") !== "0s") {
     problems.stop("advertise_reconnect_timeout can only be used on a client");
   }
