@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import type { BunPlugin } from "bun";
 import { buildApp } from "./build-app.ts";
 import { writeLicenses } from "./packages/licenses.ts";
+import type { Platform } from "./packages/platforms.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -49,14 +50,6 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
     await Bun.write(path, output);
     chmodSync(path, 0o755);
   });
-}
-
-/** Cross-compilation target. */
-export interface Platform {
-  /** Bun's target name. */
-  readonly target: Bun.Build.CompileTarget;
-  /** Local path of the target's Bun runtime. */
-  readonly runtime: string;
 }
 
 /** Writes the executable `proconsul` or `proconsul.exe`, by default for this platform, and returns its path. */

@@ -1,6 +1,7 @@
 /** Steps that `npm run release` and `npm run build:packages` share. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { commitOf } from "../build.ts";
 import { uiPlugin } from "../ui-plugin.ts";
 import { billOfMaterials } from "./bill-of-materials.ts";
 import { commitTimeS, writeExecutable, writeTexts } from "./content.ts";
@@ -57,7 +58,10 @@ export async function writePlatformFiles({ root, version, platforms, out }: Buil
   } finally {
     rmSync(content, { recursive: true, force: true });
   }
-  writeFileSync(join(out, `proconsul-${version}.cdx.json`), billOfMaterials(root, version));
+  writeFileSync(
+    join(out, `proconsul-${version}.cdx.json`),
+    billOfMaterials(root, { version, ...commitOf(root) }),
+  );
 }
 
 /** Writes the checksums of all files in the format of `sha256sum`, and returns them. */

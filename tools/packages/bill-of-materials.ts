@@ -5,6 +5,8 @@ import { join } from "node:path";
 import description from "../../package.json" with { type: "json" };
 import { importsOf } from "../imports.ts";
 import { filesBelow, isTestFile, isTypeScript } from "../source-files.ts";
+import { digest } from "./formats/entry.ts";
+import { runtimePackages } from "./platforms.ts";
 
 /** The fields of npm's output that are used. */
 export interface Bill {
@@ -18,25 +20,74 @@ interface Component {
   readonly name: string;
 }
 
-/** Returns the SBOM without build and test tools. It is reproducible: no serial number and no timestamp. */
-export function billOfMaterials(root: string, version: string): string {
-  const argv = ["sbom", "--sbom-format", "cyclonedx", "--sbom-type", "application", "--package-lock-only"];
-  const text = execFileSync("npm", argv, { cwd: root, encoding: "utf8", maxBuffer: 2 ** 26 });
-  return `${JSON.stringify(onlyUsed(JSON.parse(text) as Bill, usedPackages(root), version), null, 2)}\n`;
+/** Identifies a build. `revision` is the commit, or empty if that is unknown. */
+interface Release {
+  readonly version: string;
+  readonly revision: string;
 }
 
-/** Keeps the packages in `used` and their transitive dependencies. */
-export function onlyUsed(bill: Bill, used: ReadonlySet<string>, version: string): object {
-  const needs = new Map(bill.dependencies.map(({ ref, dependsOn }) => [ref, dependsOn]));
+/** Native libraries inside the runtime: their names, licenses, and keys in `process.versions`. */
+const runtimeLibraries = [
+  ["JavaScriptCore", "LGPL-2.0-or-later", "webkit"],
+  ["TinyCC", "LGPL-2.1-or-later", "tinycc"],
+  ["BoringSSL", "Apache-2.0", "boringssl"],
+  ["ICU", "Unicode-3.0", "icu"],
+  ["zstd", "BSD-3-Clause", "zstd"],
+  ["libuv", "MIT", "uv"],
+  ["c-ares", "MIT", "ares"],
+  ["mimalloc", "MIT", "mimalloc"],
+] as const;
+
+/** Returns the SBOM without build and test tools. It is reproducible: it has no timestamp. */
+export function billOfMaterials(root: string, release: Release): string {
+  const argv = ["sbom", "--sbom-format", "cyclonedx", "--sbom-type", "application", "--package-lock-only"];
+  const text = execFileSync("npm", argv, { cwd: root, encoding: "utf8", maxBuffer: 2 ** 26 });
+  return `${JSON.stringify(onlyUsed(JSON.parse(text) as Bill, usedPackages(root), release), null, 2)}\n`;
+}
+
+/** Returns a name-based UUID (RFC 9562, version 5) in the URL namespace. */
+function serialNumberOf({ version, revision }: Release): string {
+  const namespace = Buffer.from("6ba7b8119dad11d180b400c04fd430c8", "hex");
+  const name = Buffer.from(`pkg:generic/${description.name}@${version}?commit=${revision}`);
+  const bytes = Buffer.from(digest("sha1", namespace, name), "hex").subarray(0, 16);
+  bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x50, 6);
+  bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
+  return `urn:uuid:${bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-")}`;
+}
+
+/** Takes the versions from the running Bun, which the lockfile makes that of the release. */
+function runtimeComponents(): readonly Component[] {
+  return runtimeLibraries.map(([name, id, key]) => ({
+    "bom-ref": `bun/${name}`,
+    type: "library",
+    name,
+    version: process.versions[key],
+    scope: "required",
+    licenses: [{ license: { id } }],
+  }));
+}
+
+/** Keeps the packages in `used` and their transitive dependencies, and adds the runtime's libraries. */
+export function onlyUsed(bill: Bill, used: ReadonlySet<string>, release: Release): object {
+  const { version } = release;
   const rootId = `${description.name}@${description.version}`;
   const names = new Map(bill.components.map((one) => [one["bom-ref"], one.name]));
+  const isShipped = (ref: string): boolean => {
+    const name = names.get(ref) ?? "";
+    return !name.startsWith("@oven/bun-") || runtimePackages.includes(name);
+  };
+  const needs = new Map(bill.dependencies.map(({ ref, dependsOn }) => [ref, dependsOn.filter(isShipped)]));
   const direct = (needs.get(rootId) ?? []).filter((ref) => used.has(names.get(ref) ?? ""));
   const cached = new Set(direct);
   // Iteration also visits the entries added here.
   for (const ref of cached) for (const next of needs.get(ref) ?? []) cached.add(next);
+  const libraries = runtimeComponents();
+  const linkedInto = (ref: string): readonly string[] =>
+    names.get(ref) === "bun" ? libraries.map((one) => one["bom-ref"]) : [];
   return {
     bomFormat: "CycloneDX",
     specVersion: "1.5",
+    serialNumber: serialNumberOf(release),
     version: 1,
     metadata: {
       // `properties` differ between versions of npm.
@@ -48,12 +99,17 @@ export function onlyUsed(bill: Bill, used: ReadonlySet<string>, version: string)
         properties: [],
       },
     },
-    components: bill.components
-      .filter((one) => cached.has(one["bom-ref"]))
-      .map((one) => ({ ...one, scope: "required", properties: [] })),
+    components: [
+      ...bill.components
+        .filter((one) => cached.has(one["bom-ref"]))
+        .map((one) => ({ ...one, scope: "required", properties: [] })),
+      ...libraries,
+    ],
     dependencies: [
       { ref: rootId, dependsOn: direct },
-      ...bill.dependencies.filter(({ ref }) => cached.has(ref)),
+      ...[...needs]
+        .filter(([ref]) => cached.has(ref))
+        .map(([ref, dependsOn]) => ({ ref, dependsOn: [...dependsOn, ...linkedInto(ref)] })),
     ],
   };
 }

@@ -13,7 +13,9 @@ interface LockedPackage {
 
 /** Further license files, relative to the root, of native code inside a package. */
 const nativeLicenses: Readonly<Record<string, readonly string[]>> = {
-  bun: ["bun.txt", "LGPL-2.0.txt", "LGPL-2.1.txt"].map((name) => `deploy/licenses/${name}`),
+  bun: ["bun.txt", "bun-libraries.txt", "LGPL-2.0.txt", "LGPL-2.1.txt"].map(
+    (name) => `deploy/licenses/${name}`,
+  ),
 };
 
 /** Sources whose leading comments are the only license notices of their package. Bundling removes them. */
@@ -57,14 +59,10 @@ export function thirdPartyLicenses(root: string): string {
 
 /** Throws unless the package's notices are known, because most licenses require a copy with the code. */
 function noticesWithoutFile(folder: string, name: string): readonly string[] {
-  const read = (path: string): string => readFileSync(join(folder, path), "utf8");
   const sources = noticeSources[name];
-  if (sources !== undefined) return sources.map((path) => leadingComment(read(path)));
-  const { license, author } = JSON.parse(read("package.json")) as Readonly<Record<string, unknown>>;
-  if (license !== "MIT" || typeof author !== "string")
+  if (sources === undefined)
     throw new Error(`${name} has no license file: add the sources with its notices to noticeSources`);
-  const terms = readFileSync(join(import.meta.dirname, "mit-terms.txt"), "utf8").trim();
-  return [`By ${author}. The package declares the MIT License, whose standard terms follow.`, terms];
+  return sources.map((path) => leadingComment(readFileSync(join(folder, path), "utf8")));
 }
 
 function leadingComment(source: string): string {

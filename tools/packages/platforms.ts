@@ -7,8 +7,15 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Platform } from "../build.ts";
 import type { LinuxPackage } from "./formats/entry.ts";
+
+/** Cross-compilation target. */
+export interface Platform {
+  /** Bun's target name. */
+  readonly target: Bun.Build.CompileTarget;
+  /** Local path of the target's Bun runtime. */
+  readonly runtime: string;
+}
 
 interface Source {
   readonly target: Platform["target"];
@@ -30,6 +37,11 @@ const platforms = {
     runtime: ["@oven/bun-linux-aarch64", "bin/bun"],
     packageArch: "arm64",
   },
+  "linux-x64-musl": { target: "bun-linux-x64-musl", runtime: ["@oven/bun-linux-x64-musl", "bin/bun"] },
+  "linux-arm64-musl": {
+    target: "bun-linux-arm64-musl",
+    runtime: ["@oven/bun-linux-aarch64-musl", "bin/bun"],
+  },
   "macos-arm64": {
     target: "bun-darwin-arm64",
     runtime: ["@oven/bun-darwin-aarch64", "bin/bun"],
@@ -48,6 +60,9 @@ function isPlatform(text: string): text is PlatformName {
 }
 
 const platformNames: readonly PlatformName[] = Object.keys(platforms).filter(isPlatform);
+
+/** The npm packages of the runtimes that a release contains. */
+export const runtimePackages: readonly string[] = Object.values(platforms).map(({ runtime }) => runtime[0]);
 
 /** Parses a comma-separated list, and returns all platforms without one. Throws for an unknown name. */
 export function parsePlatforms(list: string | undefined): readonly PlatformName[] {

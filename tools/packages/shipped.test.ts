@@ -22,7 +22,13 @@ test("the licenses cover the dependencies, the web UI's packages and the native 
     expect.arrayContaining([...Object.keys(description.dependencies), "preact", "style-mod"]),
   );
   expect(names).not.toContain("typescript");
-  for (const words of ["JavaScriptCore", "GNU LIBRARY GENERAL PUBLIC LICENSE"]) expect(text).toContain(words);
+  for (const words of [
+    "JavaScriptCore",
+    "GNU LIBRARY GENERAL PUBLIC LICENSE",
+    "UNICODE LICENSE",
+    "libuv project",
+  ])
+    expect(text).toContain(words);
 }, 120_000);
 
 test("a package without a license file still gets its notices and terms", () => {
