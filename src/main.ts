@@ -6,12 +6,14 @@ import "./runtime/host/jit.ts";
 import { runCli } from "./cli/run.ts";
 import { configTools } from "./main/config-tools.ts";
 import { openCliHost } from "./runtime/cli/host.ts";
+import { disableCrashReports } from "./runtime/host/crash-reports.ts";
 import { unsetRuntimeSettings } from "./runtime/host/runtime-settings.ts";
 import { ignoreUnusedSignals } from "./runtime/host/signals.ts";
 import { requireServerSupport } from "./runtime/windows/system.ts";
 
 ignoreUnusedSignals();
 unsetRuntimeSettings(process.env);
+if (process.platform === "darwin") disableCrashReports();
 
 const host = openCliHost({
   agent: {
