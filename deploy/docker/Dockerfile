@@ -16,7 +16,7 @@ RUN npm ci --no-audit --no-fund \
 
 FROM debian:13-slim AS tools
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends ca-certificates curl libstdc++6 tini \
+  && apt-get install -y --no-install-recommends ca-certificates curl tini \
   && rm -rf /var/lib/apt/lists/*
 
 FROM tools AS full

@@ -73,7 +73,8 @@ fi
 # The configuration may hold keys and tokens.
 chown root:proconsul $config
 if [ -e $config/agent.hcl ]; then chown root:proconsul $config/agent.hcl; fi
-install -d -m 700 -o proconsul -g proconsul $data
+# systemd creates a unit's directories only since version 235.
+install -d -m 700 -o proconsul -g proconsul $data /var/lib/proconsul-snapshots
 install -d -m 750 -o proconsul -g proconsul /var/log/proconsul
 if is_fresh "$@"; then harden; fi
 

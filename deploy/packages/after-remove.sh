@@ -5,6 +5,11 @@ set -e
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
 fi
+# rpm renames an edited configuration file when it removes the last version.
+config=/etc/proconsul.d/agent.hcl
+if [ "$1" = 0 ] && [ -e $config.rpmsave ] && [ ! -e $config ]; then
+  mv $config.rpmsave $config
+fi
 if [ "$1" = purge ]; then
   rm -rf /var/lib/proconsul /var/log/proconsul
   # The files that after-install.sh generates.

@@ -5,8 +5,9 @@ set -e
 case $1 in
   remove | 0)
     if [ -d /run/systemd/system ]; then
-      systemctl disable --now proconsul-snapshot.service
-      systemctl disable --now proconsul.service
+      # Not `disable --now`, which systemd 219 may lack.
+      systemctl stop proconsul-snapshot.service proconsul.service
+      systemctl disable proconsul-snapshot.service proconsul.service
     fi
     ;;
 esac

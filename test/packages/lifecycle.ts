@@ -84,7 +84,7 @@ const managers: readonly Manager[] = [
     packager: "deb",
     prepare: (system) => {
       // Marks the copied dependencies as installed.
-      const there = ["libc6", "libstdc++6", "passwd"].map((name) =>
+      const there = ["libc6", "passwd"].map((name) =>
         [
           `Package: ${name}`,
           "Status: install ok installed",
@@ -195,8 +195,8 @@ describe.each([...managers])("$name", (manager) => {
       manager.remove(system);
       expect(existsSync(system.path("/usr/bin/proconsul"))).toBe(false);
       expect(readdirSync(system.path("/var/lib/proconsul"))).not.toEqual([]);
+      expect(system.read(configuration)).toContain("\nbootstrap_expect = 1\n");
       if (manager.purge === undefined) return;
-      expect(existsSync(system.path(configuration))).toBe(true);
       manager.purge(system);
       expect(existsSync(system.path("/var/lib/proconsul"))).toBe(false);
       expect(readdirSync(system.path("/etc/proconsul.d"))).toEqual(["ports.hcl"]);
@@ -261,7 +261,7 @@ describe.each([...managers])("$name", (manager) => {
 test("the .rpm requires no package that Red Hat and SUSE name differently", () => {
   const required = run("rpm", "-qp", "--requires", packageFile(versions[0], "rpm")).trim().split("\n");
   expect(required).toContain("/usr/sbin/useradd");
-  expect(required.filter((one) => !/^(?:\/|rpmlib\(|lib\S+\.so\.)/u.test(one))).toEqual(["glibc >= 2.28"]);
+  expect(required.filter((one) => !/^(?:\/|rpmlib\(|lib\S+\.so\.)/u.test(one))).toEqual(["glibc >= 2.17"]);
 });
 
 test("the same sources give the same bytes, whenever they are built", () => {

@@ -17,17 +17,10 @@ export const basePrograms = [
   "ls",
   "cat",
   "mktemp",
+  "mv",
 ];
 /** Loaded dynamically, so `ldd` does not list them. */
-const libraries = [
-  "libdl.so.2",
-  "libpthread.so.0",
-  "librt.so.1",
-  "libm.so.6",
-  "libnss_files.so.2",
-  "libstdc++.so.6",
-  "libgcc_s.so.1",
-];
+const libraries = ["libdl.so.2", "libpthread.so.0", "librt.so.1", "libm.so.6", "libnss_files.so.2"];
 
 const accounts = {
   "etc/passwd": "root:x:0:0:root:/root:/bin/sh\n",

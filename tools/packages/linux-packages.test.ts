@@ -53,7 +53,7 @@ describe.skipIf(!haveTools)("Proconsul's packages", () => {
     const file = smallPackage("deb", arch);
     expect(file).toEndWith(`/proconsul_1.2.3_${arch}.deb`);
     expect(run("dpkg-deb", "--field", file, "Package", "Version", "Architecture", "Depends")).toBe(
-      `Package: proconsul\nVersion: 1.2.3\nArchitecture: ${arch}\nDepends: libc6 (>= 2.28), libstdc++6, passwd\n`,
+      `Package: proconsul\nVersion: 1.2.3\nArchitecture: ${arch}\nDepends: libc6 (>= 2.17), passwd\n`,
     );
     const files = run("dpkg-deb", "--contents", file);
     expect(files).toMatch(/^-rwxr-xr-x root\/root +9 2001-09-09 01:46 \.\/usr\/bin\/proconsul$/mu);
@@ -75,7 +75,11 @@ describe.skipIf(!haveTools)("Proconsul's packages", () => {
       `proconsul-1.2.3-1.${name} 1000000000 localhost`,
     );
     expect(run("rpm", "-qip", file)).toMatch(/^License +: Apache-2\.0$.*^Summary +: Service discovery/msu);
-    expect(run("rpm", "-qp", "--requires", file)).toContain("glibc >= 2.28\n");
+    const required = run("rpm", "-qp", "--requires", file);
+    expect(required).toContain("glibc >= 2.17\n");
+    for (const [, version = ""] of required.matchAll(/^rpmlib\S+ <= (.*)-1$/gmu))
+      expect(version.localeCompare("4.11", "en", { numeric: true })).toBe(-1);
+    expect(run("rpm", "-qp", "--changelog", file)).toContain("The Proconsul authors - 1.2.3-1\n- See ");
     const files = query("[%{FILEMODES:perms} %{FILEFLAGS:fflags} %{FILENAMES}\n]").split("\n");
     expect(files.slice(0, 3)).toEqual([
       "drwxr-x---  /etc/proconsul.d",

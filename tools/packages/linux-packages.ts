@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { debFileName, encodeDeb } from "./formats/deb.ts";
-import type { Entry, LinuxPackage } from "./formats/entry.ts";
+import { gzip, type Entry, type LinuxPackage } from "./formats/entry.ts";
 import { encodeRpm, rpmFileName } from "./formats/rpm.ts";
 import { licensesName } from "./licenses.ts";
 
@@ -17,17 +17,19 @@ export interface PackageRequest extends Pick<LinuxPackage, "version" | "arch" | 
   readonly target: string;
 }
 
+/** The oldest glibc on which the runtime starts. */
+const glibcMin = "2.17";
+
 const debFields = {
   Section: "admin",
   Priority: "optional",
-  Depends: "libc6 (>= 2.28), libstdc++6, passwd",
+  Depends: `libc6 (>= ${glibcMin}), passwd`,
   Recommends: "ca-certificates",
 };
 
 /** A library and files, since Red Hat and SUSE name their packages differently. */
 const rpmRequires = [
-  { name: "glibc", minVersion: "2.28" },
-  { name: "libstdc++.so.6()(64bit)" },
+  { name: "glibc", minVersion: glibcMin },
   // Stands for coreutils, which the installation script needs.
   { name: "/usr/bin/install" },
   { name: "/usr/sbin/groupadd" },
@@ -98,7 +100,14 @@ function entriesOf(packager: Packager, { root, content }: PackageRequest): reado
     { path: "usr/share/proconsul/monitoring", mode: 0o755 },
     ...filesIn("usr/share/proconsul/monitoring", join(root, "deploy/monitoring")),
     { path: "usr/share/doc/proconsul", mode: 0o755 },
-    license("copyright", join(root, "LICENSE")),
+    // Debian's policy wants a reference to the system's copy of the license.
+    license("copyright", join(root, packager === "deb" ? "deploy/packages/copyright" : "LICENSE")),
+    {
+      path: "usr/share/doc/proconsul/changelog.gz",
+      mode: 0o644,
+      data: gzip(readFileSync(join(root, "CHANGELOG.md"), "utf8")),
+      kind: "documentation",
+    },
     license("NOTICE", join(root, "NOTICE")),
     license(licensesName, join(content, licensesName)),
   ];

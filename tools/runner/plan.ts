@@ -19,7 +19,11 @@ const slowPrefixes: readonly string[] = [
 const longRunPrefixes: readonly string[] = ["sim/", "test/wake-ups/", "tools/fuzz/"];
 
 /** Tests of the Linux packages and containers. They need root and dpkg, so their names hide them from `bun test`. */
-export const packageFiles: readonly string[] = ["test/packages/lifecycle.ts", "test/packages/containers.ts"];
+export const packageFiles: readonly string[] = [
+  "test/packages/lifecycle.ts",
+  "test/packages/containers.ts",
+  "test/packages/old-host.ts",
+];
 
 /** Path prefixes in run order: slowest first, so that the run does not end on one slow file. */
 const order: readonly string[] = [

@@ -48,7 +48,8 @@ export function memoryInfo(text: string): JsonObject {
   const used = total - of("MemFree") - of("Buffers") - cached;
   return {
     total,
-    available: of("MemAvailable"),
+    // Linux reports it since 3.14.
+    available: lines.get("MemAvailable") ?? of("MemFree") + cached,
     used,
     usedPercent: total === 0 ? 0 : (100 * used) / total,
     wired: 0,

@@ -68,6 +68,9 @@ const tag = {
   requireName: 1049,
   requireVersion: 1050,
   rpmVersion: 1064,
+  changelogTime: 1080,
+  changelogName: 1081,
+  changelogText: 1082,
   postInProg: 1086,
   preUnProg: 1087,
   postUnProg: 1088,
@@ -170,11 +173,14 @@ function packageTags(rpm: RpmPackage): readonly Tag[] {
     [tag.arch, string(architectures[rpm.arch].name)],
     // Without this tag, rpm assumes a source package.
     [tag.sourceRpm, string(`${rpm.name}-${fullVersion(rpm)}.src.rpm`)],
-    // The oldest rpm that knows all these tags.
+    // The oldest rpm that knows all these tags. Version 4.11 skips the SHA-256 digests of header and payload.
     [tag.rpmVersion, string("4.14.0")],
     [tag.postIn, string(rpm.scripts.afterInstall)],
     [tag.preUn, string(rpm.scripts.beforeRemove)],
     [tag.postUn, string(rpm.scripts.afterRemove)],
+    [tag.changelogTime, int32(rpm.timeS)],
+    [tag.changelogName, strings(`${rpm.maintainer} - ${fullVersion(rpm)}`)],
+    [tag.changelogText, strings(`- See /usr/share/doc/${rpm.name}/changelog.gz.`)],
     [tag.postInProg, shell],
     [tag.preUnProg, shell],
     [tag.postUnProg, shell],
