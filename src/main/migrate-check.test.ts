@@ -125,6 +125,7 @@ test.each<[code: string, exit: number, items: readonly string[], cluster: Cluste
   ["vault-login", 3, [], { records: [vaultCa({ auth_method: { type: "gcp", params: { type: "iam" } } })] }],
   ["vault-policy", 2, [], { version: "1.9.1", records: [vaultCa({ Token: "SECRET" })] }],
   ["agents-filter-at-servers", 2, ["c (2.0.0)"], { members: [member("b", "1.18.2"), member("c", "2.0.0")] }],
+  ["secondaries-first", 3, ["dc2"], { wan: remote("1.15.0"), settings: { ACLsEnabled: true } }],
   ["no-way-back", 2, [], { version: "1.15.9" }],
   ["old-federation", 2, ["r.dc2 (1.8.0)"], { wan: remote("1.8.0") }],
   [
@@ -204,9 +205,11 @@ test("the steps follow the cluster", async () => {
     /restore".\nOnly then join/u,
   );
   expect(await steps({ servers: ["s1"] })).toContain("Do not replace a server in place");
-  expect(await steps({ wan: remote("1.16.4"), settings: { PrimaryDatacenter: "dc2" } })).toContain(
-    "dc2, first",
-  );
+  const federated = (PrimaryDatacenter: string, version: string): Promise<string> =>
+    steps({ wan: remote(version), settings: { ACLsEnabled: true, PrimaryDatacenter } });
+  expect(await federated("dc1", "1.9.1")).toContain("secondary datacenters first: dc2");
+  expect(await federated("dc2", "1.9.1")).toStartWith("Run this check in the primary datacenter, dc2");
+  expect(await federated("dc1", "1.16.4")).toStartWith("Save a snapshot");
 });
 
 test("IDs that grant access are hidden, also within names", async () => {

@@ -2,7 +2,7 @@
 import { consulBetween } from "./cluster-facts.ts";
 import { clusterRules } from "./cluster-rules.ts";
 import type { Finding, MigrationFacts } from "./finding.ts";
-import { hasAgentBefore, needsTokenConversion, versionRules } from "./version-rules.ts";
+import { hasAgentBefore, needsTokenConversion, oldSecondaries, versionRules } from "./version-rules.ts";
 
 export interface Assessment {
   readonly Status: "passing" | "warning" | "critical";
@@ -25,7 +25,7 @@ export function assessMigration(facts: MigrationFacts): Assessment {
   const first = present([
     needsTokenConversion(facts) && 'Convert the legacy tokens with "proconsul migrate tokens".',
     worst === "critical" && "Resolve what blocks the switch, and run this check again.",
-    primaryStep(facts),
+    federationStep(facts),
   ]);
   return {
     Status: worst === "info" ? "passing" : worst,
@@ -38,12 +38,17 @@ function present(steps: readonly (string | false)[]): readonly string[] {
   return steps.filter((step) => step !== false);
 }
 
-function primaryStep({ agent, remote }: MigrationFacts): string | false {
-  const { primaryDatacenter: primary, datacenter } = agent;
+function federationStep(facts: MigrationFacts): string | false {
+  const { agent, remote } = facts;
+  const secondaries = oldSecondaries(facts);
+  if (secondaries.length > 0) return `Migrate the secondary datacenters first: ${secondaries.join(", ")}.`;
+  // A secondary's snapshot lacks the tokens that it does not replicate.
   return (
-    primary !== datacenter &&
-    remote.some((server) => server.datacenter === primary && !server.isProconsul) &&
-    `Migrate the primary datacenter, ${primary}, first.`
+    agent.hasAcls &&
+    consulBetween(remote, { before: "1.11" }).some(
+      ({ datacenter }) => datacenter === agent.primaryDatacenter,
+    ) &&
+    `Run this check in the primary datacenter, ${agent.primaryDatacenter}, and convert its legacy tokens.`
   );
 }
 

@@ -32,6 +32,12 @@ export function needsTokenConversion(facts: MigrationFacts): boolean {
   return facts.legacyTokens.length > 0 && hasServerBetween(facts, { before: "1.11" });
 }
 
+/** Returns the other datacenters with servers before 1.16, if this one is the primary for ACLs. */
+export function oldSecondaries({ agent, remote }: MigrationFacts): readonly string[] {
+  if (!agent.hasAcls || !["", agent.datacenter].includes(agent.primaryDatacenter)) return [];
+  return [...new Set(consulBetween(remote, { before: "1.16" }).map(({ datacenter }) => datacenter))].sort();
+}
+
 export const versionRules: readonly Rule[] = [
   {
     Code: "legacy-tokens",
@@ -62,6 +68,13 @@ export const versionRules: readonly Rule[] = [
       "They leave it once all servers here and in the primary datacenter run Consul 1.4 or newer with ACLs.",
     find: ({ lan }) =>
       describeMembers(lan.filter(({ isServer, tags }) => isServer && tags["acls"] === legacyAclMode)),
+  },
+  {
+    Code: "secondaries-first",
+    Severity: "critical",
+    Fact: "These datacenters would stop replicating policies, because a new primary rewrites global-management.",
+    Remedy: "Migrate them before this one.",
+    find: oldSecondaries,
   },
   {
     Code: "experimental-peerings",
