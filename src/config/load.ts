@@ -124,7 +124,7 @@ function mergeSources(
     defaultSettings(),
   );
   for (const warning of precedenceWarnings(written, merged)) problems.warn(warning);
-  return environmentSettings(migrateOlderSettings(merged, problems), sources, problems);
+  return environmentSettings(migrateOlderSettings(merged, problems, written), sources, problems);
 }
 
 function checkHost({ problems, settings }: BuildContext, sources: ConfigSources, config: Config): void {

@@ -117,6 +117,10 @@ describe("ports.grpc", () => {
   test.each([
     ["a certificate only for HTTPS", [{ tls: { https: certificate } }, https]],
     ["auto_encrypt without HTTPS", [autoEncrypt]],
+    [
+      "a tls block, as in Consul 1.16",
+      [autoEncrypt, https, { tls: { defaults: { verify_outgoing: false } } }],
+    ],
     ["use_auto_cert = false", [autoEncrypt, https, autoCert(false)]],
     ["ports.grpc_tls disabled", [certificate, https, { ports: { grpc_tls: -1 } }]],
     ["a port of its own for TLS", [autoEncrypt, https, { ports: { grpc_tls: 8503 } }]],

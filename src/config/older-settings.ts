@@ -7,6 +7,9 @@ import { deprecatedKeys } from "./keys/keys-deprecated.ts";
 import type { Problems } from "./problems.ts";
 import { Settings, settingAt, withoutSetting, withSetting, type SettingTree } from "./settings.ts";
 
+/** Consul 1.12 and older served TLS on `ports.grpc` in this case, and 1.13.2 and newer serve plaintext. */
+const issuedWithHttps = "ports.https is set and the servers issue this agent's certificate";
+
 /** Returns why some Consul from 1.7 to 1.13 served TLS on `ports.grpc`, or `undefined` if it is plaintext. */
 function grpcTlsReason(settings: Settings): string | undefined {
   const certFile = settings.text("tls.grpc.cert_file") ?? settings.text("tls.defaults.cert_file") ?? "";
@@ -18,19 +21,27 @@ function grpcTlsReason(settings: Settings): string | undefined {
   const useAutoCert = settings.bool("tls.grpc.use_auto_cert");
   if (useAutoCert !== undefined) return useAutoCert ? "tls.grpc.use_auto_cert is true" : undefined;
   const hasHttps = (settings.number("ports.https") ?? 0) > 0;
-  return hasHttps ? "ports.https is set and the servers issue this agent's certificate" : undefined;
+  return hasHttps ? issuedWithHttps : undefined;
 }
 
 /**
- * Moves a `ports.grpc` that meant TLS before Consul 1.14 to `ports.grpc_tls`, with its addresses. A file does not name
- * its version, so TLS wins where versions disagree. Any value of `ports.grpc_tls` selects today's meaning.
+ * Moves a `ports.grpc` that meant TLS before Consul 1.14 to `ports.grpc_tls`, with its addresses. Any value of
+ * `ports.grpc_tls` selects today's meaning. So does a `tls` block in `given`, which Consul has since 1.12, if Consul
+ * 1.16 accepts the configuration.
  */
-function migrateGrpcPort(tree: SettingTree, problems: Problems): SettingTree {
+function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTree): SettingTree {
   const settings = new Settings(tree);
   const port = settings.number("ports.grpc") ?? 0;
   if (port <= 0 || settings.number("ports.grpc_tls") !== undefined) return tree;
   const reason = grpcTlsReason(settings);
   if (reason === undefined) return tree;
+  if (reason === issuedWithHttps && given["tls"] !== undefined) {
+    problems.warn(
+      `ports.grpc (${port}) serves plaintext, where Consul 1.12 served TLS because ${reason}. ` +
+        "For TLS, set tls.grpc.use_auto_cert = true. To keep plaintext, set ports.grpc_tls = -1.",
+    );
+    return tree;
+  }
   problems.warn(
     `ports.grpc (${port}) serves TLS, as before Consul 1.14, because ${reason} and ports.grpc_tls is not set. ` +
       "To keep TLS, rename ports.grpc and addresses.grpc to grpc_tls. For plaintext, set ports.grpc_tls = -1.",
@@ -78,9 +89,9 @@ function migrateEmptyPolicies(tree: SettingTree, problems: Problems): SettingTre
 }
 
 /** Rewrites merged settings of Consul 1.7 to 1.14 to their current form, and warns of each change. */
-export function migrateOlderSettings(tree: SettingTree, problems: Problems): SettingTree {
+export function migrateOlderSettings(tree: SettingTree, problems: Problems, given: SettingTree): SettingTree {
   const steps = [migrateAutoEncrypt, migrateGrpcPort, migrateNativeServices, migrateEmptyPolicies];
-  return steps.reduce((result, step) => step(result, problems), tree);
+  return steps.reduce((result, step) => step(result, problems, given), tree);
 }
 
 /**

@@ -187,6 +187,12 @@ test.each<[string, boolean, Cluster]>([
   ["grpc-becomes-tls", false, { version: "1.12.0", config: grpc, settings: { HTTPSPort: 8501 } }],
   ["grpc-becomes-tls", false, { version: "1.13.2", config: grpc }],
   ["grpc-becomes-tls", true, { version: "1.14.0", config: issued }],
+  [
+    "grpc-becomes-plaintext",
+    true,
+    { version: "1.12.0", config: { ...issued, tls: { grpc: { tls_min_version: "TLSv1_2" } } } },
+  ],
+  ["grpc-becomes-plaintext", false, { version: "1.12.0", config: issued }],
 ])("%s is %p for %j", async (code, isFound, cluster) => {
   const codes = (await assess(cluster, "-config-dir=d")).Findings.map(({ Code }) => Code);
   expect([codes.includes(code), codes.includes("config-invalid")]).toEqual([isFound, false]);

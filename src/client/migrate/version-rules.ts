@@ -106,6 +106,15 @@ export const versionRules: readonly Rule[] = [
     find: (facts) => grpcTlsWarnings(facts).length > 0,
   },
   {
+    Code: "grpc-becomes-plaintext",
+    Severity: "critical",
+    Fact: "The agent's gRPC port serves TLS now, and would serve plaintext.",
+    Remedy: "Add tls.grpc.use_auto_cert = true at the switch. Consul before 1.13.2 rejects that key.",
+    find: (facts) =>
+      hasAgentBefore(facts, "1.13") &&
+      warningsLike(facts, /^ports\.grpc \(\d+\) serves plaintext/u).length > 0,
+  },
+  {
     Code: "no-way-back",
     Severity: "warning",
     Fact: "Below Consul 1.16, the only way back is a snapshot from before the switch, which loses later writes.",
