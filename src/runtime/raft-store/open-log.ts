@@ -9,9 +9,11 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { logIndex } from "../../domain/log-index.ts";
+import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Log } from "../../lib/log.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import type { EntryCodec } from "../../raft/node/log-store.ts";
+import { DataDirError } from "../data/data-dir.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { damageOf } from "./error.ts";
 import type { LmdbLog } from "./lmdb/lmdb-log.ts";
@@ -38,7 +40,8 @@ export interface OpenLogOptions {
 /** Returns the replayed log. Rejects with `StorageError` "corrupt", `DataDirError` or the system's error. */
 export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
   const { folder, log, acknowledged = 0 } = options;
-  if (!folder.list().includes(manifestName)) await createLog(options);
+  if (folder.list().includes(manifestName)) await refuseSecondLog(options);
+  else await createLog(options);
   // A killed process may have left a change of the directory only in the page cache.
   await folder.sync();
   const manifest = readManifest(folder);
@@ -68,6 +71,25 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     files.close();
     throw error;
   }
+}
+
+/**
+ * An old backup that is copied over the directory puts a log in the place of the stub, and an older release may have
+ * continued it. Only the operator knows which log counts. A stub that is merely damaged is written again.
+ */
+async function refuseSecondLog({ folder, codec }: OpenLogOptions): Promise<void> {
+  if (folder.sizeOf(tableName) === 0 || hasStub(folder)) return;
+  try {
+    using old = new (await import("./lmdb/lmdb-log.ts")).LmdbLog(folder, codec, 0);
+    if (old.state.lastIndex === 0 && old.state.hardState.term === 0) return;
+  } catch (error) {
+    if (isDamage(error)) return;
+    throw error;
+  }
+  throw new DataDirError(
+    `${folder.path} holds two raft logs: that of an earlier release in ${tableName}, and one in segments. ` +
+      `To use the earlier release's, move ${manifestName} away. To use the segments, move ${tableName} and log-end away`,
+  );
 }
 
 async function createLog(options: OpenLogOptions): Promise<void> {

@@ -11,6 +11,7 @@ import { seededRng } from "../../../lib/rng.ts";
 import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import type { LogStore } from "../../../raft/node/log-store.ts";
 import { change } from "../../../raft/node/testing/log-store-contract.ts";
+import { DataDirError } from "../../data/data-dir.ts";
 import { withoutChecksum } from "../checksum.ts";
 import { openLogStore } from "../log-store.ts";
 import { salvageLog } from "../salvage.ts";
@@ -119,6 +120,25 @@ test.each(
       expect(Bun.deepEquals(filesOf(path), before)).toBe(true);
     }
   }
+});
+
+test.each([
+  { removed: ["manifest"], last: 640 },
+  { removed: ["data.mdb", "log-end"], last: 641 },
+])("an old log beside a converted one is refused until $removed is gone", async ({ removed, last }) => {
+  const path = copyOf("killed");
+  const open = (): Promise<LogStore> => openLogStore({ path, codec: entryCodec, log: silentLog });
+  const converted = await open();
+  await converted.commit({ changes: [change({ entries: sampleEntries(641, 641) })] });
+  await converted.close();
+  cpSync(join(root, "killed"), path, { recursive: true });
+  const before = filesOf(path);
+  expect(await open().catch((error: unknown) => error)).toBeInstanceOf(DataDirError);
+  expect(Bun.deepEquals(filesOf(path), before)).toBe(true);
+  for (const name of removed) rmSync(join(path, name));
+  const store = await open();
+  expectWhole(store, 101, last);
+  await store.close();
 });
 
 test("the stub is an LMDB file whose term stops every earlier release", async () => {
