@@ -9,7 +9,7 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { logIndex } from "../../domain/log-index.ts";
-import { isDamage } from "../../lib/errors/storage-error.ts";
+import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import type { Log } from "../../lib/log.ts";
 import type { HardState } from "../../raft/core/entry.ts";
 import type { EntryCodec } from "../../raft/node/log-store.ts";
@@ -116,9 +116,23 @@ async function stageFirstLog(options: OpenLogOptions): Promise<void> {
   try {
     const state = old?.state ?? { hardState, firstIndex: logIndex(1), lastIndex: logIndex(0), sequence: 0 };
     await stageLog(files, state, old?.entriesFrom(state.firstIndex) ?? []);
+  } catch (error) {
+    throw old !== undefined && isDiskFull(error) ? noSpaceToConvert(folder, error) : error;
   } finally {
     files.close();
   }
+}
+
+/** The agent has raised `data-format` by now, so the earlier release does not start either. */
+function noSpaceToConvert(folder: LogFolder, cause: unknown): StorageError {
+  const bytes = [tableName, ...journalNames].reduce((sum, name) => sum + folder.sizeOf(name), 0);
+  return new StorageError(
+    "full",
+    `no space left to convert the raft log in ${folder.path}, which needs up to ${Math.ceil(bytes / 1_048_576)} MiB ` +
+      "free. The log is unchanged: free that space, or remove the file data-format from the data directory and start " +
+      "the earlier release",
+    { cause },
+  );
 }
 
 /** Returns the log of an earlier data format, or `undefined` if the directory has never had a log. */

@@ -84,7 +84,10 @@ test.each([
   for (let step = 1; ; step += 1) {
     const faults = isFull === true ? { isFull: (at: number) => at >= step } : { deadAt: step, share: 0.5 };
     const folder = new FaultyFolder(killed).restart(faults);
-    const code = await openOn(folder).then(() => "", errnoOf);
+    const code = await openOn(folder).then(
+      () => "",
+      (error: Error) => errnoOf(error.cause ?? error),
+    );
     expect(["", isFull === true ? "ENOSPC" : "EIO"]).toContain(code);
     const isDone = folder.steps < step;
     end(folder);
@@ -95,6 +98,15 @@ test.each([
     expectWhole(await openOn(folder.losePower(false, () => false)), 101, 640);
     if (isDone) return expect(step).toBeGreaterThan(10);
   }
+});
+
+test("a conversion without space says how much it needs, and how to go back", async () => {
+  const folder = new FaultyFolder(killed).restart({ isFull: (step) => step > 3 });
+  expect(await openOn(folder).catch((error: unknown) => error)).toMatchObject({
+    reason: "full",
+    message: expect.stringMatching(/needs up to \d+ MiB free.*remove the file data-format/u) as unknown,
+  });
+  expect(folder.list()).toEqual(killed.map(([name]) => name));
 });
 
 test.each(
