@@ -175,6 +175,11 @@ test("an invalid configuration blocks the switch", async () => {
   ]);
 });
 
+test("bootstrap_expect causes no warning", async () => {
+  const { exit } = await assess({ config: { server: true, bootstrap_expect: 3 } }, "-config-dir=d");
+  expect(exit).toBe(0);
+});
+
 const grpc = { cert_file: "c.pem", key_file: "k.pem", ports: { grpc: 8502 } };
 const issued = { auto_encrypt: { tls: true }, ports: { grpc: 8502, https: 8501 } };
 const relaxed = { verify_incoming: true, verify_incoming_rpc: false };
@@ -210,6 +215,11 @@ test("the steps follow the cluster", async () => {
   expect((await assess({ wan: remote("1.16.4") })).Steps.Snapshot.join("\n")).toMatch(
     /restore".\nOnly then join/u,
   );
+  expect(await steps({})).toMatch(/raft directory aside.*\/v1\/agent\/ready/u);
+  for (const ACLsEnabled of [true, false]) {
+    const { Snapshot } = (await assess({ settings: { ACLsEnabled } })).Steps;
+    expect(/acl bootstrap[^]*snapshot restore/u.test(Snapshot.join("\n"))).toBe(ACLsEnabled);
+  }
   expect(await steps({ servers: ["s1"] })).toContain("Do not replace a server in place");
   const federated = (PrimaryDatacenter: string, version: string): Promise<string> =>
     steps({ wan: remote(version), settings: { ACLsEnabled: true, PrimaryDatacenter } });

@@ -57,8 +57,8 @@ function rollingSteps(facts: MigrationFacts): readonly string[] {
   const hasNewerClients = consulBetween(lan, { from: "1.19" }).some(({ isServer }) => !isServer);
   const clients =
     lan.some(({ isServer, isProconsul }) => !isServer && !isProconsul) &&
-    "Replace the client agents: stop Consul with leave_on_terminate = false, and start Proconsul with the same " +
-      `configuration and data directory.${envoyStep(facts)}`;
+    "Replace the client agents: end Consul with SIGKILL, and start Proconsul with the same configuration and data " +
+      `directory. On SIGTERM, a client leaves by default, which releases its locks.${envoyStep(facts)}`;
   return present([
     'Save a snapshot with "consul snapshot save", and keep it.',
     hasNewerClients && clients,
@@ -79,7 +79,8 @@ function serverStep(facts: MigrationFacts): string | false {
   // With fewer voters, the others cannot keep the quorum, or the data, while one starts empty.
   const inPlace =
     facts.peers.filter(({ Voter }) => Voter).length >= 3
-      ? "Without a spare host, stop Consul, move its raft directory aside, and start Proconsul there."
+      ? "Without a spare host, stop Consul, move its raft directory aside, and start Proconsul there. " +
+        "Continue only when GET /v1/agent/ready answers 200 on that host."
       : "Do not replace a server in place: this cluster has fewer than three voters.";
   return present([
     `Replace the servers one at a time: ${names.join(", ")}.`,
@@ -95,14 +96,18 @@ function serverStep(facts: MigrationFacts): string | false {
 function snapshotSteps(facts: MigrationFacts): readonly string[] {
   return present([
     'Stop the writers, save a snapshot with "consul snapshot save", and keep it.',
-    "Stop the old servers, or give the new cluster its own gossip key. Otherwise one client that moves without " +
-      "leaving merges the two clusters, Consul's leader takes over the new servers, and acknowledged writes are lost.",
-    'Start the new servers on empty data directories, and run "proconsul snapshot restore".',
+    "Stop the old servers for good, or give the new cluster its own gossip key. Otherwise a client that moves can " +
+      "merge the two clusters: Consul's leader then takes over the new servers, and acknowledged writes are lost.",
+    "Start the new servers on empty data directories, and wait for a leader.",
+    facts.agent.hasAcls &&
+      'Get a token for the restore: acl.tokens.initial_management, or else run "proconsul acl bootstrap".',
+    'Load the snapshot into a new server with "proconsul snapshot restore".',
     facts.remote.length > 0 &&
       "Only then join them to the WAN. Secondary datacenters would replicate a primary's empty state.",
     historyStep(facts),
-    `Start Proconsul on the clients, and join them to the new servers.${envoyStep(facts)} ` +
-      "With a new gossip key, first delete serf/local.keyring in their data directories.",
+    `Start Proconsul on the clients, with the new servers in retry_join.${envoyStep(facts)} ` +
+      "With a new gossip key, first set encrypt, and delete serf/local.keyring in their data directories.",
+    "Start the writers again.",
     'Link "consul" to "proconsul" for your scripts.',
   ]);
 }
@@ -118,6 +123,6 @@ function historyStep({ data: { secretPrefixes } }: MigrationFacts): string | fal
   const rest = secretPrefixes.length > Rules.length ? ", and rules for the other prefixes" : "";
   return (
     Rules.length > 0 &&
-    `Turn off the history of secrets: PUT /v1/kv-history/limits with ${JSON.stringify({ Rules })}${rest}.`
+    `Turn off the history of secrets on a Proconsul server: PUT /v1/kv-history/limits with ${JSON.stringify({ Rules })}${rest}.`
   );
 }

@@ -117,7 +117,8 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
     Code: "config-warnings",
     Fact: "The configuration works, with warnings.",
     Remedy: "",
-    find: ({ config }) => config?.warnings ?? [],
+    // Every server with bootstrap_expect gets that warning, from Consul too.
+    find: ({ config }) => config?.warnings.filter((text) => !text.startsWith("bootstrap_expect > 0")) ?? [],
   },
 ];
 
