@@ -26,6 +26,7 @@ test("the licenses cover the dependencies, the web UI's packages and the native 
     "JavaScriptCore",
     "GNU LIBRARY GENERAL PUBLIC LICENSE",
     "UNICODE LICENSE",
+    "Neither the name Facebook, nor Meta",
     "libuv project",
   ])
     expect(text).toContain(words);
