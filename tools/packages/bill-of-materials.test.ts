@@ -38,10 +38,13 @@ test("the SBOM lists transitive runtime dependencies, and neither build tools no
   ]);
 });
 
-test("the runtime's libraries have a version and a license", () => {
+test("the runtime's libraries have a license expression, and a version if it is known", () => {
   const libraries = billOf("a").components.slice(4);
-  expect(libraries[0]).toMatchObject({ licenses: [{ license: { id: "LGPL-2.0-or-later" } }] });
-  for (const one of libraries) expect(one).toMatchObject({ version: expect.stringMatching(/\d/u) });
+  expect(libraries[0]).toMatchObject({ licenses: [{ expression: "LGPL-2.0-or-later" }] });
+  for (const one of libraries) {
+    if (one.name === "libuv") expect(one).not.toHaveProperty("version");
+    else expect(one).toMatchObject({ version: expect.stringMatching(/\d/u) });
+  }
 });
 
 test("the serial number follows from the commit", () => {

@@ -33,7 +33,8 @@ const runtimeLibraries = [
   ["BoringSSL", "Apache-2.0", "boringssl"],
   ["ICU", "Unicode-3.0", "icu"],
   ["zstd", "BSD-3-Clause", "zstd"],
-  ["libuv", "MIT", "uv"],
+  // Only the Windows executable links libuv. Elsewhere, `process.versions.uv` is a constant.
+  ["libuv", "MIT", undefined],
   ["c-ares", "MIT", "ares"],
   ["mimalloc", "MIT", "mimalloc"],
 ] as const;
@@ -57,13 +58,14 @@ function serialNumberOf({ version, revision }: Release): string {
 
 /** Takes the versions from the running Bun, which the lockfile makes that of the release. */
 function runtimeComponents(): readonly Component[] {
-  return runtimeLibraries.map(([name, id, key]) => ({
+  return runtimeLibraries.map(([name, expression, key]) => ({
     "bom-ref": `bun/${name}`,
     type: "library",
     name,
-    version: process.versions[key],
+    ...(key !== undefined && { version: process.versions[key] }),
     scope: "required",
-    licenses: [{ license: { id } }],
+    // The schema of CycloneDX 1.5 rejects an `id` that is newer than its list, such as Unicode-3.0.
+    licenses: [{ expression }],
   }));
 }
 
