@@ -194,6 +194,15 @@ export async function proposeConfigEntry(
   return outcome === true;
 }
 
+/** Proposes an intention command, and resolves to its result. Rejects like `Consensus.propose`. */
+export function proposeIntention(
+  consensus: Pick<Consensus, "propose">,
+  request: Partial<IntentionRequest>,
+): Promise<unknown> {
+  const command = { type: commandType.intention, codec: IntentionRequest, origin: "copy" } as const;
+  return proposeEncoded(consensus, command, IntentionRequest.make(request));
+}
+
 /** Strips the entry's content from a delete request, so that an entry that is now invalid can still be deleted. */
 function withoutContent(request: ConfigEntryRequest): ConfigEntryRequest {
   const { Entry } = request;

@@ -31,6 +31,8 @@ const kindMinors: ReadonlyMap<string, number> = new Map([
   ["sameness-group", 16],
   ["jwt-provider", 16],
 ]);
+/** Minor version of Consul 1 that added `delete-cas`. An older server keeps the entry. */
+export const deleteCasMinor = 11;
 const peeringTypes = { first: 35, last: 40 };
 
 /** Returns the name of a Consul server of this datacenter that is older than 1.`minor` and has not left. */
@@ -63,8 +65,11 @@ function requirementOf(
     return Mutation === null ? undefined : { subject: "Changing an intention", minor: intentionEntriesMinor };
   }
   if (type !== commandType.configEntry || !hasOlderServer()) return undefined;
-  const { Kind } = ConfigEntryRequest.decode(new MsgpackReader(command, 1)).Entry;
-  return { subject: `The config entry kind ${Kind}`, minor: kindMinors.get(Kind) ?? 0 };
+  const { Entry, Op } = ConfigEntryRequest.decode(new MsgpackReader(command, 1));
+  const minor = kindMinors.get(Entry.Kind) ?? 0;
+  return Op === "delete-cas" && minor < deleteCasMinor
+    ? { subject: "Deleting a config entry with check-and-set", minor: deleteCasMinor }
+    : { subject: `The config entry kind ${Entry.Kind}`, minor };
 }
 
 /** Spells out the default namespace in an intention query: a leader before 1.9 matches nothing against an empty one. */

@@ -15,7 +15,7 @@ import { demandReplace } from "../../config/entry-authorization.ts";
 import { intentionById, withNamespaces } from "../../config/intention-reads.ts";
 import { refuseUnenforceable } from "../../config/mixed-cluster.ts";
 import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry, proposeIntention } from "../../../fsm/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { namespaceOf } from "../../../domain/namespaces.ts";
@@ -23,6 +23,8 @@ import { encodeMsgpack } from "../../../wire/schema/codec.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { permits } from "../../../acl/declared-checks.ts";
 import { requireMigratedIntentions } from "../../config/legacy-intentions.ts";
+import { deleteCasMinor, findConsulBefore } from "../../older-consul.ts";
+import { Refusal } from "../../../state/store/refusal.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
 
 /** Maximum check-and-set attempts under contention. */
@@ -187,6 +189,12 @@ async function write(
     const { entry } = changed;
     if (entry === before) return;
     const isGone = entry === undefined;
+    if (isGone && findConsulBefore(server, deleteCasMinor) !== undefined) {
+      // The mutation is atomic too, and that server applies it.
+      const outcome = await proposeIntention(consensus, { Op: op, Mutation: mutation });
+      if (outcome instanceof Refusal) throw new RpcError(outcome.text);
+      return;
+    }
     const Entry = { ...((entry ?? before) as ServiceIntentions), ModifyIndex: before?.ModifyIndex ?? 0 };
     if (!isGone) checkEntryLimits(scope, Entry);
     if (!isGone) checkGrowth(Entry, before);

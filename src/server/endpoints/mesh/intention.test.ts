@@ -20,7 +20,8 @@ import {
 } from "../../../wire/structs/intention.ts";
 import type { RootContext } from "../../context.ts";
 import { Server } from "../../server.ts";
-import { InstantConsensus, testContext } from "../../testing/kit.ts";
+import { withFeatureGate } from "../../mixed-cluster.ts";
+import { InstantConsensus, testContext, testPool } from "../../testing/kit.ts";
 import { configEntryEndpoints } from "./config-entry.ts";
 import { intentionEndpoints } from "./intention.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
@@ -63,6 +64,28 @@ const config = (server: Server, json: JsonObject): Promise<boolean> =>
   server.call(configEntryApply, { Datacenter: "dc1", Entry: entryFromJson(json), Op: "upsert", Token: "" });
 
 describe("intentions", () => {
+  test("are deleted without delete-cas, which Consul before 1.11 ignores", async () => {
+    const store = new StateStore();
+    const old = testPool.members().map((one) => ({
+      ...one,
+      tags: { role: "consul", dc: "dc1", port: "8300", vsn: "2", build: "1.10.12:" },
+    }));
+    const pool = { ...testPool, members: () => old, servers: () => old };
+    const context = { ...testContext(store, new InstantConsensus(stateMachine(store))), pool };
+    const server = open({ ...context, consensus: withFeatureGate(context.consensus, context) });
+    await apply(server, "upsert web => db", { Action: "allow" });
+    const ID = await apply(server, "create web => cache", { Action: "allow" });
+
+    const Entry = entryFromJson({ Kind: "service-intentions", Name: "db" });
+    const request = { Datacenter: "dc1", Entry, Op: "delete-cas", Token: "" };
+    expect(await rejection(server.call(configEntryDelete, request))).toThrow("Consul 1.11 or newer");
+
+    expect(await match(server, "source web")).toHaveLength(2);
+    await apply(server, "delete web => db");
+    await apply(server, "delete", { ID });
+    expect(await match(server, "source web")).toEqual([]);
+  });
+
   test("of one destination are one config entry", async () => {
     const server = open();
     await apply(server, "upsert web => db", { Action: "allow" });

@@ -2,24 +2,17 @@
  * Migrates pre-1.9 intentions to config entries and sets the `intention-format` marker. Consul servers do not read or
  * write intentions until it is set. Source: Consul's leader_intentions.go.
  */
-import { isIntentionFormatSet, proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { commandType } from "../../../fsm/command.ts";
-import { proposeEncoded } from "../../../fsm/propose.ts";
+import { isIntentionFormatSet, proposeConfigEntry, proposeIntention } from "../../../fsm/config-commands.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { legacyIntentions, readConfigEntry } from "../../../state/mesh/config-entries.ts";
 import { intentionList } from "../../../wire/rpc/intention-methods.ts";
-import { type Intention, IntentionListRequest, IntentionRequest } from "../../../wire/structs/intention.ts";
+import { type Intention, IntentionListRequest } from "../../../wire/structs/intention.ts";
 import { hasLegacyIntentions, legacyEntries } from "../../config/legacy-intentions.ts";
 import type { RootContext } from "../../context.ts";
 import { findConsulBefore, intentionEntriesMinor } from "../../older-consul.ts";
 import { LeaderRoutine } from "../leader-routine.ts";
 import { runReplicationLoop } from "../replication-loop.ts";
-
-async function proposeLegacy({ consensus }: RootContext, request: Partial<IntentionRequest>): Promise<void> {
-  const command = { type: commandType.intention, codec: IntentionRequest, origin: "copy" } as const;
-  await proposeEncoded(consensus, command, IntentionRequest.make(request));
-}
 
 /**
  * Resolves to false if the migration must wait for a server before 1.9, or for the primary's entries. Rejects
@@ -37,7 +30,7 @@ export async function migrateLegacyIntentions(context: RootContext, log: Log): P
     const request = { Datacenter: settings.datacenter, Entry, Op: "upsert-cas", Token: "" };
     await proposeConfigEntry(consensus, request);
   }
-  await proposeLegacy(context, { Op: "delete-all" });
+  await proposeIntention(context.consensus, { Op: "delete-all" });
   if (intentions > 0) log.info("migrated intentions to config entries", { intentions });
   return true;
 }
@@ -87,7 +80,7 @@ export function legacyIntentionReplication(
     const isReplicated = ({ DestinationName: name, ID }: Intention): boolean =>
       ID === "" || readConfigEntry(store, { kind: "service-intentions", name }) !== undefined;
     if (!listed.every(isReplicated)) return false;
-    await proposeLegacy(context, { Op: "delete-all" });
+    await proposeIntention(context.consensus, { Op: "delete-all" });
     return true;
   });
 }
@@ -97,8 +90,9 @@ async function copyLegacy(context: RootContext, listed: readonly Intention[]): P
   const wanted = new Map(listed.filter(({ ID }) => ID !== "").map((one) => [one.ID, one]));
   for (const local of legacyIntentions.all(context.store).map((row) => row.decode())) {
     const remote = wanted.get(local.ID);
-    if (remote === undefined) await proposeLegacy(context, { Op: "delete", Intention: local });
+    if (remote === undefined) await proposeIntention(context.consensus, { Op: "delete", Intention: local });
     else if (remote.UpdatedAt === local.UpdatedAt) wanted.delete(local.ID);
   }
-  for (const one of wanted.values()) await proposeLegacy(context, { Op: "update", Intention: one });
+  for (const one of wanted.values())
+    await proposeIntention(context.consensus, { Op: "update", Intention: one });
 }
