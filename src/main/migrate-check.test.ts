@@ -127,6 +127,7 @@ test.each<[code: string, exit: number, items: readonly string[], cluster: Cluste
   ["agents-filter-at-servers", 2, ["c (2.0.0)"], { members: [member("b", "1.18.2"), member("c", "2.0.0")] }],
   ["secondaries-first", 3, ["dc2"], { wan: remote("1.15.0"), settings: { ACLsEnabled: true } }],
   ["no-way-back", 2, [], { version: "1.15.9" }],
+  ["snapshot-unreadable", 2, [], { version: "1.7.3" }],
   ["old-federation", 2, ["r.dc2 (1.8.0)"], { wan: remote("1.8.0") }],
   [
     "envoy-escape-hatches",

@@ -122,6 +122,13 @@ export const versionRules: readonly Rule[] = [
     find: (facts) => hasServerBetween(facts, { before: "1.16" }),
   },
   {
+    Code: "snapshot-unreadable",
+    Severity: "warning",
+    Fact: "A server before Consul 1.9 cannot read a Proconsul leader's snapshot. If it falls that far behind, it never catches up.",
+    Remedy: 'If it logs "Unrecognized msg type", replace it next. Consul would not start again on its data.',
+    find: (facts) => hasServerBetween(facts, { before: "1.9" }),
+  },
+  {
     Code: "old-federation",
     Severity: "warning",
     Fact: "These federated servers are older than Consul 1.9, and cannot replicate newer config entries.",
