@@ -24,6 +24,10 @@ test.each([
   ['node "a" { policy = "list" }', "Invalid node policy"],
   ['key "a" { policy = "write" sentinel { code = "main = false" } }', "Sentinel"],
   ['key "a" { policy = "WRITE" }\nkey "a" { policy = "read" }', "lower case"],
+  ['operator = "WRITE"', "lower case"],
+  ['keyring = "Read"', "lower case"],
+  ['service "a" { policy = "READ" }', "lower case"],
+  ['key "a\\xff" { policy = "deny" }', "UTF-8"],
 ])("refuses the legacy rules %j", (legacy, problem) => {
   expect(() => translateLegacyRules(legacy)).toThrow(problem);
 });

@@ -71,7 +71,11 @@ export function translateLegacyRules(source: string): string {
     const items = tree.items.filter(({ keys }) => legacyWords.has(keys[0]?.value.toLowerCase() ?? ""));
     if (hasSentinelCode(items)) throw new RulesError("Sentinel code has no equivalent in a policy");
     const raw = completeWork(decodeRawRules({ ...tree, items }));
-    if (hasAmbiguousLevel(raw)) throw new RulesError("A repeated rule has a level that is not in lower case");
+    if (hasAmbiguousLevel(raw))
+      throw new RulesError("A level that is not in lower case has only part of its effect");
+    // The parser replaces invalid bytes, so the rule would apply to another name.
+    if (raw.some((rule) => "name" in rule && rule.name.includes("\ufffd")))
+      throw new RulesError("A rule's name is not valid UTF-8");
     const rules = raw
       .map(checked)
       .map((rule): Rule => (rule.scope === "all" ? rule : { ...rule, scope: "prefix" }));
@@ -88,12 +92,18 @@ function hasSentinelCode(items: readonly HclItem[]): boolean {
   );
 }
 
-/** Consul accepts a level in any case, but ranks only lower-case ones when two rules have the same name. */
+/**
+ * Consul accepts a level in any case. But it needs lower case for `operator` and `keyring`, to derive a service's
+ * intentions level, and to rank two rules of the same name.
+ */
 function hasAmbiguousLevel(rules: readonly RawRule[]): boolean {
   const named = rules.filter((rule) => "name" in rule);
-  return named
-    .filter(({ policy, intentions }) => /[A-Z]/u.test(policy + intentions))
-    .some((a) => named.some((b) => a !== b && a.block === b.block && a.name === b.name));
+  return rules.some((a) => {
+    if (!("name" in a)) return /[A-Z]/u.test(a.policy);
+    if (!/[A-Z]/u.test(a.policy + a.intentions)) return false;
+    if (a.block.resource === "service" && a.intentions === "") return true;
+    return named.some((b) => a !== b && a.block === b.block && a.name === b.name);
+  });
 }
 
 function* findLostRule(sections: readonly Section[]): SlicedWork<LostRule | undefined> {
