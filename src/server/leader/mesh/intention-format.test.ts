@@ -10,7 +10,10 @@ import { silentLog } from "../../../lib/log.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { Intention, IntentionRequest } from "../../../wire/structs/intention.ts";
 import { InstantConsensus, testContext } from "../../testing/kit.ts";
-import { migrateLegacyIntentions } from "./intention-format.ts";
+import { ManualClock, settled } from "../../../lib/testing/manual-clock.ts";
+import type { Rpc } from "../../../wire/rpc/method.ts";
+import type { RootContext } from "../../context.ts";
+import { legacyIntentionReplication, migrateLegacyIntentions } from "./intention-format.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
 import { txnCommand } from "../../../fsm/txn-commands.ts";
 import { TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
@@ -61,4 +64,53 @@ test("legacy intentions are migrated to config entries once", async () => {
   const { lastIndex } = consensus.status();
   await migrateLegacyIntentions(context, silentLog);
   expect(consensus.status().lastIndex).toBe(lastIndex);
+});
+
+/** Starts a secondary's replication. `round` runs it against one listing, and returns the IDs in force. */
+function secondary(): Disposable & {
+  readonly store: StateStore;
+  round(DataOrigin: string, rows: Readonly<Record<string, string>>, isPart?: boolean): Promise<string>;
+} {
+  const store = new StateStore();
+  const clock = new ManualClock();
+  let reply: unknown = { Intentions: null, DataOrigin: "" };
+  const primary = { call: () => Promise.resolve(reply) } as Rpc;
+  const context = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock, primary };
+  const authority = {} as NonNullable<RootContext["authority"]>;
+  const routine = legacyIntentionReplication({ ...context, authority }, silentLog, () => "token");
+  routine.start();
+  return {
+    store,
+    round: async (DataOrigin, rows, ResultsFilteredByACLs = false) => {
+      const Intentions = Object.entries(rows).map(([ID, DestinationName]) =>
+        Intention.make({ ID, SourceName: "web", DestinationName, Action: "deny" }),
+      );
+      reply = { Intentions, DataOrigin, ResultsFilteredByACLs };
+      await settled();
+      await clock.pass(1000);
+      await settled();
+      return allIntentions(store)
+        .map(({ ID }) => ID)
+        .sort()
+        .join();
+    },
+    [Symbol.dispose]: () => routine.stop(),
+  };
+}
+
+test("a secondary copies legacy intentions, and keeps them until the primary's entries arrive", async () => {
+  using dc = secondary();
+  expect(await dc.round("", { a: "db", b: "cache" })).toBe("a,b");
+  expect(await dc.round("legacy", { a: "db" })).toBe("a");
+  expect(await dc.round("config", { a: "db" })).toBe("a");
+  expect(legacyIntentions.scan(dc.store).size).toBe(1);
+  expect(await dc.round("config", {})).toBe("");
+});
+
+test("a secondary keeps the legacy intentions that its token cannot read", async () => {
+  using dc = secondary();
+  expect(await dc.round("legacy", { a: "db", b: "cache" })).toBe("a,b");
+  expect(await dc.round("legacy", { c: "db" }, true)).toBe("b,c");
+  expect(await dc.round("config", {}, true)).toBe("b,c");
+  expect(legacyIntentions.scan(dc.store).size).toBe(0);
 });

@@ -19,11 +19,19 @@ import { runReplicationLoop } from "../replication-loop.ts";
  * if a Raft proposal fails.
  */
 export async function migrateLegacyIntentions(context: RootContext, log: Log): Promise<boolean> {
-  const { store, consensus, primary, settings } = context;
+  const { store, primary } = context;
   const intentions = legacyIntentions.scan(store).size;
   if (intentions === 0 && isIntentionFormatSet(store)) return true;
   if (findConsulBefore(context, intentionEntriesMinor) !== undefined) return false;
   if (primary !== undefined && intentions > 0) return false;
+  await convertLegacy(context);
+  if (intentions > 0) log.info("migrated intentions to config entries", { intentions });
+  return true;
+}
+
+/** Writes an entry for each destination that has none, and empties the legacy table. */
+async function convertLegacy(context: RootContext): Promise<void> {
+  const { store, consensus, settings } = context;
   for (const Entry of legacyEntries(store)) {
     // An earlier leader may have been stopped halfway.
     if (readConfigEntry(store, { kind: Entry.Kind, name: Entry.Name }) !== undefined) continue;
@@ -31,8 +39,6 @@ export async function migrateLegacyIntentions(context: RootContext, log: Log): P
     await proposeConfigEntry(consensus, request);
   }
   await proposeIntention(context.consensus, { Op: "delete-all" });
-  if (intentions > 0) log.info("migrated intentions to config entries", { intentions });
-  return true;
 }
 
 /** Repeats `step` every second until it resolves to true, and backs off after a failure. */
@@ -72,11 +78,17 @@ export function legacyIntentionReplication(
     const request = IntentionListRequest.make({ Datacenter: settings.primaryDatacenter, Token: token() });
     const reply = await primary.call(intentionList, request, signal);
     const listed = reply.Intentions ?? [];
+    const isPart = reply.ResultsFilteredByACLs;
     if (reply.DataOrigin !== "config" || findConsulBefore(context, intentionEntriesMinor) !== undefined) {
-      await copyLegacy(context, listed);
+      await copyLegacy(context, listed, isPart);
       return false;
     }
     if (!hasLegacyIntentions(store)) return true;
+    if (isPart) {
+      // The entries that the token cannot read never arrive.
+      await convertLegacy(context);
+      return true;
+    }
     const isReplicated = ({ DestinationName: name, ID }: Intention): boolean =>
       ID === "" || readConfigEntry(store, { kind: "service-intentions", name }) !== undefined;
     if (!listed.every(isReplicated)) return false;
@@ -85,11 +97,24 @@ export function legacyIntentionReplication(
   });
 }
 
-/** The legacy table holds only intentions with an ID. Deletes come first, since Consul refuses a repeated pair. */
-async function copyLegacy(context: RootContext, listed: readonly Intention[]): Promise<void> {
+function pairOf({ SourceName, DestinationName }: Intention): string {
+  return JSON.stringify([SourceName, DestinationName]);
+}
+
+/**
+ * The legacy table holds only intentions with an ID. Deletes come first, since Consul refuses a repeated pair.
+ * A listing that ACLs have filtered deletes only the intentions that it replaces.
+ */
+async function copyLegacy(
+  context: RootContext,
+  listed: readonly Intention[],
+  isPart: boolean,
+): Promise<void> {
+  const pairs = new Set(listed.map(pairOf));
   const wanted = new Map(listed.filter(({ ID }) => ID !== "").map((one) => [one.ID, one]));
   for (const local of legacyIntentions.all(context.store).map((row) => row.decode())) {
     const remote = wanted.get(local.ID);
+    if (remote === undefined && isPart && !pairs.has(pairOf(local))) continue;
     if (remote === undefined) await proposeIntention(context.consensus, { Op: "delete", Intention: local });
     else if (remote.UpdatedAt === local.UpdatedAt) wanted.delete(local.ID);
   }
