@@ -230,7 +230,7 @@ test("the steps follow the cluster", async () => {
 });
 
 test("IDs that grant access are hidden, also within names", async () => {
-  const [ID, SecretID] = ["5e551011-0000-4000-8000-000000000000", "5ec2e700-0000-4000-8000-000000000000"];
+  const [ID, SecretID] = ["5e551011-0000-4000-8000-000000000000", "chosen-by-the-user"];
   const records: Records = [
     [0, node],
     [3, { ID, Node: "s1", Owner: "x" }],

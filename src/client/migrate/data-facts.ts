@@ -1,6 +1,5 @@
 /** Facts about a snapshot's data that matter for a migration. They hold names and counts, but no values. */
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
-import { hidden } from "../../lib/text/secret-text.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { leavesOf } from "../snapshot/fields.ts";
@@ -120,17 +119,8 @@ function secretPrefixesOf(items: StateItems): readonly string[] {
     .sort();
 }
 
-const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/giu;
-
-/**
- * Returns a function that hides the IDs which grant access: of sessions and prepared queries, and tokens' secrets.
- * They also occur in names, such as the keys of a semaphore. Throws `DecodeError`.
- */
-export function idRedactorOf(items: StateItems): (text: string) => string {
-  const secrets = [
-    ...["session", "prepared-query"].flatMap((kind) => [...(items.get(kind)?.keys() ?? [])]),
-    ...rowsOf(items, "acl-token").map(([, token]) => textAt(token, "SecretID")),
-  ];
-  const ids = new Set(secrets.flatMap((secret) => secret.toLowerCase().match(uuid) ?? []));
-  return (text) => text.replaceAll(uuid, (id) => (ids.has(id.toLowerCase()) ? hidden : id));
+/** Returns the IDs that grant access: of sessions and prepared queries. They also occur in a semaphore's keys. */
+export function accessIdsOf(items: StateItems): readonly string[] {
+  const keys = ["session", "prepared-query"].flatMap((kind) => [...(items.get(kind)?.keys() ?? [])]);
+  return keys.flatMap((key) => key.match(/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/giu) ?? []);
 }

@@ -1,6 +1,6 @@
 /** Finds the tokens of the ACL system before Consul 1.4 in snapshot records. Source: Consul 1.9's structs/acl.go. */
 import { DecodeError } from "../../lib/errors.ts";
-import { decodeMsgpack } from "../schema/codec.ts";
+import { decodeMsgpack, type Infer } from "../schema/codec.ts";
 import { any, list } from "../schema/collections.ts";
 import { str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
@@ -26,6 +26,11 @@ const StoredToken = struct("ACLToken", {
   ModifyIndex: uint,
 });
 
+interface TokenRecord {
+  readonly type: number;
+  readonly value: Uint8Array;
+}
+
 /** A legacy token, without its secret. */
 export interface LegacyToken {
   /** "" until Consul's leader has assigned one. */
@@ -42,15 +47,16 @@ export interface LegacyToken {
 }
 
 /** Skips records of other types, and unreadable ones. */
-export function findLegacyTokens(
-  records: Iterable<{ readonly type: number; readonly value: Uint8Array }>,
-): readonly LegacyToken[] {
-  const tokens: LegacyToken[] = [];
+export function findLegacyTokens(records: Iterable<TokenRecord>): readonly LegacyToken[] {
+  return storedTokens(records).flatMap((token) => legacyTokenOf(token) ?? []);
+}
+
+function storedTokens(records: Iterable<TokenRecord>): readonly Infer<typeof StoredToken>[] {
+  const tokens: Infer<typeof StoredToken>[] = [];
   for (const { type, value } of records) {
     if (type !== tokenRecordTypes.legacy && type !== tokenRecordTypes.current) continue;
     try {
-      const token = legacyTokenOf(value);
-      if (token !== undefined) tokens.push(token);
+      tokens.push(decodeMsgpack(StoredToken, value));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
     }
@@ -58,8 +64,12 @@ export function findLegacyTokens(
   return tokens;
 }
 
-function legacyTokenOf(record: Uint8Array): LegacyToken | undefined {
-  const token = decodeMsgpack(StoredToken, record);
+/** Returns the secrets of all tokens, legacy or not. Skips unreadable records. */
+export function findTokenSecrets(records: Iterable<TokenRecord>): readonly string[] {
+  return storedTokens(records).map(({ SecretID, ID }) => SecretID || ID);
+}
+
+function legacyTokenOf(token: Infer<typeof StoredToken>): LegacyToken | undefined {
   if (token.Type === "" && token.Rules === "") return undefined;
   const links = [token.Policies, token.Roles, token.ServiceIdentities, token.NodeIdentities];
   const hasLinks = links.some((one) => (one?.length ?? 0) > 0);

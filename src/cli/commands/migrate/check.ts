@@ -4,8 +4,9 @@ import { agentMembers, agentSelf } from "../../../client/agent/agent.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { assessMigration } from "../../../client/migrate/assessment.ts";
 import { agentFactsOf, memberFactsOf } from "../../../client/migrate/cluster-facts.ts";
-import { dataFactsOf, idRedactorOf } from "../../../client/migrate/data-facts.ts";
+import { accessIdsOf, dataFactsOf } from "../../../client/migrate/data-facts.ts";
 import type { MigrationFacts } from "../../../client/migrate/finding.ts";
+import { redactorOf, type Redactor } from "../../../client/migrate/redactor.ts";
 import { raftConfiguration } from "../../../client/operator/operator.ts";
 import { eachRecord, itemsOf } from "../../../client/snapshot/items.ts";
 import { checkReplay } from "../../../client/snapshot/replay.ts";
@@ -58,7 +59,7 @@ async function gatherFacts(
 ): Promise<{
   readonly facts: MigrationFacts;
   readonly index: number;
-  readonly redact: (text: string) => string;
+  readonly redact: Redactor;
 }> {
   const agents = await withProgress(host, "Reading the members and Raft peers", () => readAgents(client));
   const { index, state } = await receiveSnapshot(host, client);
@@ -74,7 +75,7 @@ async function gatherFacts(
     const items = itemsOf(eachRecord(state));
     const legacyTokens = legacyTokensOf(state).map(({ accessor }) => accessor || "(no accessor ID)");
     const facts: MigrationFacts = { ...agents, replay, data: dataFactsOf(items), legacyTokens, config };
-    return { facts, index, redact: idRedactorOf(items) };
+    return { facts, index, redact: redactorOf(state, accessIdsOf(items)) };
   });
 }
 

@@ -120,3 +120,15 @@ test("reads from the primary datacenter", async () => {
   const { sent, exit } = await migrate({ tokens: [legacy("a")], primary: "hub" }, "-yes");
   expect([exit, sent.filter(({ target }) => !target.includes("dc=hub")).length]).toEqual([0, 1]);
 });
+
+test("hides secrets in rules, in their errors and in other tokens' descriptions", async () => {
+  const SecretID = 'secret-of "the team"';
+  const tokens = [
+    legacy("a", { SecretID, Rules: `key ${JSON.stringify(SecretID)} { policy = "read" }` }),
+    legacy("b", { Description: `replaces ${SecretID.toUpperCase()}.` }),
+    legacy("c", { Rules: `node ${JSON.stringify(SecretID)} { policy = "list" }` }),
+  ];
+  const { stdout } = await migrate({ tokens }, "-dry-run");
+  expect(stdout).toContain('key_prefix "hidden"');
+  expect(stdout).toContain('b "replaces hidden."');
+});

@@ -10,6 +10,7 @@ import type { AclToken } from "../../../client/acl/rows.ts";
 import { aclCreate, aclList, aclPolicies, aclRead, aclTokens, aclUpdate } from "../../../client/acl/store.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
+import { redactorOf } from "../../../client/migrate/redactor.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
@@ -49,8 +50,12 @@ async function connectToPrimary(context: Context): Promise<HttpClient> {
   return clientOf(context, { ...settings, datacenter });
 }
 
-async function loadPlan(context: Context, client: HttpClient): Promise<readonly TokenStep[]> {
-  const tokens = legacyTokensOf((await loadLiveSnapshot(context.host, client)).state);
+async function loadPlan(
+  context: Context,
+  client: HttpClient,
+  state: Uint8Array,
+): Promise<readonly TokenStep[]> {
+  const tokens = legacyTokensOf(state);
   if (tokens.length === 0) return [];
   const policies = await aclList(client, aclPolicies);
   const reusable: PlannedPolicy[] = [];
@@ -140,9 +145,12 @@ async function applyPlan(
   return counts.changed;
 }
 
-async function migrateTokens(context: Context): Promise<number> {
-  const client = await connectToPrimary(context);
-  const steps = await loadPlan(context, client);
+async function migrateTokens(given: Context): Promise<number> {
+  const client = await connectToPrimary(given);
+  const { state } = await loadLiveSnapshot(given.host, client);
+  const redact = redactorOf(state);
+  const context: Context = { ...given, inline: (text) => given.inline(redact(text)) };
+  const steps = await loadPlan(context, client, state);
   if (steps.length === 0) {
     context.out("The cluster has no legacy tokens.");
     return 0;
