@@ -113,10 +113,13 @@ function secretPrefixesOf(items: StateItems): readonly string[] {
     )
       found.add(key);
   }
-  const folders = [...found].filter((prefix) => prefix.endsWith("/"));
-  return [...found]
-    .filter((key) => !folders.some((folder) => key !== folder && key.startsWith(folder)))
-    .sort();
+  // In order, the keys below a folder follow it directly.
+  const outermost: string[] = [];
+  for (const key of [...found].sort()) {
+    const last = outermost.at(-1) ?? "";
+    if (!last.endsWith("/") || !key.startsWith(last)) outermost.push(key);
+  }
+  return outermost;
 }
 
 /** Returns the IDs that grant access: of sessions and prepared queries. They also occur in a semaphore's keys. */
