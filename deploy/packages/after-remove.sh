@@ -12,6 +12,8 @@ if [ "$1" = 0 ] && [ -e $config.rpmsave ] && [ ! -e $config ]; then
 fi
 if [ "$1" = purge ]; then
   rm -rf /var/lib/proconsul /var/log/proconsul
+  # Backups stay.
+  rm -d /var/lib/proconsul-snapshots 2>/dev/null || true
   # The files that after-install.sh generates.
   for name in 00-gossip.hcl 00-hardening.hcl recovery.token consul-agent-ca.pem dc1-server-consul-0.pem dc1-server-consul-0-key.pem; do
     rm -f "/etc/proconsul.d/$name"
