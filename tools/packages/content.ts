@@ -3,6 +3,7 @@ import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
 import { buildExecutable, commitOf } from "../build.ts";
+import { withoutCrashUpload } from "./crash-upload.ts";
 import { withoutInvalidSignature } from "./formats/mach-o.ts";
 import { helpPages } from "./help-pages.ts";
 import { writeLicenses } from "./licenses.ts";
@@ -46,5 +47,6 @@ export async function writeExecutable(
   const options = { entry: join(root, "src/main.ts"), outFolder: folder, ...commitOf(root), ui };
   const path = await buildExecutable(options, await fetchPlatform(name, { root, folder: cached }));
   if (name.startsWith("macos-")) writeFileSync(path, withoutInvalidSignature(readFileSync(path)));
+  if (name.startsWith("windows-")) writeFileSync(path, withoutCrashUpload(readFileSync(path)));
   return path;
 }
