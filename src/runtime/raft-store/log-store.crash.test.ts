@@ -127,7 +127,7 @@ describe.each([
             acknowledged,
             turns,
           );
-          // What the second process has seen must be durable.
+          // Entries that the second process has read must be durable.
           folder.losePower(false, () => false);
           expect(await run(folder.restart(), acknowledged, turns)).toBe(script.length);
           expect(picture(await openOn(folder.losePower(false, () => false)))).toBe(expected.at(-1)!);

@@ -56,7 +56,7 @@ export function voterProblem(
   return undefined;
 }
 
-/** Whether the checksums show that a server's log differs from the leader's, so that waiting does not help. */
+/** Tests if the checksums show that a server's log differs from the leader's, so that waiting does not help. */
 export function hasOtherLog(
   report: RespondingServer["Report"],
   leader: RespondingServer | undefined,
