@@ -8,7 +8,7 @@ import { silentLog } from "../src/lib/log.ts";
 import { must } from "../src/lib/assert.ts";
 import { noMetrics } from "../src/lib/metrics.ts";
 import { AclWorld } from "../src/server/acl/testing/kit.ts";
-import { kvEndpoints } from "../src/server/endpoints/kv/kv.ts";
+import { kvEndpoints } from "../src/server/kv/kv.ts";
 import { Server } from "../src/server/server.ts";
 
 const requestsPerRound = 200_000;

@@ -10,7 +10,7 @@ import { utf8ByteString } from "../src/lib/bytes/byte-string.ts";
 import { NodeService } from "../src/wire/definitions/service.ts";
 import { encodeMsgpack, type Codec } from "../src/wire/schema/codec.ts";
 import { list } from "../src/wire/schema/collections.ts";
-import { DirEntry } from "../src/wire/structs/kv.ts";
+import { DirEntry } from "../src/wire/kv/structs.ts";
 
 const thread = new Worker('require("node:worker_threads").parentPort.on("message", () => {})', {
   eval: true,

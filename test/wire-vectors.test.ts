@@ -2,15 +2,15 @@
 import { describe, expect, test } from "bun:test";
 import { decodeMsgpack, encodeMsgpack, type Codec } from "../src/wire/schema/codec.ts";
 import { DeregisterRequest, RegisterRequest } from "../src/wire/structs/catalog.ts";
-import { KVSRequest, TombstoneRequest } from "../src/wire/structs/kv.ts";
+import { KVSRequest, TombstoneRequest } from "../src/wire/kv/structs.ts";
 import {
   AutopilotSetConfigRequest,
   RaftConfiguration,
   SystemMetadataRequest,
 } from "../src/wire/structs/operator.ts";
 import { PreparedQueryRequest } from "../src/wire/structs/prepared-query.ts";
-import { SessionRequest } from "../src/wire/structs/session.ts";
-import { TxnRequest } from "../src/wire/structs/txn.ts";
+import { SessionRequest } from "../src/wire/sessions/structs.ts";
+import { TxnRequest } from "../src/wire/txn/structs.ts";
 import { vectorsOf } from "../tools/recordings.ts";
 import { logStruct } from "../src/raft/node/entry-codec.ts";
 

@@ -6,7 +6,7 @@ import { aclPolicySet, aclTokenDelete, aclTokenSet } from "../../src/wire/rpc/ac
 import { kvsApply, kvsGet } from "../../src/wire/rpc/methods.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import { AclPolicy, AclToken } from "../../src/wire/structs/acl.ts";
-import { DirEntry, KeyRequest } from "../../src/wire/structs/kv.ts";
+import { DirEntry, KeyRequest } from "../../src/wire/kv/structs.ts";
 import type { AclRequest, AclWorld } from "../histories/acl-clients.ts";
 import { managementSecret } from "./host-config.ts";
 import type { SimHost } from "./host.ts";

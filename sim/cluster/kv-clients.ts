@@ -10,7 +10,7 @@ import { messageOf } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { kvsApply, kvsGet } from "../../src/wire/rpc/methods.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
-import { DirEntry, KeyRequest, type IndexedDirEntries, type KvOp } from "../../src/wire/structs/kv.ts";
+import { DirEntry, KeyRequest, type IndexedDirEntries, type KvOp } from "../../src/wire/kv/structs.ts";
 import type { Action, Operation, ReadMode, Result } from "../histories/history.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -7,7 +7,7 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { millisecondNs } from "../../src/lib/duration.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { kvsList } from "../../src/wire/rpc/methods.ts";
-import { KeyRequest, type IndexedDirEntries } from "../../src/wire/structs/kv.ts";
+import { KeyRequest, type IndexedDirEntries } from "../../src/wire/kv/structs.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";

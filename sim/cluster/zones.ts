@@ -5,7 +5,7 @@ import { secondNs } from "../../src/lib/duration.ts";
 import { quorumOf } from "../../src/server/leader/autopilot/autopilot-core.ts";
 import { catalogRegister, kvsList } from "../../src/wire/rpc/methods.ts";
 import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
-import { KeyRequest } from "../../src/wire/structs/kv.ts";
+import { KeyRequest } from "../../src/wire/kv/structs.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -4,7 +4,7 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import { kvsApply } from "../../src/wire/rpc/methods.ts";
-import { DirEntry } from "../../src/wire/structs/kv.ts";
+import { DirEntry } from "../../src/wire/kv/structs.ts";
 import { convergenceProblem } from "../cluster/convergence.ts";
 import { SimHost, type HostWorld } from "../cluster/host.ts";
 import { SimNetwork } from "../cluster/network.ts";

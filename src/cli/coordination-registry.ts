@@ -5,46 +5,46 @@ export const coordinationCommands: readonly RegistryEntry[] = [
   {
     name: "barrier",
     synopsis: "Waits until enough processes have arrived",
-    load: async () => (await import("./commands/coordination/barrier.ts")).barrierCommand,
+    load: async () => (await import("./commands/locks/barrier.ts")).barrierCommand,
   },
   {
     name: "lock",
     synopsis: "Runs a command while holding a lock",
-    load: async () => (await import("./commands/coordination/lock.ts")).lockCommand,
+    load: async () => (await import("./commands/locks/lock.ts")).lockCommand,
   },
   {
     name: "queue configure",
     synopsis: "Sets a queue's attempts and backoff",
-    load: async () => (await import("./commands/coordination/queue-admin.ts")).queueConfigureCommand,
+    load: async () => (await import("./commands/queues/queue-admin.ts")).queueConfigureCommand,
   },
   {
     name: "queue dead",
     synopsis: "Lists a queue's dead letters",
-    load: async () => (await import("./commands/coordination/queue-admin.ts")).queueDeadCommand,
+    load: async () => (await import("./commands/queues/queue-admin.ts")).queueDeadCommand,
   },
   {
     name: "queue discard",
     synopsis: "Deletes dead letters",
-    load: async () => (await import("./commands/coordination/queue-admin.ts")).queueDiscardCommand,
+    load: async () => (await import("./commands/queues/queue-admin.ts")).queueDiscardCommand,
   },
   {
     name: "queue push",
     synopsis: "Appends an item to a work queue",
-    load: async () => (await import("./commands/coordination/queue.ts")).queuePushCommand,
+    load: async () => (await import("./commands/queues/queue.ts")).queuePushCommand,
   },
   {
     name: "queue retry",
     synopsis: "Returns dead letters to their queue",
-    load: async () => (await import("./commands/coordination/queue-admin.ts")).queueRetryCommand,
+    load: async () => (await import("./commands/queues/queue-admin.ts")).queueRetryCommand,
   },
   {
     name: "queue run",
     synopsis: "Runs a command for the oldest item, or for each",
-    load: async () => (await import("./commands/coordination/queue.ts")).queueRunCommand,
+    load: async () => (await import("./commands/queues/queue.ts")).queueRunCommand,
   },
   {
     name: "queue status",
     synopsis: "Counts the items of queues",
-    load: async () => (await import("./commands/coordination/queue-admin.ts")).queueStatusCommand,
+    load: async () => (await import("./commands/queues/queue-admin.ts")).queueStatusCommand,
   },
 ];

@@ -6,11 +6,11 @@
  */
 import { aclCommands } from "./acl-registry.ts";
 import { migrateCommands } from "./commands/migrate/registry.ts";
-import { mirrorCommands } from "./commands/mirror/registry.ts";
+import { mirrorCommands } from "./commands/mirrors/registry.ts";
 import { namespaceCommands } from "./commands/namespace/registry.ts";
 import { sitesCommands } from "./commands/sites/registry.ts";
 import { groupSynopses } from "./help/group-synopses.ts";
-import { kvCommands } from "./kv-registry.ts";
+import { kvCommands } from "./commands/kv/registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
 import { coordinationCommands } from "./coordination-registry.ts";
 

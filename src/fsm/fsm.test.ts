@@ -3,14 +3,14 @@ import fc from "fast-check";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { StateStore } from "../state/store/store.ts";
 import { RegisterRequest, DeregisterRequest } from "../wire/structs/catalog.ts";
-import { DirEntry, KVSRequest, kvWriteVerbs } from "../wire/structs/kv.ts";
-import { Session, SessionRequest } from "../wire/structs/session.ts";
+import { DirEntry, KVSRequest, kvWriteVerbs } from "../wire/kv/structs.ts";
+import { Session, SessionRequest } from "../wire/sessions/structs.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { registerCommand, deregisterCommand } from "./catalog-commands.ts";
 import { encodeCommand } from "./propose.ts";
 import type { Fsm } from "./fsm.ts";
-import { kvsCommand } from "./kv-commands.ts";
-import { sessionCommand } from "./session-commands.ts";
+import { kvsCommand } from "./kv/commands.ts";
+import { sessionCommand } from "./sessions/commands.ts";
 import { stateMachine } from "./state-machine.ts";
 
 function machine(): Fsm {

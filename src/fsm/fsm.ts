@@ -27,8 +27,8 @@ import {
 } from "./command.ts";
 import { checkpointTypeByte, type CheckpointListener } from "./checksums/checkpoint.ts";
 import { indexPart } from "./index-records.ts";
-import { handOverLocks } from "../state/coordination/handover.ts";
-import { resumeLockDelays } from "../state/sessions/lock-delays.ts";
+import { handOverLocks } from "../state/locks/handover.ts";
+import { resumeLockDelays } from "../state/locks/lock-delays.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;

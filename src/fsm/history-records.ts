@@ -5,12 +5,12 @@
  * the state of chunked commands, which Consul accepts any number of times.
  */
 import { receipts, restoreReceipt } from "../state/txn/receipts.ts";
-import { Receipt, SequenceMark } from "../wire/structs/txn.ts";
+import { Receipt, SequenceMark } from "../wire/txn/structs.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { list, ptr } from "../wire/schema/collections.ts";
 import { field, struct } from "../wire/schema/struct.ts";
 import { HealthHistoryRecord } from "../wire/structs/health-history.ts";
-import { KeyHistoryRecord } from "../wire/structs/kv-history.ts";
+import { KeyHistoryRecord } from "../wire/kv/history.ts";
 import {
   commandType,
   restoreRecord,
@@ -23,8 +23,8 @@ import type { Scope } from "../state/store/scope.ts";
 import { healthHistoryLog } from "../state/catalog/health-history.ts";
 import { activityLog } from "../state/activity/log.ts";
 import { ActivityRecord } from "../wire/structs/activity/records.ts";
-import { recordLockDelay, recordedLockDelays } from "../state/sessions/lock-delays.ts";
-import { LockDelayRecord } from "../wire/structs/session.ts";
+import { recordLockDelay, recordedLockDelays } from "../state/locks/lock-delays.ts";
+import { LockDelayRecord } from "../wire/sessions/structs.ts";
 import { sequenceMarks } from "../state/kv/sequence-marks.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */

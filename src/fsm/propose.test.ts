@@ -4,11 +4,11 @@ import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
 import { RegisterRequest } from "../wire/structs/catalog.ts";
-import { DirEntry } from "../wire/structs/kv.ts";
-import { TxnKVOp, TxnOp, TxnRequest } from "../wire/structs/txn.ts";
+import { DirEntry } from "../wire/kv/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../wire/txn/structs.ts";
 import { registerCommand } from "./catalog-commands.ts";
 import { encodeCommand } from "./propose.ts";
-import { txnCommand } from "./txn-commands.ts";
+import { txnCommand } from "./txn/commands.ts";
 
 test("a transaction's entry omits zero fields, and decodes to the same request", () => {
   const DirEnt = DirEntry.make({ Key: utf8ByteString("a"), Value: new Uint8Array() });

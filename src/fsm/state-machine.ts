@@ -19,23 +19,23 @@ import { coordinateCommand, coordinatePart } from "./coordinate-commands.ts";
 import { federationCommand } from "./federation-commands.ts";
 import { Fsm } from "./fsm.ts";
 import { historyPart } from "./history-records.ts";
-import { kvsCommand, tombstoneCommand, tombstonePart } from "./kv-commands.ts";
-import { kvHistoryCommand } from "./kv-history-commands.ts";
+import { kvsCommand, tombstoneCommand, tombstonePart } from "./kv/commands.ts";
+import { kvHistoryCommand } from "./kv/history-commands.ts";
 import { legacyAclCommand } from "./acl/legacy-tokens.ts";
 import { envelopeCommand, namespacesPart } from "./namespaces/envelopes.ts";
 import { namespaceCommand } from "./namespaces/namespace-command.ts";
 import { opaquePart, tolerantPart } from "./opaque-records.ts";
 import { peeringCommands } from "./peering-commands.ts";
 import { preparedQueryCommand } from "./prepared-query-commands.ts";
-import { sessionCommand } from "./session-commands.ts";
+import { sessionCommand } from "./sessions/commands.ts";
 import { systemMetadataCommand, systemMetadataPart } from "./system-commands.ts";
-import { extendedTxnCommand, txnCommand } from "./txn-commands.ts";
+import { extendedTxnCommand, txnCommand } from "./txn/commands.ts";
 import { manualVirtualIps } from "./virtual-ip-commands.ts";
-import { coordinationCommand } from "./coordination/command.ts";
+import { coordinationCommand } from "./locks/command.ts";
 import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
 import { storedTables } from "../state/stored-tables.ts";
 import { mirrorCommand } from "./mirrors/command.ts";
-import { queueCommand } from "./coordination/queue-command.ts";
+import { queueCommand } from "./queues/command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,

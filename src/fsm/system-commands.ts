@@ -6,7 +6,7 @@ import { namespaceScopes } from "../state/namespaces/table.ts";
 import type { Infer } from "../wire/schema/codec.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
 import { commandType, restoreRecord, type Command, type SnapshotPart, tablePart } from "./command.ts";
-import { parseHistoryLimits } from "./kv-history-commands.ts";
+import { parseHistoryLimits } from "./kv/history-commands.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
 import { systemMetadata, getSystemMetadata, setSystemMetadata } from "../state/cluster/system-metadata.ts";

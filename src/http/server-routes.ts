@@ -8,17 +8,17 @@ import { namespaceRoutes } from "./namespaces/namespace-routes.ts";
 import { keyringRoutes } from "./operator/keyring-routes.ts";
 import { kvHistoryRoutes } from "./kv/kv-history-routes.ts";
 import { kvRoutes } from "./kv/kv-routes.ts";
-import { leaseRoutes } from "./catalog/lease-routes.ts";
+import { leaseRoutes } from "./leases/lease-routes.ts";
 import { operatorRoutes } from "./operator/operator-routes.ts";
 import { queryRoutes } from "./catalog/query-routes.ts";
-import { sessionRoutes } from "./kv/session-routes.ts";
-import { txnRoutes } from "./kv/txn-routes.ts";
+import { sessionRoutes } from "./sessions/session-routes.ts";
+import { txnRoutes } from "./txn/txn-routes.ts";
 import { plainRoutes } from "./table-routes.ts";
 import { uiRoutes } from "./ui/ui-routes.ts";
 import type { Route } from "./types.ts";
-import { coordinationRoutes } from "./coordination/routes.ts";
-import { mirrorRoutes } from "./kv/mirror-routes.ts";
-import { queueRoutes } from "./coordination/queue-routes.ts";
+import { coordinationRoutes } from "./locks/routes.ts";
+import { mirrorRoutes } from "./mirrors/mirror-routes.ts";
+import { queueRoutes } from "./queues/queue-routes.ts";
 
 /** Excludes routes that need the agent itself: local services, streams and snapshots. */
 export const serverRoutes: readonly Route[] = [

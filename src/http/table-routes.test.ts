@@ -11,7 +11,7 @@ import { blocking, cached, consistency, datacenter, filter } from "../wire/api/p
 import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { kvsGet, kvsList } from "../wire/rpc/methods.ts";
-import { DirEntry } from "../wire/structs/kv.ts";
+import { DirEntry } from "../wire/kv/structs.ts";
 import { QuorumDiagnosis, StopVerdict } from "../wire/structs/quorum.ts";
 import { allRoutes } from "./all-routes.ts";
 import { createApp } from "./app.ts";

@@ -7,7 +7,7 @@ import { type Metrics, noMetrics } from "../lib/metrics.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet } from "../wire/rpc/methods.ts";
-import { IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/structs/kv.ts";
+import { IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/kv/structs.ts";
 import { callTimeoutMs } from "./call-timeout.ts";
 import { ClientRpc } from "./client-rpc.ts";
 import type { RpcServer } from "./service.ts";

@@ -11,7 +11,7 @@ import { Retention } from "../lib/retention/retention.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, statusLeader } from "../wire/rpc/methods.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
-import { DirEntry, IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/structs/kv.ts";
+import { DirEntry, IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/kv/structs.ts";
 import { encodeFrame, frameType } from "../wire/yamux/frame.ts";
 import { defaultYamuxOptions } from "../wire/yamux/options.ts";
 import { YamuxSession } from "../wire/yamux/session.ts";

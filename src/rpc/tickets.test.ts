@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { kvsGet } from "../wire/rpc/methods.ts";
 import type { Confirmation, Dependency } from "../wire/rpc/dependency.ts";
-import { IndexedDirEntries, KeyRequest } from "../wire/structs/kv.ts";
+import { IndexedDirEntries, KeyRequest } from "../wire/kv/structs.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import { startTestRpcServer, testMethod } from "./testing/kit.ts";

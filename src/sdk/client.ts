@@ -14,10 +14,10 @@ export type {
   SemaphoreOptions,
   SemaphoreSlot,
 } from "./held.ts";
-export type { Kv } from "./kv.ts";
-export type { Mirrors, MirrorSettings } from "./mirrors.ts";
+export type { Kv } from "./kv/kv.ts";
+export type { Mirrors, MirrorSettings } from "./mirrors/mirrors.ts";
 export type * from "./coordination-types.ts";
-export type * from "./kv-types.ts";
+export type * from "./kv/types.ts";
 export type * from "./service-types.ts";
 export type {
   BackoffOptions,

@@ -8,10 +8,10 @@ import { discover } from "./discover.ts";
 import { Exchange } from "./exchange.ts";
 import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "./held.ts";
 import { instancesCall, toInstances } from "./instances.ts";
-import { jsonCodec, textCodec } from "./kv-codecs.ts";
-import { Kv } from "./kv.ts";
+import { jsonCodec, textCodec } from "./kv/codecs.ts";
+import { Kv } from "./kv/kv.ts";
 import { acquireLock, acquireSlot, lead, passBarrier, runLocked } from "./locks/locks.ts";
-import { openMirrors, type Mirrors } from "./mirrors.ts";
+import { openMirrors, type Mirrors } from "./mirrors/mirrors.ts";
 import type {
   CallOptions,
   ConnectionEvents,
@@ -34,9 +34,9 @@ import type {
   Service,
 } from "./service-types.ts";
 import { streamRows } from "./stream.ts";
-import { openCounter } from "./coordination/counter.ts";
-import { openQueue } from "./coordination/queue.ts";
-import { runTxn } from "./coordination/txn.ts";
+import { openCounter } from "./kv/counter.ts";
+import { openQueue } from "./queues/queue.ts";
+import { runTxn } from "./txn/txn.ts";
 import type {
   BarrierOptions,
   Counter,
@@ -46,7 +46,7 @@ import type {
   TxnOutcome,
 } from "./coordination-types.ts";
 import { toKey } from "./keys.ts";
-import type { Parser } from "./kv-types.ts";
+import type { Parser } from "./kv/types.ts";
 
 /** Client for a cluster's HTTP API. Sends nothing until the first call. */
 export class Consul {

@@ -6,7 +6,7 @@ import { skippedIndexesKey } from "../domain/well-known-names.ts";
 import { setSystemMetadata } from "../state/cluster/system-metadata.ts";
 import { kvGet, kvSet } from "../state/kv/kv.ts";
 import { StateStore } from "../state/store/store.ts";
-import { DirEntry } from "../wire/structs/kv.ts";
+import { DirEntry } from "../wire/kv/structs.ts";
 import { blockingRead, type Read } from "./blocking.ts";
 import { InstantConsensus, testContext } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";

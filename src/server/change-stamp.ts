@@ -2,7 +2,7 @@
 import { peerLevel } from "./mixed-cluster.ts";
 import { serverTokenKey } from "./acl/local-access.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
-import type { ChangeStamp } from "../wire/structs/kv.ts";
+import type { ChangeStamp } from "../wire/kv/structs.ts";
 import type { Caller, ServerContext } from "./context.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";

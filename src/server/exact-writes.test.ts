@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { registerCommand } from "../fsm/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
-import { txnOps } from "../http/kv/txn-ops.ts";
+import { txnOps } from "../http/txn/txn-ops.ts";
 import { StateStore } from "../state/store/store.ts";
 import type { JsonValue } from "../wire/schema/codec.ts";
 import { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
-import { TxnRequest } from "../wire/structs/txn.ts";
+import { TxnRequest } from "../wire/txn/structs.ts";
 import { proposeDeregistration, proposeTxn, storeUncompared } from "./exact-writes.ts";
 import { InstantConsensus } from "./testing/kit.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";

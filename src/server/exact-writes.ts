@@ -8,7 +8,7 @@
  */
 import { deregisterCommand } from "../fsm/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
-import { extendedTxnCommand, txnCommand } from "../fsm/txn-commands.ts";
+import { extendedTxnCommand, txnCommand } from "../fsm/txn/commands.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
@@ -22,7 +22,7 @@ import {
   type TxnError,
   type TxnResponse,
   type TxnResult,
-} from "../wire/structs/txn.ts";
+} from "../wire/txn/structs.ts";
 import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";

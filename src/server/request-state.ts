@@ -1,10 +1,10 @@
 /** The mutable state that all requests to one server share. */
 import type { Clock } from "../lib/clock.ts";
 import type { Scope } from "../state/store/scope.ts";
-import { AcquisitionGate } from "./coordination/acquisition-gate.ts";
-import { ClaimGate } from "./coordination/claim-gate.ts";
-import { IdleWorkers } from "./coordination/idle-workers.ts";
-import { IdempotencyGate } from "./coordination/idempotency-gate.ts";
+import { AcquisitionGate } from "./locks/acquisition-gate.ts";
+import { ClaimGate } from "./queues/claim-gate.ts";
+import { IdleWorkers } from "./queues/idle-workers.ts";
+import { IdempotencyGate } from "./txn/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
 import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";

@@ -4,7 +4,7 @@ import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import { kvsGet } from "../wire/rpc/methods.ts";
-import { KeyRequest } from "../wire/structs/kv.ts";
+import { KeyRequest } from "../wire/kv/structs.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
 import type { RootContext } from "./context.ts";
 import { serverEndpoints } from "./server-endpoints.ts";

@@ -1,12 +1,12 @@
 /** Lists the tables whose snapshot records, quota usage and feature level follow from their declarations. */
-import { contenders } from "./coordination/contenders.ts";
+import { contenders } from "./locks/contenders.ts";
 import { kvs } from "./kv/tables.ts";
 import { sessions } from "./sessions/table.ts";
 import type { Scope } from "./store/scope.ts";
 import { anyTable, type AddedRows, type AnyTable } from "./store/table.ts";
 import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { namespaceScopes } from "./namespaces/table.ts";
-import { mirrors } from "./kv/mirrors.ts";
+import { mirrors } from "./mirrors/mirrors.ts";
 import { queueSettings } from "./queues/settings.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */

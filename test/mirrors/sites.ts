@@ -3,7 +3,7 @@ import { expect } from "bun:test";
 import { testAccess } from "../../src/acl/testing/kit.ts";
 import type { Agent } from "../../src/agent/agent.ts";
 import type { HttpTransport } from "../../src/client/http/transport.ts";
-import { httpMirrorSources } from "../../src/client/kv/mirror-source.ts";
+import { httpMirrorSources } from "../../src/client/mirrors/mirror-source.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { createApp, type App } from "../../src/http/app.ts";
 import { serverRoutes } from "../../src/http/server-routes.ts";

@@ -3,7 +3,7 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { TokenCaller } from "../../src/server/caller.ts";
 import { kvSet } from "../../src/state/kv/kv.ts";
-import { DirEntry } from "../../src/wire/structs/kv.ts";
+import { DirEntry } from "../../src/wire/kv/structs.ts";
 import { names } from "./costly-inputs.ts";
 import { requestOf, Tenant } from "./tenant.ts";
 import type { Write } from "./writes.ts";

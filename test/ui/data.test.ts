@@ -5,7 +5,7 @@ import { kvDelete, kvGet, kvPut } from "../../src/client/kv/kv.ts";
 import { kvImport } from "../../src/client/kv/import.ts";
 import { listOf, text } from "../../src/client/json/reader.ts";
 import { readPage } from "../../src/client/http/indexed-read.ts";
-import { sessionCreate } from "../../src/client/locks/session.ts";
+import { sessionCreate } from "../../src/client/sessions/session.ts";
 import type { AgentApi, LiveData, PagesSource, Source } from "../../src/ui/data/live.ts";
 import { createLiveData } from "../../src/ui/data/live-data.ts";
 import { openOwnHub } from "../../src/ui/data/own-hub.ts";

@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { registerCommand, deregisterCommand } from "../../src/fsm/catalog-commands.ts";
 import { readFederationStates } from "../../src/state/mesh/federation-states.ts";
-import { tombstoneCommand } from "../../src/fsm/kv-commands.ts";
+import { tombstoneCommand } from "../../src/fsm/kv/commands.ts";
 import { trustBundleWrite } from "../../src/fsm/peering-commands.ts";
 import { propose } from "../../src/fsm/propose.ts";
 import { serviceDump } from "../../src/state/catalog/dumps.ts";
@@ -12,7 +12,7 @@ import type { JsonObject } from "../../src/wire/schema/codec.ts";
 import { fromJsonValue } from "../../src/wire/schema/struct.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../src/wire/structs/catalog.ts";
 import { FederationState } from "../../src/wire/structs/federation-state.ts";
-import { TombstoneRequest } from "../../src/wire/structs/kv.ts";
+import { TombstoneRequest } from "../../src/wire/kv/structs.ts";
 import type { Values } from "../../tools/state-differential/values.ts";
 import type { Ids } from "./probes.ts";
 import type { World } from "./world.ts";

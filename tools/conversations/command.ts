@@ -1,6 +1,6 @@
 /**
- * Runs the CLI in-process, since most commands finish faster than a process starts. `test/manual.test.ts` covers the
- * real process.
+ * Runs the CLI in-process, since most commands finish faster than a process starts. `test/docs/manual.test.ts`
+ * covers the real process.
  */
 import { runCli } from "../../src/cli/run.ts";
 import { configTools } from "../../src/main/config-tools.ts";

@@ -1,10 +1,10 @@
 /** Generates Raft commands over a few names, so that they conflict. */
 import { registerCommand, deregisterCommand } from "../../src/fsm/catalog-commands.ts";
-import { kvsCommand, tombstoneCommand } from "../../src/fsm/kv-commands.ts";
-import { sessionCommand } from "../../src/fsm/session-commands.ts";
+import { kvsCommand, tombstoneCommand } from "../../src/fsm/kv/commands.ts";
+import { sessionCommand } from "../../src/fsm/sessions/commands.ts";
 import { coordinateCommand } from "../../src/fsm/coordinate-commands.ts";
 import { preparedQueryCommand } from "../../src/fsm/prepared-query-commands.ts";
-import { txnCommand } from "../../src/fsm/txn-commands.ts";
+import { txnCommand } from "../../src/fsm/txn/commands.ts";
 import { encodeCommand } from "../../src/fsm/propose.ts";
 import {
   DeregisterRequest,
@@ -14,11 +14,11 @@ import {
   type HealthCheck as Check,
   type RegisterRequest as Registration,
 } from "../../src/wire/structs/catalog.ts";
-import { KVSRequest, TombstoneRequest, type DirEntry } from "../../src/wire/structs/kv.ts";
+import { KVSRequest, TombstoneRequest, type DirEntry } from "../../src/wire/kv/structs.ts";
 import { PreparedQuery, PreparedQueryRequest } from "../../src/wire/structs/prepared-query.ts";
 import { NodeService, type NodeService as Service } from "../../src/wire/definitions/service.ts";
-import { Session, SessionRequest } from "../../src/wire/structs/session.ts";
-import { TxnKVOp, TxnOp, TxnRequest, type TxnOp as Operation } from "../../src/wire/structs/txn.ts";
+import { Session, SessionRequest } from "../../src/wire/sessions/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest, type TxnOp as Operation } from "../../src/wire/txn/structs.ts";
 import type { Choices } from "./choices.ts";
 
 const keys = ["a", "a/b", "a/b/c", "b", "", "\u00ff"];

@@ -9,7 +9,7 @@ import type { TestGroup } from "./process.ts";
 const slowPrefixes: readonly string[] = [
   "test/package",
   "test/ui/",
-  "test/manual",
+  "test/docs/manual",
   "test/portability",
   "test/etcd/",
   "test/windows/",

@@ -6,7 +6,7 @@ import { timeOriginIndex } from "../../../src/server/quorum/time-sync.ts";
 import { kvs } from "../../../src/state/kv/tables.ts";
 import type { StateStore } from "../../../src/state/store/store.ts";
 import { kvsApply } from "../../../src/wire/rpc/methods.ts";
-import { DirEntry, KVSRequest } from "../../../src/wire/structs/kv.ts";
+import { DirEntry, KVSRequest } from "../../../src/wire/kv/structs.ts";
 import { Violation } from "../../raft/checkers.ts";
 import { leaderOf } from "../convergence.ts";
 import type { SimHost } from "../host.ts";

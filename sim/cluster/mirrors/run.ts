@@ -3,7 +3,7 @@
  * source. Every server of a copy is checked after every command, and all copies must converge at the end.
  */
 import type { HttpEndpoint } from "../../../src/client/http/transport.ts";
-import { httpMirrorSources } from "../../../src/client/kv/mirror-source.ts";
+import { httpMirrorSources } from "../../../src/client/mirrors/mirror-source.ts";
 import { stateMachine } from "../../../src/fsm/state-machine.ts";
 import { must } from "../../../src/lib/assert.ts";
 import { messageOf } from "../../../src/lib/errors.ts";

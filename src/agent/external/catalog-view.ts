@@ -9,7 +9,7 @@ import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { catalogNodes, healthChecksInState, kvsList } from "../../wire/rpc/methods.ts";
 import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { KeyRequest, type DirEntry } from "../../wire/structs/kv.ts";
+import { KeyRequest, type DirEntry } from "../../wire/kv/structs.ts";
 import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Minimum time between two replies to one query, which bounds the load of a busy catalog. */

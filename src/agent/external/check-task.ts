@@ -6,7 +6,7 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import type { ExternalProbe } from "../../wire/external/assignment.ts";
 import { refusedAddressText } from "../../wire/external/networks.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import { TxnOp } from "../../wire/structs/txn.ts";
+import { TxnOp } from "../../wire/txn/structs.ts";
 import type { PollResult } from "../checks/poll.ts";
 import type { MonitorDeps } from "./deps.ts";
 import { externalPoll } from "./probes.ts";

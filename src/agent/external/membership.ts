@@ -10,9 +10,9 @@ import { monitorKey } from "../../wire/external/monitors.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { sessionApply, sessionRenew, txnApply } from "../../wire/rpc/methods.ts";
 import { ExternalMonitor } from "../../wire/structs/external-checks.ts";
-import { DirEntry } from "../../wire/structs/kv.ts";
-import { Session, SessionRequest, SessionSpecificRequest } from "../../wire/structs/session.ts";
-import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
+import { Session, SessionRequest, SessionSpecificRequest } from "../../wire/sessions/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { requestFields, type MonitorDeps } from "./deps.ts";
 
 /** Servers end a session after twice its TTL. */

@@ -3,7 +3,7 @@ import { isDenial } from "../../domain/errors/match.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { checkKey } from "../../wire/external/assignment.ts";
 import { txnApply } from "../../wire/rpc/methods.ts";
-import { TxnRequest, type TxnOp, type TxnResponse } from "../../wire/structs/txn.ts";
+import { TxnRequest, type TxnOp, type TxnResponse } from "../../wire/txn/structs.ts";
 import type { CheckTask } from "./check-task.ts";
 import { requestFields, type MonitorDeps } from "./deps.ts";
 

@@ -4,7 +4,7 @@ import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { kvsApply, kvsGet } from "../../wire/rpc/methods.ts";
-import { DirEntry, IndexedDirEntries, type KeyRequest, type KVSRequest } from "../../wire/structs/kv.ts";
+import { DirEntry, IndexedDirEntries, type KeyRequest, type KVSRequest } from "../../wire/kv/structs.ts";
 import type { RemoteProgram } from "./job.ts";
 import { handleRemoteExec, type RunProgram } from "./remote-exec.ts";
 

@@ -17,7 +17,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { kvsApply, kvsGet } from "../../wire/rpc/methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
-import { DirEntry, KeyRequest, KVSRequest } from "../../wire/structs/kv.ts";
+import { DirEntry, KeyRequest, KVSRequest } from "../../wire/kv/structs.ts";
 import type { UserEvent } from "../events.ts";
 import { readJob, parseJobLocation, type RemoteProgram } from "./job.ts";
 import { OutputUpload } from "./output-upload.ts";

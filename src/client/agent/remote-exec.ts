@@ -11,7 +11,7 @@ import { toBase64 } from "../../lib/bytes/base64.ts";
 import { eventFire } from "./event.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { kvDelete, kvGet, kvPut, kvReadKeys } from "../kv/kv.ts";
-import { RenewedSession, type NewSession } from "../locks/session.ts";
+import { RenewedSession, type NewSession } from "../sessions/session.ts";
 import { joinKey } from "../locks/shared-lock.ts";
 
 /** A shell line, an argv, or a script. */

@@ -5,7 +5,7 @@
 import { ApiHealthCheck } from "../../wire/definitions/agent-check.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import { goStructOf, goList, goPointer, goShapeOf, goStruct, goText } from "./go-shape.ts";
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { UserEvent } from "../../wire/structs/gossip.ts";
 import { CaRoot, CaRootList, IssuedCert } from "../../wire/structs/connect-ca.ts";

@@ -8,12 +8,12 @@ import {
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
-import * as wireTxn from "../../wire/structs/txn.ts";
+import * as wireTxn from "../../wire/txn/structs.ts";
 import { ClientUseError, StatusError } from "../http/errors.ts";
 import { readJson, readRequest, readText, type HttpClient } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
-import { sendTxn } from "./txn.ts";
+import { sendTxn } from "../txn/txn.ts";
 
 export interface KvOperation {
   readonly verb: "set" | "cas" | "delete" | "delete-cas" | "check-index";

@@ -1,5 +1,5 @@
 /** Key history: versions, deleted keys, revert and purge. Requires Proconsul agents and servers. */
-import * as wireKvHistory from "../../wire/structs/kv-history.ts";
+import * as wireKvHistory from "../../wire/kv/history.ts";
 import { call, send } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";

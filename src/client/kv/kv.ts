@@ -4,7 +4,7 @@
  * Keys are strings, since the agent's JSON cannot carry other bytes. Values are bytes. Flags are opaque 64-bit values,
  * so they are `bigint` throughout.
  */
-import * as wireKv from "../../wire/structs/kv.ts";
+import * as wireKv from "../../wire/kv/structs.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";

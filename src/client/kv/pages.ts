@@ -1,5 +1,5 @@
 /** Paginated KV listing: a folder may hold a hundred thousand keys. */
-import * as wireKv from "../../wire/structs/kv.ts";
+import * as wireKv from "../../wire/kv/structs.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import {
   readQuery,

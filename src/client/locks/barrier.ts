@@ -1,6 +1,6 @@
 import { call } from "../http/api.ts";
 import { flag } from "../json/reader.ts";
-import { durationParameter } from "../kv/coordination.ts";
+import { durationParameter } from "../kv/counters.ts";
 import { SessionLock } from "./session-lock.ts";
 import type { LockOptions, LockProtocol, SharedLock } from "./shared-lock.ts";
 

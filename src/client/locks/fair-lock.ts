@@ -2,7 +2,7 @@
 import { queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { readText, type ReadOptions } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
-import { durationParameter, hasCoordination, requireCoordination } from "../kv/coordination.ts";
+import { durationParameter, hasCoordination, requireCoordination } from "../kv/counters.ts";
 import { keyLockFlags, KeyProtocol } from "./key-lock.ts";
 import { readLocks } from "./lock-list.ts";
 import { SessionLock } from "./session-lock.ts";

@@ -3,7 +3,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { RequestTimeout, requestWaitMsMax } from "../http/request-timeout.ts";
 import { isOutage } from "./outage.ts";
-import type { RenewedSession } from "./session.ts";
+import type { RenewedSession } from "../sessions/session.ts";
 import { LockError, type LockOptions, type LockProtocol } from "./shared-lock.ts";
 
 export interface Acquisition {

@@ -1,5 +1,5 @@
 /** Reads the holders and waiters of locks. */
-import * as wireCoordination from "../../wire/structs/coordination.ts";
+import * as wireCoordination from "../../wire/locks/structs.ts";
 import { callIndexed } from "../http/api.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { instant, listOf, text, type Read } from "../json/reader.ts";

@@ -1,5 +1,5 @@
 /** The keys that sessions hold. */
-import * as wireKv from "../../wire/structs/kv.ts";
+import * as wireKv from "../../wire/kv/structs.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { listOf, type Read } from "../json/reader.ts";
 import { readPage } from "../http/indexed-read.ts";

@@ -7,7 +7,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
 import { keyLock, keyLockFlags } from "./key-lock.ts";
 import { semaphoreSlot, semaphoreFlags } from "./semaphore.ts";
-import { RenewedSession } from "./session.ts";
+import { RenewedSession } from "../sessions/session.ts";
 import type { LockOptions, SharedLock } from "./shared-lock.ts";
 
 const never = new AbortController().signal;

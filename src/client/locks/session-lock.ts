@@ -12,7 +12,7 @@ import { RequestTimeout } from "../http/request-timeout.ts";
 import { LockHold, type Acquisition } from "./lock-hold.ts";
 import { isInvalidSession, isOutage } from "./outage.ts";
 import { safeTimeOf, type SafeTime } from "./safe-time.ts";
-import { RenewedSession, unlessItFails } from "./session.ts";
+import { RenewedSession, unlessItFails } from "../sessions/session.ts";
 import {
   LockError,
   wrapLockError,

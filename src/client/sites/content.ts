@@ -1,5 +1,5 @@
 /** Reads a site's keys, config entries and policies item by item, without IDs, indexes and computed fields. */
-import * as wireKv from "../../wire/structs/kv.ts";
+import * as wireKv from "../../wire/kv/structs.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";

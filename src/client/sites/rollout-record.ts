@@ -19,7 +19,7 @@ import { commitKv, type KvOperation } from "../kv/batch.ts";
 import { kvPurge } from "../kv/history.ts";
 import { kvGet, kvKeys } from "../kv/kv.ts";
 import { readWholeTree, type SyncStep } from "../kv/sync.ts";
-import { sendTxn } from "../kv/txn.ts";
+import { sendTxn } from "../txn/txn.ts";
 import { toServiceHealth } from "./rollout-gates.ts";
 
 export const recordsRoot = "_rollouts/";

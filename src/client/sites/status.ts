@@ -16,7 +16,7 @@ import { problemOf } from "../http/problem.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
 import { parseExactJson } from "../json/exact-json.ts";
-import { lagMsOf, listMirrors } from "../kv/mirrors.ts";
+import { lagMsOf, listMirrors } from "../mirrors/mirrors.ts";
 import { readBackup, readMeshRoots } from "../operator/safeguards.ts";
 import { statusLeader } from "../operator/status.ts";
 import { askAll, reasonOf, timedOut, type AskOptions, type SiteCall, type SiteOutcome } from "./ask-all.ts";

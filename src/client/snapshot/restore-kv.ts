@@ -5,7 +5,7 @@ import { foldNamespace } from "../../domain/namespaces.ts";
 import { must } from "../../lib/assert.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { kvChange, type KvChange, type KvStep } from "../kv/changes.ts";
 import { kvReadTree, type KvPair } from "../kv/kv.ts";
 import { isUtf8Key, kvEntryOf, type StateItems } from "./items.ts";

@@ -6,13 +6,13 @@ import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { recordingKeys } from "../../state/kv/history.ts";
 import { kvDelete, kvSet } from "../../state/kv/kv.ts";
-import { isRunning, mirrors, restarted } from "../../state/kv/mirrors.ts";
+import { isRunning, mirrors, restarted } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mirrorsFeature } from "../../wire/mirrors/methods.ts";
 import { MirrorCommand, MirrorProgress, type StoredMirror } from "../../wire/mirrors/structs.ts";
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { commandType, type Command } from "../command.ts";
 
 /** Returns the stored mirror, or the deleted one. */

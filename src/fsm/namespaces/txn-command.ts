@@ -2,13 +2,13 @@
 import { crossNamespaceFeature } from "../features.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
-import { handOverLocks } from "../../state/coordination/handover.ts";
+import { handOverLocks } from "../../state/locks/handover.ts";
 import { recordingKeys } from "../../state/kv/history.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { recordReceipt } from "../../state/txn/receipts.ts";
 import { namedScope, runBranch, txnApplyAcross } from "../../state/txn/txn.ts";
-import { CrossNamespaceTxn, type TxnResponse } from "../../wire/structs/txn.ts";
+import { CrossNamespaceTxn, type TxnResponse } from "../../wire/txn/structs.ts";
 import { commandType, type Command } from "../command.ts";
 import { NamespaceRefusal, withinQuota } from "./envelopes.ts";
 

@@ -4,7 +4,7 @@ import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { CheckDefinition, CheckType } from "../../wire/definitions/check.ts";
 import { ServiceDefinition } from "../../wire/definitions/service.ts";
-import { LeaseRegistration } from "../../wire/structs/lease.ts";
+import { LeaseRegistration } from "../../wire/leases/structs.ts";
 import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { parseJson } from "../respond.ts";
 import type { RoutedRequest } from "../types.ts";

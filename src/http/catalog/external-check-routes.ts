@@ -10,7 +10,7 @@ import { catalogNodes, healthChecksInState, kvsList } from "../../wire/rpc/metho
 import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { ExternalCheck, ExternalMonitor } from "../../wire/structs/external-checks.ts";
-import { KeyRequest } from "../../wire/structs/kv.ts";
+import { KeyRequest } from "../../wire/kv/structs.ts";
 import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";

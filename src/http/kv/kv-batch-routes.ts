@@ -7,10 +7,10 @@ import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import { kvBatchApi } from "../../wire/api/keys.ts";
-import { batchRefusals, kvsApplyBatch } from "../../wire/rpc/coordination-methods.ts";
+import { batchRefusals, kvsApplyBatch } from "../../wire/locks/methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
-import { KVBatchOp, KVBatchResponse } from "../../wire/structs/txn.ts";
-import { indexHeader } from "../coordination/requests.ts";
+import { KVBatchOp, KVBatchResponse } from "../../wire/txn/structs.ts";
+import { indexHeader } from "../locks/requests.ts";
 import { httpErrorOf } from "../errors/status.ts";
 import { assertKnownFields } from "../known-fields.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
@@ -18,7 +18,7 @@ import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { refuseTtl } from "./kv-params.ts";
-import { checkKvOp } from "./txn-ops.ts";
+import { checkKvOp } from "../txn/txn-ops.ts";
 
 const slotWaitMsMax = 30_000;
 /** Keeps a slow sender from holding a slot. */

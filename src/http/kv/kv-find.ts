@@ -9,7 +9,7 @@ import { kvsFind } from "../../wire/rpc/find-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
-import { DirEntry, KeyFindRequest, KeyState, type FoundKeys } from "../../wire/structs/kv.ts";
+import { DirEntry, KeyFindRequest, KeyState, type FoundKeys } from "../../wire/kv/structs.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";

@@ -4,7 +4,7 @@ import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../domain/kv-hi
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject, isJsonArray } from "../../wire/schema/collections.ts";
 import { fromJsonValue, type StructCodec } from "../../wire/schema/struct.ts";
-import { KeyHistoryLimits, KeyHistoryRule } from "../../wire/structs/kv-history.ts";
+import { KeyHistoryLimits, KeyHistoryRule } from "../../wire/kv/history.ts";
 
 /** Omitted fields get their defaults: a zero would turn the history off. Throws `DecodeError`. */
 export function parseHistoryLimitsBody(body: JsonValue): KeyHistoryLimits {

@@ -16,7 +16,7 @@ import {
   KeyVersion,
   type KeyPurgeRequest,
   type KeyRevertRequest,
-} from "../../wire/structs/kv-history.ts";
+} from "../../wire/kv/history.ts";
 import { parseBody } from "../request-fields.ts";
 import { parseHistoryLimitsBody } from "./kv-history-limits.ts";
 import { checkKeyName, missingKey, refuseConflicts, refuseTtl } from "./kv-params.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { Retention } from "../../lib/retention/retention.ts";
 import { Renderings } from "../rendering.ts";
 import { kvRoutes } from "./kv-routes.ts";

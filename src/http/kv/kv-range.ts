@@ -5,7 +5,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { kvsRange, rangeRefusals } from "../../wire/rpc/range-methods.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
-import { DirEntry, KeyRangeRequest } from "../../wire/structs/kv.ts";
+import { DirEntry, KeyRangeRequest } from "../../wire/kv/structs.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";

@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { CoordinationWorld } from "../testing/coordination-world.ts";
 
 test("the watchers of a key share one rendering, which equals that of a plain read", async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
-import { contenderTimeouts } from "../../server/coordination/timeouts.ts";
+import { contenderTimeouts } from "../../server/locks/timeouts.ts";
 import { contextIn } from "../../server/namespaces/binding.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";

@@ -4,7 +4,7 @@ import { hasCode, originalText } from "../../domain/errors/match.ts";
 import { anyNamespace, defaultNamespace, namespaceNameProblem } from "../../domain/namespaces.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import { DefaultNamer } from "../../wire/schema/namespaced.ts";
-import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/structs/txn.ts";
+import { namesNamespaces, withoutNamespaces, type TxnOperations } from "../../wire/txn/structs.ts";
 import { HttpError, type RoutedRequest } from "../types.ts";
 import { selectNamespace } from "./tenancy.ts";
 

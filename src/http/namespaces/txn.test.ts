@@ -7,7 +7,7 @@ import { txnApply } from "../../wire/rpc/methods.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import { StreamRequest } from "../../wire/structs/stream.ts";
-import { TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { CoordinationWorld as World, indexOf } from "../testing/coordination-world.ts";
 import { clientOf } from "../testing/in-process.ts";
 

@@ -3,7 +3,7 @@ import type { Agent } from "../../agent/agent.ts";
 import { EventLog } from "../../agent/events.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { kvEndpoints } from "../../server/endpoints/kv/kv.ts";
+import { kvEndpoints } from "../../server/kv/kv.ts";
 import { Server } from "../../server/server.ts";
 import { streamEndpoints } from "../../server/endpoints/stream/stream.ts";
 import { InstantConsensus, stoppedClock, testContext } from "../../server/testing/kit.ts";

@@ -1,6 +1,6 @@
 /** One server with sessions and the leader's timeouts, for the tests of locks, queues and barriers. */
 import { silentLog } from "../../lib/log.ts";
-import { contenderTimeouts } from "../../server/coordination/timeouts.ts";
+import { contenderTimeouts } from "../../server/locks/timeouts.ts";
 import { withFeatureGate } from "../../server/mixed-cluster.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";

@@ -10,7 +10,7 @@ import { InstantConsensus, testContext, testPool } from "../../server/testing/ki
 import { StateStore } from "../../state/store/store.ts";
 import { authorizerOf, clientOf, type Send } from "./in-process.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { createLockDelays } from "../../server/leader/lock-delays.ts";
+import { createLockDelays } from "../../server/locks/lock-delays.ts";
 
 export class HttpWorld {
   readonly clock = new ManualClock();

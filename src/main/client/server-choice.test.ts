@@ -26,7 +26,7 @@ import { testMethod, noSnapshots, testService } from "../../rpc/testing/kit.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { kvsGet, statusLeader } from "../../wire/rpc/methods.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
-import { IndexedDirEntries, KeyRequest } from "../../wire/structs/kv.ts";
+import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
 
 const leaderIndex = 1_000;
 const pollMs = 2_100;

@@ -28,7 +28,7 @@ import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";
 import { writeBootstrapEntries } from "../../server/leader/mesh/bootstrap-entries.ts";
 import { peeringWork, type PeeringWork } from "../../server/leader/mesh/peering-work.ts";
 import { Reconciler } from "../../server/leader/reconciler.ts";
-import type { LeaderSessionTimers } from "../../server/leader/session-timers.ts";
+import type { LeaderSessionTimers } from "../../server/sessions/session-timers.ts";
 import { leaseExpiry } from "../../server/leases/expiry.ts";
 import type { LeaseStore } from "../../server/leases/lease-store.ts";
 import { StateMaintenance } from "../../server/leader/state-maintenance.ts";

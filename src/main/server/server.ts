@@ -13,7 +13,7 @@ import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { datacenterMaps } from "../../server/federation/datacenter-maps.ts";
 import { gossipEndpoints, type GossipDependencies } from "../../server/endpoints/gossip.ts";
 import { expireSession, reapTombstones } from "../../server/leader/leader-loop.ts";
-import { createLockDelays } from "../../server/leader/lock-delays.ts";
+import { createLockDelays } from "../../server/locks/lock-delays.ts";
 import { leaseEndpoints } from "../../server/leases/endpoints.ts";
 import { LeaseStore } from "../../server/leases/lease-store.ts";
 import { withFeatureGate } from "../../server/mixed-cluster.ts";
@@ -21,7 +21,7 @@ import { queryDatacenters } from "../../server/federation/query-datacenters.ts";
 import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { Server } from "../../server/server.ts";
 import { instrumentFsm } from "../../server/telemetry/fsm-metrics.ts";
-import { createSessionTimers } from "../../server/leader/session-timers.ts";
+import { createSessionTimers } from "../../server/sessions/session-timers.ts";
 import { createTombstoneGc } from "../../server/leader/tombstone-gc.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { withRecorder } from "../access-control.ts";
@@ -50,7 +50,7 @@ import { newRequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
 import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-sync.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
-import { httpMirrorSources } from "../../client/kv/mirror-source.ts";
+import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
 
 export interface RunningServer {

@@ -4,14 +4,14 @@
  * A step keeps each key's time left. It is not taken while the other servers' clocks contradict the leader's.
  */
 import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
-import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
+import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { Log } from "../../lib/log.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
+import { KeyHistoryCommand } from "../../wire/kv/history.ts";
 import type { SurveyedServer } from "../../wire/structs/quorum.ts";
 import type { RootContext } from "../context.ts";
 import { stepMinMs } from "../expiry-clock.ts";

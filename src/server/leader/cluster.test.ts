@@ -30,7 +30,7 @@ import { stateMachine } from "../../fsm/state-machine.ts";
 import { historyIdKey } from "../../domain/well-known-names.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
-import { extendedTxnCommand } from "../../fsm/txn-commands.ts";
+import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import {
   compactionResult,
   featuresInLog,
@@ -42,7 +42,7 @@ import { featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts"
 import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
-import { TxnRequest } from "../../wire/structs/txn.ts";
+import { TxnRequest } from "../../wire/txn/structs.ts";
 import { ExpiryClock } from "../expiry-clock.ts";
 import { RollbackRequests } from "../rollback/requests.ts";
 import { runLogCleaner } from "../rollback/log-cleaner.ts";

@@ -5,7 +5,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { runLeaderLoop } from "./leader-loop.ts";
-import { ReconcileQueue } from "./queue.ts";
+import { ReconcileQueue } from "./reconcile-queue.ts";
 import type { ReconcileTarget } from "./reconciler.ts";
 import { InstantConsensus, testPool } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";

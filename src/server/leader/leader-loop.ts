@@ -16,11 +16,11 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { sessionApply } from "../../wire/rpc/methods.ts";
 import { inNamespace } from "../../wire/rpc/namespaces.ts";
-import { TombstoneRequest } from "../../wire/structs/kv.ts";
-import { Session, SessionRequest } from "../../wire/structs/session.ts";
-import { tombstoneCommand } from "../../fsm/kv-commands.ts";
+import { TombstoneRequest } from "../../wire/kv/structs.ts";
+import { Session, SessionRequest } from "../../wire/sessions/structs.ts";
+import { tombstoneCommand } from "../../fsm/kv/commands.ts";
 import { propose } from "../../fsm/propose.ts";
-import { ReconcileQueue } from "./queue.ts";
+import { ReconcileQueue } from "./reconcile-queue.ts";
 import type { Reconciler } from "./reconciler.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { createLockDelays } from "./lock-delays.ts";
-import { createSessionTimers } from "./session-timers.ts";
+import { createLockDelays } from "../locks/lock-delays.ts";
+import { createSessionTimers } from "../sessions/session-timers.ts";
 import { createTombstoneGc } from "./tombstone-gc.ts";
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

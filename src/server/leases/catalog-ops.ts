@@ -24,7 +24,7 @@ import {
 } from "../../wire/external/marks.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import { TxnOp } from "../../wire/structs/txn.ts";
+import { TxnOp } from "../../wire/txn/structs.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
 import type { LeaseRows } from "./definition.ts";
 import type { Scope } from "../../state/store/scope.ts";

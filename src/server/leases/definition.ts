@@ -16,7 +16,7 @@ import { externalNodeMeta, leaseCheckId, leaseCheckType, leasedNodeMeta } from "
 import { probeOf } from "../../wire/external/probe.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import type { LeaseHealth, LeaseRegistration } from "../../wire/structs/lease.ts";
+import type { LeaseHealth, LeaseRegistration } from "../../wire/leases/structs.ts";
 
 const durationMinNs = secondNs;
 const durationMaxNs = 24 * 3600 * secondNs;

@@ -5,7 +5,7 @@ import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/rpc/lease-methods.ts";
+import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/leases/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";

@@ -1,8 +1,8 @@
 /** The `Lease.List` endpoint. */
 import { checks } from "../../state/catalog/tables.ts";
-import { leaseList } from "../../wire/rpc/lease-methods.ts";
+import { leaseList } from "../../wire/leases/methods.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import type { Lease } from "../../wire/structs/lease.ts";
+import type { Lease } from "../../wire/leases/structs.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { readMeta } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";

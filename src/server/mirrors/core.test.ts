@@ -5,7 +5,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { must } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { SourceEntry, SourceEvent } from "../../ports/mirror-source.ts";
-import { mirrors } from "../../state/kv/mirrors.ts";
+import { mirrors } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { StateStore } from "../../state/store/store.ts";

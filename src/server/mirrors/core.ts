@@ -12,9 +12,9 @@ import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { SourceEntry, SourceEvent } from "../../ports/mirror-source.ts";
-import { coversKey, targetKeyOf, type MirrorMapping } from "../../state/kv/mirrors.ts";
+import { coversKey, targetKeyOf, type MirrorMapping } from "../../state/mirrors/mirrors.ts";
 import { MirrorCommand, type MirroredEntry, type StoredMirror } from "../../wire/mirrors/structs.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { deletionId, peakBefore, stopReason, type CountChange } from "./guard.ts";
 
 /** Beyond these, new steps merge into the last one, which is then applied later. */

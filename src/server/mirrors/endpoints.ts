@@ -6,7 +6,7 @@ import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { SourceFeed } from "../../ports/mirror-source.ts";
-import { mirrors } from "../../state/kv/mirrors.ts";
+import { mirrors } from "../../state/mirrors/mirrors.ts";
 import { keyRead, treeWrite } from "../../wire/acl/row-checks.ts";
 import * as methods from "../../wire/mirrors/methods.ts";
 import {

@@ -6,7 +6,7 @@ import { namespaceText } from "../../domain/namespaces.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
 import type { SourceFeed } from "../../ports/mirror-source.ts";
-import { coversKey, mirrors, overlapsTree, type MirrorMapping } from "../../state/kv/mirrors.ts";
+import { coversKey, mirrors, overlapsTree, type MirrorMapping } from "../../state/mirrors/mirrors.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { historyIdOf } from "../leader/history-id.ts";
 

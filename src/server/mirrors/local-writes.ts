@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
-import { coversKey, mirrors, overlapsTree } from "../../state/kv/mirrors.ts";
+import { coversKey, mirrors, overlapsTree } from "../../state/mirrors/mirrors.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 

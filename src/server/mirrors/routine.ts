@@ -3,7 +3,7 @@ import { mirrorStates } from "../../domain/mirrors.ts";
 import { every } from "../../lib/async/pause.ts";
 import { secondNs } from "../../lib/duration.ts";
 import type { Log } from "../../lib/log.ts";
-import { isRunning, mirrors } from "../../state/kv/mirrors.ts";
+import { isRunning, mirrors } from "../../state/mirrors/mirrors.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import type { RootContext } from "../context.ts";
 import type { Routine } from "../namespaces/per-namespace.ts";

@@ -16,7 +16,7 @@ import type { MetricLabel } from "../../lib/metrics.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { hidden } from "../../lib/text/secret-text.ts";
 import { sourceHeartbeatMsMax, type MirrorSource, type SourceEvent } from "../../ports/mirror-source.ts";
-import { mirrors, sourceKeyOf } from "../../state/kv/mirrors.ts";
+import { mirrors, sourceKeyOf } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/mirrors/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";

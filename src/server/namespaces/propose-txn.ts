@@ -4,7 +4,7 @@ import { propose, type Proposer } from "../../fsm/propose.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import type { TxnRequest, TxnResponse } from "../../wire/structs/txn.ts";
+import type { TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 
 /**
  * Proposes a transaction whose operations name their namespaces. `consensus` must add no envelope, and `scope` keeps

@@ -5,7 +5,7 @@
  * writes, nor that of its own tokens' lookups. Likewise, no other request holds up the results of external checks.
  */
 import { txnApply } from "../../wire/rpc/methods.ts";
-import type { TxnRequest } from "../../wire/structs/txn.ts";
+import type { TxnRequest } from "../../wire/txn/structs.ts";
 
 export type RateClass = "member-lookup" | "guest-lookup" | "check-results" | "other";
 

@@ -2,11 +2,11 @@
 import { pause } from "../../lib/async/pause.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { DirEntry, type KVSRequest } from "../../wire/structs/kv.ts";
-import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { DirEntry, type KVSRequest } from "../../wire/kv/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { Caller, Tenant } from "../context.ts";
-import { kvPreApply } from "../endpoints/kv/kv-pre-apply.ts";
+import { kvPreApply } from "../kv/kv-pre-apply.ts";
 import { proposeTxn } from "../exact-writes.ts";
 import { quotaOf } from "./row-limits.ts";
 

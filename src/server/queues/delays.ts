@@ -3,7 +3,7 @@
  *
  * The due times are replicated, so a new leader simply continues. They follow the `ExpiryClock`.
  */
-import { queueCommand } from "../../fsm/coordination/queue-command.ts";
+import { queueCommand } from "../../fsm/queues/command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";

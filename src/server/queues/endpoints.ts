@@ -3,7 +3,7 @@ import { enforce, permits } from "../../acl/declared-checks.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { rangeBytesMax } from "../../domain/kv-limits.ts";
 import { attemptsCeiling, delayProblem, queueRowsMax } from "../../domain/queues.ts";
-import { queueCommand } from "../../fsm/coordination/queue-command.ts";
+import { queueCommand } from "../../fsm/queues/command.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { queuePrefixes, queuesIndex, queueStatusOf } from "../../state/queues/status.ts";
@@ -19,7 +19,7 @@ import type {
   QueueRequest,
 } from "../../wire/queues/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import { changeStamp } from "../change-stamp.ts";

@@ -1,24 +1,24 @@
 import { expect, test } from "bun:test";
 import { historyIdKey } from "../../domain/well-known-names.ts";
 import { registerCommand } from "../../fsm/catalog-commands.ts";
-import { coordinationCommand } from "../../fsm/coordination/command.ts";
-import { kvHistoryCommand } from "../../fsm/kv-history-commands.ts";
+import { coordinationCommand } from "../../fsm/locks/command.ts";
+import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { encodeCommand } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { extendedTxnCommand } from "../../fsm/txn-commands.ts";
+import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
-import { KeyHistoryCommand } from "../../wire/structs/kv-history.ts";
-import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/structs/txn.ts";
+import { KeyHistoryCommand } from "../../wire/kv/history.ts";
+import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { loggedAdditions } from "../stored-additions.ts";
 import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
-import { queueCommand } from "../../fsm/coordination/queue-command.ts";
+import { queueCommand } from "../../fsm/queues/command.ts";
 
 type Feature = keyof typeof featureLevels;
 

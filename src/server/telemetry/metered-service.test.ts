@@ -8,7 +8,7 @@ import {
   RegisterRequest,
   ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
-import { IndexedDirEntries, KeyRequest } from "../../wire/structs/kv.ts";
+import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
 import { MeteredService } from "./metered-service.ts";
 
 test("reads, blocking queries and writes are counted", async () => {

@@ -3,7 +3,7 @@ import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { authorOf } from "../acl/author.ts";
 import { healthHistoryLog, transitionsIndex } from "../catalog/health-history.ts";
 import { kvHistoryIndex, noStamp, readKeyHistory } from "../kv/history.ts";
@@ -13,7 +13,7 @@ import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
 import { mergeNewestFirst, scanLog } from "./scan.ts";
 import type { SlicedItems } from "../../lib/async/sliced-work.ts";
-import type { KeyChange } from "../../wire/structs/kv-history.ts";
+import type { KeyChange } from "../../wire/kv/history.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */

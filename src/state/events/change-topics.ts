@@ -2,9 +2,9 @@
 import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import type { DirEntry, KeyState } from "../../wire/structs/kv.ts";
+import type { DirEntry, KeyState } from "../../wire/kv/structs.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import type { Session } from "../../wire/structs/session.ts";
+import type { Session } from "../../wire/sessions/structs.ts";
 import { nodes, services, checks, catalogTopics } from "../catalog/tables.ts";
 import { type TransitionQuery, healthHistoryLog } from "../catalog/health-history.ts";
 import type { WatchTopic } from "../store/watch.ts";

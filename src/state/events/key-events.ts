@@ -1,6 +1,6 @@
 /** KV topics without values: one level of a folder, and locked keys. */
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
-import type { DirEntry, KeyState } from "../../wire/structs/kv.ts";
+import type { DirEntry, KeyState } from "../../wire/kv/structs.ts";
 import type { Commit } from "../store/change-log.ts";
 import type { TopicEvent, TopicRow } from "./change-topics.ts";
 import { folderState, keyState, lockedKeys } from "../kv/find.ts";

@@ -1,6 +1,6 @@
 import { encodeCounter, isInt64, parseCounter } from "../../domain/counter-value.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvSetCounter } from "./kv.ts";

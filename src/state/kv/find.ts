@@ -1,6 +1,6 @@
 /** Helpers for scanning and searching keys. */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import type { DirEntry, KeyState } from "../../wire/structs/kv.ts";
+import type { DirEntry, KeyState } from "../../wire/kv/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
 

@@ -1,7 +1,7 @@
 /** Limits of the key history. They are system metadata, so every server has the same ones at each log index. */
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { defaultHistoryRule, defaultHistoryTotalBytes } from "../../domain/kv-history-defaults.ts";
-import type { KeyHistoryLimits, KeyHistoryRule } from "../../wire/structs/kv-history.ts";
+import type { KeyHistoryLimits, KeyHistoryRule } from "../../wire/kv/history.ts";
 
 /** System metadata key of the limits, which are stored as JSON. */
 export const historyLimitsKey = "kv-history-limits";

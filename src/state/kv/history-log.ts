@@ -7,8 +7,8 @@
  * others. See docs/internals/key-history.md.
  */
 import { millisecondNs } from "../../lib/duration.ts";
-import type { KeyChange, KeyHistoryRule } from "../../wire/structs/kv-history.ts";
-import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import type { KeyChange, KeyHistoryRule } from "../../wire/kv/history.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { HistoryLog } from "../store/history-log.ts";
 import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 

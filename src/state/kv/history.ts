@@ -1,14 +1,14 @@
 /** Mutations of the key history. Time, author and limits all come from the log. */
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
-import type { KeyChange } from "../../wire/structs/kv-history.ts";
-import type { ChangeStamp, DirEntry } from "../../wire/structs/kv.ts";
+import type { KeyChange } from "../../wire/kv/history.ts";
+import type { ChangeStamp, DirEntry } from "../../wire/kv/structs.ts";
 import type { HistoryLimits } from "./history-limits.ts";
 import { byteLimitedRules, isExpired, type KvHistoryLog } from "./history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
 import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
 import { kvs, kvHistoryLog } from "./tables.ts";
-import { pruneLockDelays } from "../sessions/lock-delays.ts";
+import { pruneLockDelays } from "../locks/lock-delays.ts";
 import { LastIndex } from "../store/last-index.ts";
 
 /** Index of the changes to the history that no KV write accompanies. */

@@ -1,7 +1,7 @@
 /** Renews the TTL of a key. Only its expiry changes, so no index rises, no watcher wakes and no version is recorded. */
 import * as codes from "../../domain/errors/codes.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";

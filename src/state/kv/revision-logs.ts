@@ -5,7 +5,7 @@
  * no snapshot holds them, and no command's outcome depends on them. See docs/internals/key-history.md.
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import type { KeyChange } from "../../wire/structs/kv-history.ts";
+import type { KeyChange } from "../../wire/kv/history.ts";
 import { Cell } from "../store/cell.ts";
 import { HistoryLog } from "../store/history-log.ts";
 import { changeBytes } from "./history-log.ts";

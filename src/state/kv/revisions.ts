@@ -7,7 +7,7 @@
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { isExpired } from "./history-log.ts";
 import { kvMaxIndex } from "./kv.ts";

@@ -6,7 +6,7 @@
  */
 import { numbersPerIndex, parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import type { SequenceMark } from "../../wire/structs/txn.ts";
+import type { SequenceMark } from "../../wire/txn/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvSetItem } from "./kv.ts";
@@ -15,7 +15,7 @@ import {
   sequenceDigits,
   sequencePrefix,
 } from "../../domain/sequence-keys.ts";
-import type { TxnKVOp } from "../../wire/structs/txn.ts";
+import type { TxnKVOp } from "../../wire/txn/structs.ts";
 import { pushedItem } from "../queues/attempts.ts";
 import { wholeMs } from "../queues/settings.ts";
 

@@ -1,5 +1,5 @@
 /** The table of KV entries, and the history log of their changes. */
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
 import { KvHistoryLog } from "./history-log.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { DirEntry } from "../../wire/structs/kv.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
 import { kvReap, tombstones, tombstoneAddedTopic } from "./tombstones.ts";
 import { kvDelete, kvDeleteTree, kvList, kvSet } from "./kv.ts";
 import { StateStore } from "../store/store.ts";

@@ -3,8 +3,8 @@
  * found in the key's next change, or in the KV table.
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/structs/kv-history.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/kv/history.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { kvHistoryIndex, noStamp, readKeyHistory } from "./history.ts";
 import { byteLimitedRules, listedVersionsMax } from "./history-log.ts";
 import { kvGet, kvMaxIndex } from "./kv.ts";

@@ -1,5 +1,5 @@
 /** Walks a KV prefix in batches, so that a million entries do not block the event loop. */
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { deletionIndex } from "./tombstones.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { PreparedQuery, ServiceQuery } from "../../wire/structs/prepared-query.ts";
-import { Session } from "../../wire/structs/session.ts";
+import { Session } from "../../wire/sessions/structs.ts";
 import {
   preparedQueryDelete,
   preparedQueryGet,

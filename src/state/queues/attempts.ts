@@ -1,6 +1,6 @@
 /** Decides what becomes of an item that is pushed, or whose claim ends without an acknowledgement. */
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
-import { QueueItem, type DirEntry } from "../../wire/structs/kv.ts";
+import { QueueItem, type DirEntry } from "../../wire/kv/structs.ts";
 import { kvHistoryLog } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
 import { stateOf } from "./item-state.ts";

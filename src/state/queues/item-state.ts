@@ -10,7 +10,7 @@
  * Only `State` and `DueAt` of an item decide the effect of a command. Older servers drop its other fields.
  */
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import { escapeKey } from "../store/escape-key.ts";
 
 export const itemStates = ["ready", "claimed", "delayed", "dead"] as const;

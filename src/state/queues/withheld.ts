@@ -2,7 +2,7 @@
 import { commandBytesMax, itemsPerCommandMax } from "../../domain/queues.ts";
 import { assert } from "../../lib/assert.ts";
 import { QueueReply, type QueueRequest } from "../../wire/queues/structs.ts";
-import { QueueItem, type DirEntry } from "../../wire/structs/kv.ts";
+import { QueueItem, type DirEntry } from "../../wire/kv/structs.ts";
 import { kvDelete, kvSetItem } from "../kv/kv.ts";
 import { kvs } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import { Session } from "../../wire/structs/session.ts";
+import { Session } from "../../wire/sessions/structs.ts";
 import { getCheck } from "../catalog/tables.ts";
 import { ensureNode } from "../catalog/nodes.ts";
 import { sessionCreate, sessionDestroy, sessionGet } from "./session.ts";

@@ -1,6 +1,6 @@
 /** Checks of type `session`, which pass while their node has a session of the name in their definition. */
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import type { Session } from "../../wire/structs/session.ts";
+import type { Session } from "../../wire/sessions/structs.ts";
 import { checks } from "../catalog/tables.ts";
 import { putCheck } from "../catalog/health-history.ts";
 import { foldName } from "../store/fold-name.ts";

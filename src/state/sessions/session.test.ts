@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import { DirEntry } from "../../wire/structs/kv.ts";
-import { Session } from "../../wire/structs/session.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
+import { Session } from "../../wire/sessions/structs.ts";
 import { deleteNode, ensureNode } from "../catalog/nodes.ts";
 import { kvGet, kvLock, kvSet } from "../kv/kv.ts";
 import { Refusal } from "../store/refusal.ts";

@@ -6,7 +6,7 @@
  * Source: Consul's state/session.go.
  */
 import * as codes from "../../domain/errors/codes.ts";
-import type { Session } from "../../wire/structs/session.ts";
+import type { Session } from "../../wire/sessions/structs.ts";
 import { getCheck, getNode, ownerKey } from "../catalog/tables.ts";
 import { asSessionEnd } from "../kv/history.ts";
 import { kvDelete, kvRelease } from "../kv/kv.ts";
@@ -18,8 +18,8 @@ import type { Scope } from "../store/scope.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions, checkIds } from "./table.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import { endContenders, holdersOf } from "../coordination/contenders.ts";
-import { startLockDelay } from "./lock-delays.ts";
+import { endContenders, holdersOf } from "../locks/contenders.ts";
+import { startLockDelay } from "../locks/lock-delays.ts";
 
 /** Longer lock delays are clamped to this. */
 const lockDelayNsMax = 60e9;

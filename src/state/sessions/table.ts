@@ -1,5 +1,5 @@
 /** The table of sessions. */
-import { Session } from "../../wire/structs/session.ts";
+import { Session } from "../../wire/sessions/structs.ts";
 import { ownerKey } from "../catalog/tables.ts";
 import { trackTenant } from "../namespaces/node-tenants.ts";
 import { foldName } from "../store/fold-name.ts";

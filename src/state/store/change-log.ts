@@ -14,10 +14,10 @@
 import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
 import { assert } from "../../lib/assert.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
-import type { Session } from "../../wire/structs/session.ts";
+import type { Session } from "../../wire/sessions/structs.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 
 /** Row types of the logged tables. */

@@ -18,7 +18,7 @@ import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage, Attribution } from "./storage.ts";
 import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic } from "./watch.ts";
 import type { LastIndex } from "./last-index.ts";
-import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { qualifiedId, hiddenScopePrefix, scopePrefix } from "../../domain/qualified-name.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */

@@ -4,7 +4,7 @@ import { PendingChanges, type ChangeLog } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry } from "./watch.ts";
-import type { ChangeStamp } from "../../wire/structs/kv.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { hasScopePrefix } from "../../domain/qualified-name.ts";
 
 /** Lock delays: keys that cannot be locked for a while after an invalidation. Each server times them. */

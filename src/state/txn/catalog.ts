@@ -3,7 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import type { TxnCheckOp, TxnNodeOp, TxnServiceOp, TxnResult } from "../../wire/structs/txn.ts";
+import type { TxnCheckOp, TxnNodeOp, TxnServiceOp, TxnResult } from "../../wire/txn/structs.ts";
 import { deleteNode, ensureNode } from "../catalog/nodes.ts";
 import { deleteCheck, ensureCheck, checkKeyProblem } from "../catalog/checks.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";

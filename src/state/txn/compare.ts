@@ -2,8 +2,8 @@
 import { parseCounter } from "../../domain/counter-value.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
-import type { TxnKVOp } from "../../wire/structs/txn.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
+import type { TxnKVOp } from "../../wire/txn/structs.ts";
 
 const orderings: ReadonlyMap<string, (stored: bigint, given: bigint) => boolean> = new Map([
   ["<", (stored: bigint, given: bigint) => stored < given],

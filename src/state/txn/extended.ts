@@ -1,6 +1,6 @@
 /** Proconsul's KV verbs. Log command 8 must keep refusing them, as Consul does. */
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import type { TxnKVOp, TxnResult } from "../../wire/structs/txn.ts";
+import type { TxnKVOp, TxnResult } from "../../wire/txn/structs.ts";
 import { kvAdd } from "../kv/counter.ts";
 import { kvRenew } from "../kv/renewal.ts";
 import { kvSequence } from "../kv/sequence.ts";

@@ -2,8 +2,8 @@
 import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
-import type { DirEntry } from "../../wire/structs/kv.ts";
-import type { TxnKVOp, TxnResult } from "../../wire/structs/txn.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
+import type { TxnKVOp, TxnResult } from "../../wire/txn/structs.ts";
 import {
   kvDelete,
   kvDeleteCas,
@@ -18,7 +18,7 @@ import {
 import { Refusal } from "../store/refusal.ts";
 import { txnResult } from "./result.ts";
 import type { Scope } from "../store/scope.ts";
-import { getContender } from "../coordination/contenders.ts";
+import { getContender } from "../locks/contenders.ts";
 
 /** Runs one operation. Returns its results (none for deletions) or a refusal. */
 export function txnKv(

@@ -10,7 +10,7 @@ import {
   receiptsBytesMax,
   receiptsMax,
 } from "../../domain/kv-limits.ts";
-import type { Receipt, TxnRequest, TxnResponse } from "../../wire/structs/txn.ts";
+import type { Receipt, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
 import { ownedValue } from "../kv/tables.ts";

@@ -1,4 +1,4 @@
-import type { TxnResult } from "../../wire/structs/txn.ts";
+import type { TxnResult } from "../../wire/txn/structs.ts";
 
 /** Builds a result with one field set. */
 export function txnResult(given: Partial<TxnResult>): TxnResult {

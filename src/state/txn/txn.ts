@@ -6,7 +6,7 @@
  */
 import * as codes from "../../domain/errors/codes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import type { TxnError, TxnOp, TxnOperations, TxnResponse, TxnResult } from "../../wire/structs/txn.ts";
+import type { TxnError, TxnOp, TxnOperations, TxnResponse, TxnResult } from "../../wire/txn/structs.ts";
 import { watchRemoval } from "../catalog/misspelled-checks.ts";
 import { Refusal } from "../store/refusal.ts";
 import { sessionDestroy, sessionGet } from "../sessions/session.ts";
@@ -14,7 +14,7 @@ import type { StateStore } from "../store/store.ts";
 import { txnCheck, txnNode, txnService } from "./catalog.ts";
 import { txnKv } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
-import { kvWriteVerbs } from "../../wire/structs/kv.ts";
+import { kvWriteVerbs } from "../../wire/kv/structs.ts";
 import { txnKvExtended } from "./extended.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 

@@ -1,8 +1,8 @@
 /** Services without an agent: leases and external checks. */
 import * as codes from "../../domain/errors/codes.ts";
-import * as methods from "../rpc/lease-methods.ts";
+import * as methods from "../leases/methods.ts";
 import { ExternalChecks } from "../structs/external-checks.ts";
-import { Lease, LeaseHealth, LeaseRegistration, LeaseState } from "../structs/lease.ts";
+import { Lease, LeaseHealth, LeaseRegistration, LeaseState } from "../leases/structs.ts";
 import { bool } from "../schema/scalars.ts";
 import { externalCheckDetails } from "./details/health.ts";
 import { leaseDetails } from "./details/services.ts";

@@ -1,6 +1,6 @@
 /** KV, transaction and session endpoints. */
 import * as codes from "../../domain/errors/codes.ts";
-import { kvsApplyBatch } from "../rpc/coordination-methods.ts";
+import { kvsApplyBatch } from "../locks/methods.ts";
 import { kvsHistoryLimits, kvsPurge, kvsRevert, kvsSetHistoryLimits } from "../rpc/history-methods.ts";
 import {
   sessionApply,
@@ -15,10 +15,10 @@ import {
 import { list } from "../schema/collections.ts";
 import { bool, int, str } from "../schema/scalars.ts";
 import { CreatedId } from "../structs/common.ts";
-import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../structs/kv-history.ts";
-import { DirEntry, KeyState } from "../structs/kv.ts";
-import { Session } from "../structs/session.ts";
-import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../structs/txn.ts";
+import { DeletedKey, KeyHistoryLimits, KeyVersion } from "../kv/history.ts";
+import { DirEntry, KeyState } from "../kv/structs.ts";
+import { Session } from "../sessions/structs.ts";
+import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../txn/structs.ts";
 import { TxnHttpResponse } from "./responses.ts";
 import { batchDetails, keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
 import {

@@ -1,7 +1,7 @@
 /** Work queues. */
 import * as methods from "../queues/methods.ts";
 import { ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from "../queues/structs.ts";
-import { coordinationApply } from "../rpc/coordination-methods.ts";
+import { coordinationApply } from "../locks/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, uint } from "../schema/scalars.ts";
 import { area, duration, destructive, flag, integerParameter, text } from "./operation.ts";

@@ -10,7 +10,7 @@ import { field, sparse, struct } from "../schema/struct.ts";
 import { Member } from "../structs/gossip.ts";
 import { CoordinatePoint } from "../structs/operator.ts";
 import { ServiceUsage } from "../structs/operator-state.ts";
-import { TxnError, TxnResult } from "../structs/txn.ts";
+import { TxnError, TxnResult } from "../txn/structs.ts";
 import type { Infer } from "../schema/codec.ts";
 import { instantMs } from "../schema/time.ts";
 

@@ -30,7 +30,7 @@ import { peeringApi } from "./peerings.ts";
 import { queryApi } from "./queries.ts";
 import { quorumApi } from "./quorum.ts";
 import { virtualIpApi } from "./virtual-ips.ts";
-import { coordinationApi } from "./coordination.ts";
+import { coordinationApi } from "./locks.ts";
 import { mirrorApi } from "./mirrors.ts";
 import { queueApi } from "./queues.ts";
 

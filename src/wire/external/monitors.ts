@@ -4,7 +4,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { parseJsonDocument } from "../schema/json-document.ts";
 import { fromJsonValue } from "../schema/struct.ts";
 import { ExternalMonitor } from "../structs/external-checks.ts";
-import type { DirEntry } from "../structs/kv.ts";
+import type { DirEntry } from "../kv/structs.ts";
 
 export interface Monitors {
   readonly monitors: readonly ExternalMonitor[];

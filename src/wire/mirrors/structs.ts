@@ -7,7 +7,7 @@ import { bool, bytes, byteStr, durationText, str, u64, uint } from "../schema/sc
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
-import { stamped } from "../structs/kv.ts";
+import { stamped } from "../kv/structs.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 

@@ -5,7 +5,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { decodeMsgpack, encodeMsgpack } from "../schema/codec.ts";
 import { any } from "../schema/collections.ts";
 import { bytes, float64, int, str, u64 } from "../schema/scalars.ts";
-import { KVSRequest } from "../structs/kv.ts";
+import { KVSRequest } from "../kv/structs.ts";
 import { RegisterRequest } from "../structs/catalog.ts";
 import { MsgpackReader } from "./reader.ts";
 import { MsgpackWriter } from "./writer.ts";

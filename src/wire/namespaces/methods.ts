@@ -11,7 +11,7 @@ import {
   IndexedNamespacedServices,
   AdmissionRequest,
 } from "./structs.ts";
-import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../structs/txn.ts";
+import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../txn/structs.ts";
 import { serviceRead, txnAccess } from "../acl/row-checks.ts";
 
 export const namespaceWrite = write("Namespace.Write", {

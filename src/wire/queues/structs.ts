@@ -6,7 +6,7 @@ import { bool, bytes, byteStr, durationNs, durationText, oneOf, str, u64, uint }
 import { field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
-import { entryFields, stamped } from "../structs/kv.ts";
+import { entryFields, stamped } from "../kv/structs.ts";
 
 const optional = { omitEmptyJson: true } as const;
 

@@ -1,5 +1,5 @@
 /** KV search RPC. A Proconsul extension. */
-import { FoundKeys, KeyFindRequest } from "../structs/kv.ts";
+import { FoundKeys, KeyFindRequest } from "../kv/structs.ts";
 import { read } from "./method.ts";
 import { keyRead } from "../acl/row-checks.ts";
 

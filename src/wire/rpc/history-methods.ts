@@ -10,7 +10,7 @@ import {
   KeyRevertRequest,
   KeyVersions,
   KeyVersionsRequest,
-} from "../structs/kv-history.ts";
+} from "../kv/history.ts";
 import { read, write } from "./method.ts";
 import { keyRead, keyWrite, treeWrite } from "../acl/row-checks.ts";
 

@@ -4,10 +4,10 @@ import { bool, str } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 import * as catalog from "../structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest, queryOptions } from "../structs/common.ts";
-import * as kv from "../structs/kv.ts";
+import * as kv from "../kv/structs.ts";
 import * as operator from "../structs/operator.ts";
-import * as session from "../structs/session.ts";
-import * as txn from "../structs/txn.ts";
+import * as session from "../sessions/structs.ts";
+import * as txn from "../txn/structs.ts";
 import { local, read, write } from "./method.ts";
 import {
   keyRead,

@@ -1,7 +1,7 @@
 /** The RPC of range reads. It has its own name, so an older server refuses it instead of listing the whole prefix. */
 import { featureLevels } from "../gossip/agent-tags.ts";
 import * as codes from "../../domain/errors/codes.ts";
-import { KeyRangePage, KeyRangeRequest } from "../structs/kv.ts";
+import { KeyRangePage, KeyRangeRequest } from "../kv/structs.ts";
 import { read } from "./method.ts";
 import { keyRead } from "../acl/row-checks.ts";
 

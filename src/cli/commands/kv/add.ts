@@ -1,8 +1,8 @@
-import { kvAdd } from "../../../client/kv/coordination.ts";
+import { kvAdd } from "../../../client/kv/counters.ts";
 import { optionalDurationFlag } from "../../../lib/go/flag-table.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
-import { idempotencyFlags, idempotencyKeyOf } from "../coordination/idempotency.ts";
-import { connectForCoordination, keyFlags, optionalMs } from "../coordination/options.ts";
+import { idempotencyFlags, idempotencyKeyOf } from "../txn/idempotency.ts";
+import { connectForCoordination, keyFlags, optionalMs } from "../locks/options.ts";
 
 export const kvAddCommand = defineCommand({
   usage: "kv add [options] KEY [N]",

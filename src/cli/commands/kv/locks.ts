@@ -4,7 +4,7 @@ import { connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
 import { renderTable } from "../../output/columns.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
-import { keyFlags } from "../coordination/options.ts";
+import { keyFlags } from "../locks/options.ts";
 
 export const kvLocksCommand = defineCommand({
   usage: "kv locks [options] [PREFIX]",

@@ -1,7 +1,7 @@
-import { kvRenew } from "../../../client/kv/coordination.ts";
+import { kvRenew } from "../../../client/kv/counters.ts";
 import { optionalDurationFlag } from "../../../lib/go/flag-table.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
-import { connectForCoordination, keyFlags, optionalMs } from "../coordination/options.ts";
+import { connectForCoordination, keyFlags, optionalMs } from "../locks/options.ts";
 
 export const kvRenewCommand = defineCommand({
   usage: "kv renew [options] KEY",

@@ -15,8 +15,8 @@ import type { Rpc } from "../../../wire/rpc/method.ts";
 import type { RootContext } from "../../context.ts";
 import { legacyIntentionReplication, migrateLegacyIntentions } from "./intention-format.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
-import { txnCommand } from "../../../fsm/txn-commands.ts";
-import { TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
+import { txnCommand } from "../../../fsm/txn/commands.ts";
+import { TxnOp, TxnRequest } from "../../../wire/txn/structs.ts";
 import { allIntentions, matchIntentions } from "../../config/intention-reads.ts";
 import { requireMigratedIntentions } from "../../config/legacy-intentions.ts";
 

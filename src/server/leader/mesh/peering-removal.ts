@@ -6,7 +6,7 @@
  */
 import { peeringDelete, trustBundleDelete } from "../../../fsm/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { txnCommand } from "../../../fsm/txn-commands.ts";
+import { txnCommand } from "../../../fsm/txn/commands.ts";
 import { isPeeringLive, peeringState } from "../../../domain/peering-state.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { pause } from "../../../lib/async/pause.ts";
@@ -15,7 +15,7 @@ import { getPeeringById, getTrustBundle, listPeerings } from "../../../state/mes
 import { PeeringNameRequest, type Peering } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { Node } from "../../../wire/structs/catalog.ts";
-import { TxnNodeOp, TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
+import { TxnNodeOp, TxnOp, TxnRequest } from "../../../wire/txn/structs.ts";
 import type { PeeringWorkDeps } from "./peering-dialing.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";

@@ -7,13 +7,13 @@
  */
 import { type QualifiedName, localName } from "../../../domain/qualified-name.ts";
 import { propose } from "../../../fsm/propose.ts";
-import { txnCommand } from "../../../fsm/txn-commands.ts";
+import { txnCommand } from "../../../fsm/txn/commands.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { connectRows, getService, nodes } from "../../../state/catalog/tables.ts";
 import { unusedVirtualIps, virtualIpOf } from "../../../state/mesh/virtual-ips.ts";
 import { NodeService, ServiceConnect } from "../../../wire/definitions/service.ts";
-import { TxnOp, TxnRequest } from "../../../wire/structs/txn.ts";
+import { TxnOp, TxnRequest } from "../../../wire/txn/structs.ts";
 import type { RootContext } from "../../context.ts";
 import { leaderController } from "../controller.ts";
 import type { LeaderRoutine } from "../leader-routine.ts";

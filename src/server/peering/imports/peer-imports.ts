@@ -21,7 +21,7 @@ import { ExportedServiceList, resourceUrl } from "../../../wire/peering/stream.t
 import { PeeringWriteRequest, type Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
-import type { TxnOp } from "../../../wire/structs/txn.ts";
+import type { TxnOp } from "../../../wire/txn/structs.ts";
 import type { RootContext } from "../../context.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import type { PeerImports, PeerResource } from "../deps.ts";

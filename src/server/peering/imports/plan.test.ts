@@ -3,7 +3,7 @@ import { StateStore } from "../../../state/store/store.ts";
 import { txnApply } from "../../../state/txn/txn.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
-import type { TxnOp } from "../../../wire/structs/txn.ts";
+import type { TxnOp } from "../../../wire/txn/structs.ts";
 import type { ImportedInstance } from "./instances.ts";
 import { planImport, type Wanted } from "./plan.ts";
 import { listInstances } from "../../../state/catalog/testing/instances.ts";

@@ -19,7 +19,7 @@ import {
 import { tenantsOf } from "../../../state/namespaces/node-tenants.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
-import { TxnOp } from "../../../wire/structs/txn.ts";
+import { TxnOp } from "../../../wire/txn/structs.ts";
 import type { ImportedInstance } from "./instances.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";

@@ -1,5 +1,5 @@
 /** A simple, slow model of the KV store, used as a test oracle. */
-import type { KvOp } from "../../../wire/structs/kv.ts";
+import type { KvOp } from "../../../wire/kv/structs.ts";
 
 /** One operation on the model's few keys. */
 export interface ModelOp {

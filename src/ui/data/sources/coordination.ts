@@ -1,5 +1,5 @@
 /** Sources for locks and leases. They poll, since waiters and renewals have no stream topic. */
-import { listLeases, type ListedLease } from "../../../client/catalog/lease-list.ts";
+import { listLeases, type ListedLease } from "../../../client/leases/lease-list.ts";
 import { readLocks, type ListedLock } from "../../../client/locks/lock-list.ts";
 import type { Source } from "../live.ts";
 

@@ -1,5 +1,5 @@
 /** Sources for the KV store. */
-import * as wireSession from "../../../wire/structs/session.ts";
+import * as wireSession from "../../../wire/sessions/structs.ts";
 import { kvRead, toPair, type KvPair } from "../../../client/kv/kv.ts";
 import { kvChildren, kvCount } from "../../../client/kv/pages.ts";
 import { listOf, type Read } from "../../../client/json/reader.ts";

@@ -1,5 +1,5 @@
 /** Source for the mirrors of all namespaces. It is polled, since their lag changes without a write. */
-import { listMirrors, type Mirror } from "../../../client/kv/mirrors.ts";
+import { listMirrors, type Mirror } from "../../../client/mirrors/mirrors.ts";
 import type { Source } from "../live.ts";
 
 export const mirrors: Source<readonly Mirror[]> = {

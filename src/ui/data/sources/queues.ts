@@ -8,7 +8,7 @@ import {
   readQueuePage,
   type DeadLetter,
   type QueueStatus,
-} from "../../../client/kv/queues.ts";
+} from "../../../client/queues/queues.ts";
 import { kvSearch } from "../../../client/kv/search.ts";
 import { parentOfSequenceKey, sequencePrefix } from "../../../domain/sequence-keys.ts";
 import type { AgentApi, Source } from "../live.ts";

@@ -1,4 +1,4 @@
-import { sessionList, toSession, type Session } from "../../../client/locks/session-list.ts";
+import { sessionList, toSession, type Session } from "../../../client/sessions/session-list.ts";
 import type { Source } from "../live.ts";
 import { applyTo } from "./rows.ts";
 

@@ -19,7 +19,7 @@ import { text } from "./text.ts";
 
 const Leaderless = lazy(async () => (await import("./leaderless.tsx")).Leaderless);
 const BackupCard = lazy(async () => (await import("./backup.tsx")).BackupCard);
-const Mirrors = lazy(async () => (await import("./mirrors.tsx")).Mirrors);
+const Mirrors = lazy(async () => (await import("../mirrors/mirrors.tsx")).Mirrors);
 const Security = lazy(async () => (await import("./safeguards.tsx")).Security);
 const Certificates = lazy(async () => (await import("./safeguards.tsx")).Certificates);
 

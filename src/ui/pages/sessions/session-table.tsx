@@ -1,8 +1,8 @@
 /** Session table for all nodes or for one. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { sessionDestroy } from "../../../client/locks/session.ts";
-import type { Session } from "../../../client/locks/session-list.ts";
+import { sessionDestroy } from "../../../client/sessions/session.ts";
+import type { Session } from "../../../client/sessions/session-list.ts";
 import { sessions } from "../../data/sources/sessions.ts";
 import { locks } from "../../data/sources/locks.ts";
 import type { SearchFields } from "../../model/search-words.ts";

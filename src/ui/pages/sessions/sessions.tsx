@@ -17,17 +17,17 @@ const views = [
   {
     tab: "locks",
     path: `${apiHref("GET /v1/locks/{key}", { key: "" })}?recurse`,
-    View: lazy(async () => (await import("./locks.tsx")).Locks),
+    View: lazy(async () => (await import("../locks/locks.tsx")).Locks),
   },
   {
     tab: "queues",
     path: `${apiHref("GET /v1/queue/status/{key}", { key: "" })}?recurse`,
-    View: lazy(async () => (await import("./queues.tsx")).Queues),
+    View: lazy(async () => (await import("../queues/queues.tsx")).Queues),
   },
   {
     tab: "leases",
     path: apiHref("GET /v1/leases"),
-    View: lazy(async () => (await import("./leases.tsx")).Leases),
+    View: lazy(async () => (await import("../leases/leases.tsx")).Leases),
   },
 ] as const;
 

@@ -3,7 +3,7 @@ import type { Codec, Infer } from "../../schema/codec.ts";
 import { list, ptr } from "../../schema/collections.ts";
 import { str, uint } from "../../schema/scalars.ts";
 import { field, struct } from "../../schema/struct.ts";
-import { ChangeStamp } from "../kv.ts";
+import { ChangeStamp } from "../../kv/structs.ts";
 
 const emptyWire = { omitEmptyWire: true } as const;
 

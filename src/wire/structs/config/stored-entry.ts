@@ -12,7 +12,7 @@ import { struct } from "../../schema/struct.ts";
 import { raftIndex } from "../common.ts";
 import { entryCodec, isConfigKind, type ConfigEntry } from "./entry.ts";
 import { stampMember } from "../activity/records.ts";
-import type { ChangeStamp } from "../kv.ts";
+import type { ChangeStamp } from "../../kv/structs.ts";
 import { isNamespacedKind, qualifiedEntry, qualifyEntryName } from "./references.ts";
 
 const Envelope = struct("ConfigEntryRequest", {

@@ -148,7 +148,7 @@ function ReadOnlyNotice({
 
 const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPane);
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
-const KeyLock = lazy(async () => (await import("../../sessions/locks.tsx")).KeyLock);
+const KeyLock = lazy(async () => (await import("../../locks/locks.tsx")).KeyLock);
 const MissingKey = lazy(async () => (await import("./missing-key.tsx")).MissingKey);
 
 /** Shows the key. If it is deleted meanwhile, its last value stays visible. */

@@ -1,0 +1,30 @@
+/** Log command 3. Source: protocol reference, FSM section 3. */
+import { recordingKeys } from "../../state/kv/history.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { sessionCreate, sessionDestroy } from "../../state/sessions/session.ts";
+import type { StateStore } from "../../state/store/store.ts";
+import { SessionRequest } from "../../wire/sessions/structs.ts";
+import { commandType, type Command } from "../command.ts";
+
+function apply(store: StateStore, index: number, request: SessionRequest): string | Refusal | undefined {
+  switch (request.Op) {
+    case "create": {
+      const made = sessionCreate(store, index, request.Session);
+      return made instanceof Refusal ? made : made.ID;
+    }
+    case "destroy":
+      recordingKeys(store, { index, stamp: request.Stamp }, () =>
+        sessionDestroy(store, index, request.Session.ID),
+      );
+      return undefined;
+    default:
+      return new Refusal(`Invalid Session operation '${request.Op}'`);
+  }
+}
+
+/** Returns the id of a created session, `undefined` after a destroy, or a refusal. */
+export const sessionCommand: Command<SessionRequest, string | Refusal | undefined> = {
+  type: commandType.session,
+  codec: SessionRequest,
+  apply,
+};

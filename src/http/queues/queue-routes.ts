@@ -1,0 +1,129 @@
+/** `/v1/queue/`. */
+import { quoteGo } from "../../lib/go/quote.ts";
+import { queueApi } from "../../wire/api/queues.ts";
+import { queueDeadLetters, queueRefusals, queueStatus } from "../../wire/queues/methods.ts";
+import { ClaimedItem, DeadLetter, QueueStatus, type QueueRequest } from "../../wire/queues/structs.ts";
+import { txnApplyExtended } from "../../wire/locks/methods.ts";
+import { list } from "../../wire/schema/collections.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { httpErrorOf } from "../errors/status.ts";
+import { checkKeyName } from "../kv/kv-params.ts";
+import { datacenterOf, tokenOf } from "../read-params.ts";
+import { jsonResponse } from "../respond.ts";
+import { routesOf } from "../table-routes.ts";
+import {
+  decodePath,
+  HttpError,
+  type HttpContext,
+  type HttpResponse,
+  type Route,
+  type RoutedRequest,
+} from "../types.ts";
+import {
+  coordinate,
+  indexHeader,
+  pageResponse,
+  parseDelayNs,
+  parseIdempotencyKey,
+  parseListing,
+  parseTarget,
+  parseWaitMs,
+  rethrowRefusal,
+  statusResponse,
+} from "../locks/requests.ts";
+
+const queuesJson = list(QueueStatus);
+const lettersJson = list(DeadLetter);
+
+function rethrowQueueRefusal(error: unknown): never {
+  throw httpErrorOf(queueRefusals, error);
+}
+
+async function claim(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const WaitMs = request.query.has("wait") ? parseWaitMs(request.query, "wait") : 0;
+  const fields = { ...parseTarget(request), Op: "claim", WaitMs } as const;
+  const { Item: entry, Limits, StatusIndex } = await coordinate(request, context, fields);
+  if (entry === null) return jsonResponse(request, "[]");
+  const item = ClaimedItem.make({
+    ...entry,
+    ...Limits,
+    Attempts: entry.LockIndex,
+    Reason: entry.Item?.Reason ?? "",
+  });
+  return jsonResponse(request, `[${ClaimedItem.json(item)}]`, indexHeader(StatusIndex));
+}
+
+async function release(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const { query } = request;
+  const failure = { Delay: parseDelayNs(query, "delay"), Reason: query.get("reason") };
+  return statusResponse(
+    request,
+    await coordinate(request, context, { ...parseTarget(request), Op: "release", ...failure }),
+  );
+}
+
+/** With an idempotency key, deletes the item in a transaction, which leaves a receipt. */
+async function acknowledge(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const IdempotencyKey = parseIdempotencyKey(request);
+  const DirEnt = DirEntry.make(parseTarget(request));
+  if (IdempotencyKey !== "" && DirEnt.Session !== "") {
+    const args = TxnRequest.make({
+      Datacenter: datacenterOf(request, context),
+      Ops: ["check-session", "delete"].map((Verb) => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) })),
+      Token: tokenOf(request),
+      IdempotencyKey,
+    });
+    const { Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
+    if (Errors === null) return jsonResponse(request, "true", indexHeader(Index));
+  }
+  // Also follows a rollback, so that refusals are the same with and without a key.
+  return statusResponse(request, await coordinate(request, context, { ...parseTarget(request), Op: "ack" }));
+}
+
+async function listQueues(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const args = parseListing(request, context, request.query.has("recurse"));
+  const reply = await context.rpc.call(queueStatus, args, request.signal).catch(rethrowQueueRefusal);
+  return pageResponse(request, queuesJson.json(reply.Queues ?? []), reply);
+}
+
+async function listDeadLetters(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const args = parseListing(request, context, false);
+  const reply = await context.rpc.call(queueDeadLetters, args, request.signal).catch(rethrowQueueRefusal);
+  return pageResponse(request, lettersJson.json(reply.Letters ?? []), reply);
+}
+
+function deadLetterParser(Op: "retry" | "discard"): (request: RoutedRequest) => Partial<QueueRequest> {
+  return ({ rest, query }) => ({ Op, Key: decodePath(rest), IsPrefix: query.has("recurse") });
+}
+
+function parseSettings({ rest, query }: RoutedRequest, context: HttpContext): Partial<QueueRequest> {
+  const [Key, attempts] = [decodePath(rest), query.get("max-attempts")];
+  checkKeyName(Key, context);
+  if (query.has("max-attempts") && !/^\d{1,15}$/u.test(attempts))
+    throw new HttpError(
+      400,
+      `Invalid max-attempts ${quoteGo(attempts)}: expected an integer, or 0 for no limit`,
+    );
+  const settings = {
+    MaxAttempts: attempts === "" ? null : Number(attempts),
+    Backoff: parseDelayNs(query, "backoff"),
+    MaxBackoff: parseDelayNs(query, "max-backoff"),
+  };
+  if (Object.values(settings).every((value) => value === null))
+    throw new HttpError(400, "Missing ?max-attempts, ?backoff or ?max-backoff");
+  return { Op: "configure", Key, ...settings };
+}
+
+export const queueRoutes: readonly Route[] = routesOf(queueApi, {
+  "/v1/queue/claim/{key}": { PUT: claim },
+  "/v1/queue/ack/{key}": { PUT: acknowledge },
+  "/v1/queue/release/{key}": { PUT: release },
+  "/v1/queue/status/{key}": { GET: listQueues },
+  "/v1/queue/settings/{key}": {
+    PUT: { parse: parseSettings },
+    DELETE: { parse: ({ rest }) => ({ Op: "reset", Key: decodePath(rest) }) },
+  },
+  "/v1/queue/dead/{key}": { GET: listDeadLetters, DELETE: { parse: deadLetterParser("discard") } },
+  "/v1/queue/retry/{key}": { PUT: { parse: deadLetterParser("retry") } },
+});

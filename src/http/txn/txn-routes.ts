@@ -1,0 +1,101 @@
+/** `/v1/txn`. Read-only transactions use the read RPC, which needs no Raft log entry. */
+import { DecodeError } from "../../lib/errors.ts";
+import { txnApi } from "../../wire/api/keys.ts";
+import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
+import { kvWriteVerbs } from "../../wire/kv/structs.ts";
+import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
+import {
+  isExtendedTxn,
+  TxnResponse,
+  type TxnOp,
+  type TxnOperations,
+  type TxnReadResponse,
+} from "../../wire/txn/structs.ts";
+import { checkBodyLength, refuseTtl } from "../kv/kv-params.ts";
+import { contactHeaders } from "../read-headers.ts";
+import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
+import { jsonResponse, parseJson } from "../respond.ts";
+import { routesOf } from "../table-routes.ts";
+import { parseTxn } from "./txn-ops.ts";
+import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { txnApplyExtended, txnReadExtended } from "../../wire/locks/methods.ts";
+import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/requests.ts";
+import { callTxn } from "../namespaces/txn-namespaces.ts";
+import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
+import { isJsonObject } from "../../wire/schema/codec.ts";
+
+const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
+
+async function handle(received: RoutedRequest): Promise<HttpResponse> {
+  refuseTtl(received);
+  const IdempotencyKey = parseIdempotencyKey(received);
+  const { request, value } = await givenOps(received, received.context);
+  const { context } = request;
+  const { Ops, Branches } = value;
+  const isExtended = isExtendedTxn({ Ops, Branches });
+  if (Ops?.some(isWrite) !== true) {
+    const params = readParams(request, context);
+    const reply = await callTxn(request, {
+      within: isExtended ? txnReadExtended : txnRead,
+      across: txnReadAcross,
+      args: { ...params, Ops, Branches },
+      signal: request.signal,
+    }).catch(rethrowRefusal);
+    return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
+  }
+  const Datacenter = datacenterOf(request, context);
+  const reply = await callTxn(request, {
+    within: isExtended ? txnApplyExtended : txnApply,
+    across: txnApplyAcross,
+    args: {
+      Datacenter,
+      Ops,
+      Branches,
+      Token: tokenOf(request),
+      Stamp: null,
+      IdempotencyKey,
+      Idempotency: null,
+    },
+  }).catch(rethrowRefusal);
+  return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });
+}
+
+async function givenOps(request: RoutedRequest, context: HttpContext): Promise<Addressed<TxnOperations>> {
+  const bytesMax = Math.max(context.txnBytesMax, context.kvValueBytesMax);
+  checkBodyLength(request, bytesMax, limitHelp);
+  const body = await request.body(bytesMax);
+  try {
+    const json = parseJson(body);
+    const given = isJsonObject(json) ? takeNamespace(request, json) : new Addressed(request, json);
+    return given.map((ops) => parseTxn(ops, context));
+  } catch (error) {
+    if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);
+    throw error;
+  }
+}
+
+function isWrite({ KV, Node, Service, Check }: TxnOp): boolean {
+  if (KV !== null) return kvWriteVerbs.has(KV.Verb);
+  return (Node ?? Service ?? Check)?.Verb !== "get";
+}
+
+interface TxnOutcome {
+  readonly reply: TxnResponse;
+  readonly json: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Responds with 409 if the transaction was rolled back. */
+function respond(request: RoutedRequest, { reply, json, headers }: TxnOutcome): HttpResponse {
+  const response = jsonResponse(request, json, headers);
+  return (reply.Errors ?? []).length > 0 ? { ...response, status: 409 } : response;
+}
+
+/** This reply repeats its query metadata in the body. */
+function readJson(reply: TxnReadResponse): string {
+  const { Index, LastContact, KnownLeader } = reply;
+  const meta = `"Index":${Index},"LastContact":${LastContact},"KnownLeader":${KnownLeader}`;
+  return `${TxnResponse.json(reply).slice(0, -1)},${meta},"ConsistencyLevel":"","NotModified":false,"Backend":0,"ResultsFilteredByACLs":${reply.ResultsFilteredByACLs}}`;
+}
+
+export const txnRoutes: readonly Route[] = routesOf(txnApi, { "/v1/txn": { PUT: handle } });

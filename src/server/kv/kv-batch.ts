@@ -1,0 +1,138 @@
+/** `KVS.ApplyBatch`: logs many KV operations as one ordinary transaction, which the consensus engine splits. */
+import * as codes from "../../domain/errors/codes.ts";
+import { batchErrorsMax, batchesAtOnceMax, batchSizeProblem, batchVerbs } from "../../domain/kv-limits.ts";
+import { proposeLarge } from "../../fsm/propose.ts";
+import { txnCommand } from "../../fsm/txn/commands.ts";
+import { Semaphore } from "../../lib/async/semaphore.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
+import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
+import { kvs } from "../../state/kv/tables.ts";
+import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { kvsApplyBatch } from "../../wire/locks/methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { kvStoringVerbs, kvWriteVerbs } from "../../wire/kv/structs.ts";
+import {
+  TxnRequest,
+  type KVBatchOp,
+  type KVBatchRequest,
+  type KVBatchResponse,
+  type TxnError,
+  type TxnOp,
+} from "../../wire/txn/structs.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type Tenant } from "../context.ts";
+import { quotaOf } from "../namespaces/row-limits.ts";
+import { txnPreApply } from "../txn/txn-pre-apply.ts";
+import { bindTxn } from "../txn/txn-tenants.ts";
+
+/** Upper bound of an operation's encoding beyond its key and value. */
+const opBytesMax = 160;
+
+export function kvBatchEndpoints(): readonly AnyEndpoint[] {
+  // One at a time: the stalls of two batches could add up to a leader's lease.
+  const writer = new Semaphore(1);
+  let heldCount = 0;
+  return [
+    endpoint({
+      method: kvsApplyBatch,
+      handle: async (server, request, caller) => {
+        if ((request.Ops ?? []).length === 0) return { Index: 0, Errors: null };
+        if (heldCount >= batchesAtOnceMax) throw new RpcError(`${codes.tooManyBatches.text} at the leader`);
+        heldCount += 1;
+        try {
+          return await writer.run(() => apply({ server, caller }, request));
+        } finally {
+          heldCount -= 1;
+        }
+      },
+    }),
+  ];
+}
+
+async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest): Promise<KVBatchResponse> {
+  const { server, caller } = tenant;
+  const startMs = server.clock.monotonicMs();
+  const ops = given ?? [];
+  validate(ops);
+  const { Ops, errors } = await preApply(tenant, ops);
+  if (errors.length > 0) return { Index: 0, Errors: errors.slice(0, batchErrorsMax) };
+  refuseOverQuota(caller.scope, ops);
+  const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
+  const logged = TxnRequest.make({ Datacenter, Ops, Stamp });
+  const capacity = ops.reduce((sum, op) => sum + opBytesMax + sizeOf(op), opBytesMax);
+  const { consensus, clock } = server;
+  const { Index, Errors } = await proposeLarge(consensus, txnCommand, { body: logged, capacity, clock });
+  server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
+  return { Index, Errors: Errors && Errors.slice(0, batchErrorsMax) };
+}
+
+function validate(ops: readonly KVBatchOp[]): void {
+  const bytes = ops.reduce((sum, op) => sum + sizeOf(op), 0);
+  const problem = batchSizeProblem({ count: ops.length, bytes });
+  if (problem !== undefined) throw new RpcError(problem);
+  const keys = new Set<string>();
+  for (const { Verb, Key } of ops) {
+    if (!batchVerbs.includes(Verb))
+      throw new RpcError(
+        `${codes.invalidRequest.text}: the verb ${quoteGo(Verb)} is not one of ${batchVerbs.join(", ")}`,
+      );
+    if (keys.has(Key))
+      throw new RpcError(`${codes.invalidRequest.text}: the key ${quoteGoBytes(Key)} has two operations`);
+    keys.add(Key);
+  }
+  // Checks alone would let a reader of the keys fill the log.
+  if (!ops.some(({ Verb }) => kvWriteVerbs.has(Verb)))
+    throw new RpcError(`${codes.invalidRequest.text}: a batch must have an operation that writes`);
+}
+
+/** Runs the checks of a transaction in time slices, and stops after the first slice with an error. */
+async function preApply(
+  tenant: Tenant,
+  ops: readonly KVBatchOp[],
+): Promise<{ readonly Ops: readonly TxnOp[]; readonly errors: readonly TxnError[] }> {
+  const Ops: TxnOp[] = [];
+  let errors: readonly TxnError[] = [];
+  await mapChunks(tenant.server.clock, ops, (chunk) => {
+    if (errors.length > 0) return;
+    const checked = txnPreApply(bindTxn(tenant, { Ops: chunk.map(toTxnOp), Branches: null }));
+    errors = checked.errors.map(({ OpIndex, What }) => ({ OpIndex: Ops.length + OpIndex, What }));
+    Ops.push(...checked.ops);
+  });
+  return { Ops, errors };
+}
+
+function toTxnOp({ Verb, Key, Value, Flags, Index }: KVBatchOp): TxnOp {
+  const DirEnt = {
+    LockIndex: 0,
+    Key,
+    Flags,
+    Value: kvStoringVerbs.has(Verb) ? Value : null,
+    Session: "",
+    CreateIndex: 0,
+    ModifyIndex: Index,
+    ExpiresAt: 0,
+  };
+  const KV = { Verb, DirEnt, TTL: 0, Compare: "", IndexOffset: 0, Delay: 0 };
+  return { Intention: null, KV, Node: null, Service: null, Check: null, Session: null };
+}
+
+/** The state machine enforces the quota too, but only after every server has stored the batch. */
+function refuseOverQuota(scope: Scope, ops: readonly KVBatchOp[]): void {
+  const quota = quotaOf(scope);
+  if (quota === undefined) return;
+  const before = usageOf(scope);
+  const after = { ...before };
+  for (const op of ops.filter(({ Verb }) => kvWriteVerbs.has(Verb))) {
+    const stored = kvs.get(scope, op.Key);
+    const isStoring = kvStoringVerbs.has(op.Verb);
+    after.Keys += Number(isStoring) - Number(stored !== undefined);
+    after.Bytes += (isStoring ? sizeOf(op) : 0) - (stored === undefined ? 0 : sizeOf(stored));
+  }
+  const problem = quotaProblem(scope, quota, { before, after });
+  if (problem !== undefined) throw new RpcError(problem);
+}
+
+function sizeOf({ Key, Value }: Pick<KVBatchOp, "Key" | "Value">): number {
+  return Key.length + (Value?.length ?? 0);
+}

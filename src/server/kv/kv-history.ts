@@ -1,0 +1,163 @@
+/** Endpoints of the key history. Versions need the same permissions as the key itself. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { kvsCommand } from "../../fsm/kv/commands.ts";
+import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { quoteGoBytes } from "../../lib/go/quote.ts";
+import { authorOf } from "../../state/acl/author.ts";
+import { historyLimitsKey, historyLimitsProblem } from "../../state/kv/history-limits.ts";
+import { kvHistoryIndex, readKeyHistory } from "../../state/kv/history.ts";
+import { kvDeletedKeys, kvVersions } from "../../state/kv/versions.ts";
+import { kvGet } from "../../state/kv/kv.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import * as methods from "../../wire/rpc/history-methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import {
+  KeyHistoryCommand,
+  KeyHistoryLimits,
+  type DeletedKeys,
+  type DeletedKeysRequest,
+  type KeyHistoryLimitsRequest,
+  type KeyPurgeRequest,
+  type KeyRevertRequest,
+  type KeyVersions,
+  type KeyVersionsRequest,
+} from "../../wire/kv/history.ts";
+import { DirEntry, KVSRequest, type KvOp } from "../../wire/kv/structs.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { blockingRead } from "../blocking.ts";
+import { allServersKeepHistory, changeStamp } from "../change-stamp.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ServerContext,
+  type ScopedContext,
+} from "../context.ts";
+import { unlessRefused } from "../refused.ts";
+import { authorizeKvOperation, kvPreApply } from "./kv-pre-apply.ts";
+import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { keyRead } from "../../wire/acl/row-checks.ts";
+
+function recordingOf({ server, scope }: ScopedContext, key: string): string {
+  if (!allServersKeepHistory(server)) return "mixed-cluster";
+  return kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
+}
+
+function withAuthor<Change extends { readonly AccessorID: string }>(scope: Scope, change: Change): Change {
+  return { ...change, Author: authorOf(scope, change.AccessorID) };
+}
+
+async function versions(
+  server: ServerContext,
+  request: KeyVersionsRequest,
+  caller: Caller,
+): Promise<KeyVersions> {
+  const { Key, Version, WithValues } = request;
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    return kvVersions(scope, Key);
+  });
+  const Versions = value
+    .filter((one) => Version === 0 || one.Version === Version)
+    .map((one) => withAuthor(caller.scope, WithValues ? one : { ...one, Value: null }));
+  return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), ...meta };
+}
+
+async function deleted(
+  server: ServerContext,
+  request: DeletedKeysRequest,
+  caller: Caller,
+): Promise<DeletedKeys> {
+  const { Prefix: prefix, After: after, Limit: limit } = request;
+  let aclFilter = new AclFilter(caller);
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    const { authorizer } = caller;
+    aclFilter = new AclFilter(caller);
+    const mayReadAll = authorizer.isUnlimited;
+    const mayReadSome = authorizer.maySome("key:read");
+    let isFiltered = false;
+    const isVisible = (key: string): boolean => {
+      if (mayReadAll || (mayReadSome && permits(authorizer, keyRead, key))) return true;
+      // Reports the first deleted key that is hidden, and looks up no others.
+      isFiltered ||=
+        !kvs.has(scope.unwatched("the listing watches the prefix"), key) &&
+        aclFilter.row(key, () => false) === undefined;
+      return false;
+    };
+    return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
+  });
+  const { keys, total: Total, hasMore } = value;
+  const Keys = keys.map((one) => withAuthor(caller.scope, one));
+  const Next = (hasMore ? Keys.at(-1)?.Key : undefined) ?? ("" as ByteString);
+  return {
+    Keys,
+    Total,
+    Next,
+    Recording: recordingOf({ server, scope: caller.scope }, prefix),
+    ...aclFilter.markFiltered(meta),
+  };
+}
+
+/** Writes a version's value and flags as a new version, or repeats its deletion. A lock on the key stays. */
+async function revert(server: ServerContext, request: KeyRevertRequest, caller: Caller): Promise<boolean> {
+  const { Key, Version, CAS, ModifyIndex } = request;
+  kvPreApply(server, caller, { verb: "set", entry: DirEntry.make({ Key }) });
+  const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
+  if (wanted === undefined)
+    throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
+  const { Deleted, Value, Flags } = wanted;
+  const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
+  const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
+  const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
+  const logged = KVSRequest.make({
+    Op,
+    DirEnt,
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope, cause: "revert" }),
+  });
+  return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ") !== false;
+}
+
+async function purge(
+  server: ServerContext,
+  { Key, IsPrefix }: KeyPurgeRequest,
+  caller: Caller,
+): Promise<boolean> {
+  authorizeKvOperation(caller, { verb: IsPrefix ? "delete-tree" : "delete", entry: DirEntry.make({ Key }) });
+  const Op = IsPrefix ? "purge-tree" : "purge";
+  const SkipsCompaction = clusterLevel(server).supports(featureLevels.format7);
+  await propose(server.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op, Key, SkipsCompaction }));
+  return true;
+}
+
+async function setLimits(server: ServerContext, { Limits }: KeyHistoryLimitsRequest): Promise<boolean> {
+  const problem = historyLimitsProblem(Limits);
+  if (problem !== undefined) throw new RpcError(`${codes.invalidLimits.text}: ${problem}`);
+  const Entry = SystemMetadataEntry.make({ Key: historyLimitsKey, Value: KeyHistoryLimits.json(Limits) });
+  await propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+  return true;
+}
+
+const readLimits = endpoint({
+  method: methods.kvsHistoryLimits,
+  handle: async (server, request, caller) => {
+    const { value: Limits, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      return { index: scope.maxIndex(kvHistoryIndex), value: readKeyHistory(scope).limits.toStruct() };
+    });
+    return { Limits, ...meta };
+  },
+});
+
+export const kvHistoryEndpoints: readonly AnyEndpoint[] = [
+  endpoint({ method: methods.kvsVersions, handle: versions }),
+  endpoint({ method: methods.kvsDeleted, handle: deleted }),
+  endpoint({ method: methods.kvsRevert, handle: revert }),
+  endpoint({ method: methods.kvsPurge, handle: purge }),
+  endpoint({ method: methods.kvsSetHistoryLimits, handle: setLimits }),
+  readLimits,
+];

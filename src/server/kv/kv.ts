@@ -1,0 +1,227 @@
+/** The `KVS.*` endpoints. Source: Consul's kvs_endpoint.go. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { afterPrefix } from "../../lib/collections/ordered-map.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { kvsCommand } from "../../fsm/kv/commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { kvGet, kvMaxIndex } from "../../state/kv/kv.ts";
+import { deletionFloor } from "../../state/kv/tombstones.ts";
+import { kvWalk } from "../../state/kv/walk.ts";
+import { foreignServerText, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
+import { KVSRequest, type DirEntry, type KeyListRequest } from "../../wire/kv/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
+import { blockingRead, type Read } from "../blocking.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
+import { kvPreApply } from "./kv-pre-apply.ts";
+import { SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { unlessRefused } from "../refused.ts";
+import { AclFilter } from "../acl-filter.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { isHeldWithDelay } from "../locks/held-locks.ts";
+import { shrinkTree } from "../namespaces/tree-deletion.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { keyRead } from "../../wire/acl/row-checks.ts";
+
+/** Returns false for a failed check-and-set, or a lock that is held or delayed. */
+function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+  if (request.Op === "delete-tree" && caller.scope.namespace !== "")
+    return shrinkTree({ server, caller }, request).then(() => write(server, request, caller));
+  if (request.Op !== "lock") return write(server, request, caller);
+  return server.acquisitionGate.apply([{ scope: caller.scope, entry: request.DirEnt }], () =>
+    write(server, request, caller),
+  );
+}
+
+async function write(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
+  const startMs = server.clock.monotonicMs();
+  if (!kvPreApply(server, caller, { verb: request.Op, entry: request.DirEnt })) return false;
+  if (request.Op === "lock" && isHeldWithDelay(caller.scope, request.DirEnt)) {
+    // A deposed leader may have missed the release.
+    await server.consensus.verifyLeader();
+    return false;
+  }
+  // Tokens must not be written to the Raft log.
+  const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
+  const logged = {
+    ...expiring,
+    Token: "",
+    ReturnsIndex: false,
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
+    IdempotencyKey: "",
+    Idempotency: null,
+  };
+  const result = await (request.IdempotencyKey === ""
+    ? propose(server.consensus, kvsCommand, logged)
+    : proposeOnce({ server, scope: caller.scope }, request, logged));
+  server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
+  const index = unlessRefused(result, "raft apply failed: ");
+  return request.ReturnsIndex ? index : index !== false;
+}
+
+/** Returns the index of the first write with the request's idempotency key, or false if the condition fails. */
+async function proposeOnce(
+  leader: { readonly server: ServerContext; readonly scope: Scope },
+  { IdempotencyKey, Op, DirEnt, TTL }: KVSRequest,
+  logged: KVSRequest,
+): Promise<number | false> {
+  const { idempotencyGate, consensus } = leader.server;
+  // The prefix keeps a transaction from matching this receipt, which has no results.
+  const Ops = [TxnOp.make({ KV: TxnKVOp.make({ Verb: `kvs-${Op}`, DirEnt, TTL }) })];
+  const { Index } = await idempotencyGate.apply(
+    leader,
+    TxnRequest.make({ IdempotencyKey, Ops }),
+    async (Idempotency) => {
+      const result = await propose(consensus, kvsCommand, { ...logged, Idempotency });
+      return TxnResponse.make({ Index: unlessRefused(result, "raft apply failed: ") || 0 });
+    },
+  );
+  return Index > 0 && Index;
+}
+
+/**
+ * Converts the TTL to an expiration on the leader's expiry clock. Throws `RpcError` if a server does not support key
+ * TTLs.
+ */
+function expiresLater(
+  { clock, expiryClock, pool, settings }: ServerContext,
+  request: KVSRequest,
+): KVSRequest {
+  const foreign = clusterLevel({ pool, settings }).findBelow(featureLevels.keyTtl);
+  if (foreign !== undefined) throw new RpcError(foreignServerText(foreign));
+  const ExpiresAt = expiryClock.expiryAfter(clock, request.TTL / millisecondNs);
+  return { ...request, TTL: 0, DirEnt: { ...request.DirEnt, ExpiresAt } };
+}
+
+/** Clears a client-supplied expiration, which would come from another clock. */
+function neverExpires(request: KVSRequest): KVSRequest {
+  const { DirEnt } = request;
+  return DirEnt.ExpiresAt === 0 ? request : { ...request, DirEnt: { ...DirEnt, ExpiresAt: 0 } };
+}
+
+/** The result of a prefix read. `index` is `undefined` if the table index applies. */
+interface PrefixResult<T> {
+  readonly index: number | undefined;
+  readonly rows: readonly T[];
+}
+
+/** Takes the table index when the read starts: a later one could cover changes that the read missed. */
+function belowRead<T>(
+  prefix: ByteString,
+  find: (scope: Scope) => SlicedResult<PrefixResult<T>>,
+): Read<readonly T[]> {
+  return (scope) => {
+    const tablesIndex = kvMaxIndex(scope.unwatched("most results do not report this index"));
+    const floor = scope.maxIndex(deletionFloor);
+    // The walk may begin after this function has returned.
+    scope.dependOnPrefix(prefix);
+    return find(scope).with(({ index, rows }) => {
+      // Reading the table's index again records it, for the results that report it.
+      return { index: Math.max(index ?? Math.min(tablesIndex, kvMaxIndex(scope)), floor), value: rows };
+    });
+  };
+}
+
+function* entriesBelow(scope: Scope, prefix: ByteString): SlicedWork<PrefixResult<DirEntry>> {
+  const rows: DirEntry[] = [];
+  const index = yield* kvWalk(scope, prefix, (entry) => void rows.push(entry));
+  return { index, rows };
+}
+
+const getKey = endpoint({
+  method: kvsGet,
+  handle: async (server, request, caller) => {
+    const { Key } = request;
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const { index, entry } = kvGet(scope, Key);
+      return { index, value: entry === undefined ? null : [entry] };
+    });
+    return { ...meta, Entries: value };
+  },
+});
+
+const listEntries = endpoint({
+  method: kvsList,
+  merge: concatLists,
+  handle: async (server, request, caller) => {
+    const { Key } = request;
+    const read = belowRead(Key, (scope) =>
+      scope.cached(kvsList.name, Key, (scope, Key) => {
+        scope.dependOnPrefix(Key);
+        return new SlicedResult(server.clock, entriesBelow(scope, Key));
+      }),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const aclFilter = new AclFilter(caller);
+    const allowed = await aclFilter.slicedRows(server, value, { may: mayReadEntry });
+    return { Entries: allowed.length === 0 ? null : allowed, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+function mayReadEntry(authorizer: Authorizer, { Key }: DirEntry): boolean {
+  return permits(authorizer, keyRead, Key);
+}
+
+/** Lists key names. Unlimited callers share one list. */
+const listKeys = endpoint({
+  method: kvsListKeys,
+  merge: concatLists,
+  handle: async (server, request, caller) => {
+    const { clock } = server;
+    const { Prefix: prefix, Seperator: separator } = request;
+    // Each run has its own filter, so that a blocking query uses the current permissions.
+    let aclFilter = new AclFilter(caller);
+    const read = belowRead(prefix, (scope) =>
+      caller.authorizer.isUnlimited
+        ? scope.cached(kvsListKeys.name, { Prefix: prefix, Seperator: separator }, (scope, args) => {
+            scope.dependOnPrefix(args.Prefix);
+            return new SlicedResult(clock, keysBelow(scope, args, undefined));
+          })
+        : new SlicedResult(clock, keysBelow(scope, request, (aclFilter = new AclFilter(caller)))),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    return { Keys: value.length === 0 ? null : value, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+/** Skips the rest of a folder after this many keys, unless each key must be examined. */
+const folderKeysMax = 8;
+
+/** Truncates keys after the first separator following the prefix. Duplicates are adjacent and listed once. */
+function* keysBelow(
+  scope: Scope,
+  { Prefix: prefix, Seperator: separator }: Pick<KeyListRequest, "Prefix" | "Seperator">,
+  aclFilter: AclFilter | undefined,
+): SlicedWork<PrefixResult<ByteString>> {
+  const rows: ByteString[] = [];
+  let folder: ByteString | undefined;
+  let folderKeys = 0;
+  // Only the root listing uses the table index; other prefixes need every entry's index.
+  const maySkip = prefix === "" && aclFilter === undefined;
+  const index = yield* kvWalk(scope, prefix, (entry) => {
+    if (aclFilter !== undefined && aclFilter.row(entry, mayReadEntry) === undefined) return undefined;
+    const { Key: key } = entry;
+    if (folder !== undefined && key.startsWith(folder)) {
+      folderKeys += 1;
+      return maySkip && folderKeys >= folderKeysMax ? afterPrefix(folder) : undefined;
+    }
+    const at = separator === "" ? -1 : key.indexOf(separator, prefix.length);
+    folder = at < 0 ? undefined : (key.slice(0, at + separator.length) as ByteString);
+    folderKeys = 0;
+    rows.push(folder ?? key);
+    return undefined;
+  });
+  return { index, rows };
+}
+
+export const kvEndpoints: readonly AnyEndpoint[] = [
+  endpoint({ method: kvsApply, handle: apply }),
+  getKey,
+  listEntries,
+  listKeys,
+];

@@ -1,0 +1,124 @@
+/** The leader's validation and normalization of transaction operations. Source: Consul's txn preCheck. */
+import { isStranger, requirePermission, strangerDenied } from "../../acl/authorizer.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { quoteGoBytes } from "../../lib/go/quote.ts";
+import { sessionGet } from "../../state/sessions/session.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import type { TxnError, TxnOp } from "../../wire/txn/structs.ts";
+import { CatalogAuthorizer } from "../catalog-authorization.ts";
+import type { Tenant } from "../context.ts";
+import { refusePlainLease } from "../leases/plain-writes.ts";
+import { kvPreApply } from "../kv/kv-pre-apply.ts";
+import { completeService, refuseImported } from "../registration.ts";
+import { treesError } from "./txn-trees.ts";
+import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
+import type { BoundTxn } from "./txn-tenants.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { checkServiceSize, limitCheck } from "../namespaces/row-limits.ts";
+import { isTxnWrite } from "../../state/txn/txn.ts";
+
+const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
+
+/** The normalized operations and their errors. */
+export interface CheckedOps {
+  readonly ops: readonly TxnOp[];
+  readonly errors: readonly TxnError[];
+}
+
+/** Checks every operation, so that all errors are reported together. */
+export function txnPreApply(txn: BoundTxn): CheckedOps {
+  const { Ops, Branches } = txn.request;
+  const ops = Ops ?? [];
+  const byTenant = new Map<Tenant, Checking>();
+  const writesAcross = txn.tenants.length > 1 && ops.some(isTxnWrite);
+  const checked: TxnOp[] = [];
+  const errors = conditionErrors(ops, Branches);
+  for (const [OpIndex, op] of ops.entries()) {
+    if (OpIndex === Branches?.Else) byTenant.clear();
+    const tenant = txn.tenantOf(op);
+    const checking = getOrCreate(byTenant, tenant, () => startChecking(tenant));
+    try {
+      checked.push(checkedOp(checking, op));
+      if (writesAcross) refuseStranger(tenant);
+    } catch (error) {
+      if (!(error instanceof ProconsulError)) throw error;
+      errors.push({ OpIndex, What: error.message });
+    }
+  }
+  const excess = errors.length === 0 ? treesError(txn, ops) : undefined;
+  return { ops: checked, errors: excess === undefined ? errors : [excess] };
+}
+
+/** A logged operation reveals that its namespace exists, and can leave a receipt there, past the namespace's rate. */
+function refuseStranger({ caller: { authorizer, scope } }: Tenant): void {
+  if (scope.namespace !== "" && isStranger(authorizer, scope.namespace))
+    throw strangerDenied(authorizer, scope.namespace);
+}
+
+function startChecking({ server, caller }: Tenant): Checking {
+  return { server, caller, catalogAuthorizer: new CatalogAuthorizer(caller.scope, caller.authorizer) };
+}
+
+interface Checking extends Tenant {
+  /** Shared by the operations of one branch and namespace, since it assumes that the earlier ones take effect. */
+  readonly catalogAuthorizer: CatalogAuthorizer;
+}
+
+/** Checks the first field that is set, in the FSM's order. Throws `RpcError` or `PermissionDeniedError`. */
+function checkedOp(checking: Checking, op: TxnOp): TxnOp {
+  const { server, caller, catalogAuthorizer } = checking;
+  // A Consul server in the same cluster would apply it, and nothing authorizes it.
+  if (op.Intention !== null) throw new RpcError("intention operations are not allowed in transactions");
+  if (op.KV !== null) {
+    if (!kvPreApply(server, caller, { verb: op.KV.Verb, entry: op.KV.DirEnt }))
+      throw new RpcError(`failed to lock key ${quoteGoBytes(op.KV.DirEnt.Key)} due to lock delay`);
+    const KV = normalizeKvOp(checking, op.KV);
+    return KV === op.KV ? op : { ...op, KV };
+  }
+  if ((op.Node ?? op.Service ?? op.Check)?.Verb === "get") return op;
+  refuseImported(op.Node?.Node ?? op.Service?.Service ?? op.Check?.Check ?? null);
+  if (op.Node !== null) {
+    const { Verb, Node } = op.Node;
+    checkNode(Node);
+    if (Verb === "delete" || Verb === "delete-cas") catalogAuthorizer.deleteNode(Node.Node);
+    else catalogAuthorizer.setNode(Node);
+    return op;
+  }
+  if (op.Service !== null) {
+    const Service = completeService(op.Service.Service);
+    catalogAuthorizer.writeService(op.Service.Node, Service);
+    checkServiceSize(caller.scope, op.Service.Node, Service);
+    return { ...op, Service: { ...op.Service, Service } };
+  }
+  if (op.Check !== null) {
+    const Check = checkedCheck(checking, op.Check.Check);
+    if (op.Check.Verb === "set" || op.Check.Verb === "cas") refusePlainLease(caller.scope, Check);
+    return { ...op, Check: { ...op.Check, Check } };
+  }
+  if (op.Session !== null) {
+    const { Node } = sessionGet(caller.scope, op.Session.Session.ID) ?? op.Session.Session;
+    requirePermission(caller.authorizer, "session:write", Node);
+  }
+  return op;
+}
+
+function checkNode({ Node, ID }: { readonly Node: string; readonly ID: string }): void {
+  if (Node === "") throw new RpcError("Must provide node");
+  if (ID !== "" && ID.length !== 36) throw new RpcError("Bad node ID: uuid string is wrong length");
+  if (ID !== "" && !uuidForm.test(ID)) throw new RpcError("Bad node ID: uuid is improperly formatted");
+  const notHex = /[^0-9a-fA-F-]/u.exec(ID)?.[0];
+  if (notHex !== undefined) {
+    const code = (notHex.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+    throw new RpcError(`Bad node ID: encoding/hex: invalid byte: U+${code} '${notHex}'`);
+  }
+}
+
+function checkedCheck({ server, caller, catalogAuthorizer }: Checking, given: HealthCheck): HealthCheck {
+  const CheckID = given.CheckID === "" ? given.Name : given.CheckID;
+  const check = { ...given, CheckID, LastTransition: server.clock.wallMs() };
+  // Consul requires write on the claimed name. This also keeps unprivileged callers out of the Raft log.
+  if (check.ServiceID !== "") requirePermission(caller.authorizer, "service:write", check.ServiceName);
+  catalogAuthorizer.writeCheck(check);
+  return limitCheck(caller.scope, check);
+}

@@ -1,0 +1,104 @@
+/** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
+import { coordinationFeature } from "../../fsm/features.ts";
+import { isTxnWrite, runBranch, txnRead } from "../../state/txn/txn.ts";
+import { txnApply as applyMethod, txnRead as readMethod } from "../../wire/rpc/methods.ts";
+import {
+  isExtendedTxn,
+  TxnResponse,
+  type TxnOp,
+  type TxnRequest,
+  type TxnReadRequest,
+  type TxnReadResponse,
+} from "../../wire/txn/structs.ts";
+import { blockingRead } from "../blocking.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { proposeTxn } from "../exact-writes.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { txnPreApply } from "./txn-pre-apply.ts";
+import { txnApplyExtended, txnReadExtended } from "../../wire/locks/methods.ts";
+import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
+import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
+import { refuseHeldLocks } from "../locks/held-locks.ts";
+import { bindTxn, type BoundTxn } from "./txn-tenants.ts";
+import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
+import type { Scope } from "../../state/store/scope.ts";
+
+function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
+  const txn = bindTxn({ server, caller }, request);
+  const locks = (txn.request.Ops ?? []).flatMap((op) =>
+    op.KV?.Verb === "lock" ? { scope: txn.tenantOf(op).caller.scope, entry: op.KV.DirEnt } : [],
+  );
+  return locks.length === 0 ? write(txn) : server.acquisitionGate.apply(locks, () => write(txn));
+}
+
+async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
+  const { server, request, caller } = txn;
+  const startMs = server.clock.monotonicMs();
+  const { ops, errors } = txnPreApply(txn);
+  const Errors = errors.length > 0 ? errors : unreadableGetErrors(txn, ops);
+  if (Errors.length > 0) return TxnResponse.make({ Errors });
+  const logged: TxnRequest = {
+    ...request,
+    Ops: hideUnreadableRows(txn, ops),
+    Token: "",
+    IdempotencyKey: "",
+    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
+  };
+  const leader = { server, scope: caller.scope };
+  if (isExtendedTxn(logged)) server.consensus.admit?.(coordinationFeature);
+  // Reads need no permission, so their receipts would let any caller evict those of others.
+  const keyed = ops.some(isTxnWrite) ? request : logged;
+  const result = await server.idempotencyGate.apply(leader, keyed, (Idempotency) =>
+    refuseHeldLocks(caller.scope, { ...logged, Idempotency }, (guarded) => proposeTxn(leader, guarded)),
+  );
+  server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
+  return readable(txn, result, new AclFilter(caller));
+}
+
+async function read(
+  server: ServerContext,
+  request: TxnReadRequest,
+  caller: Caller,
+): Promise<TxnReadResponse> {
+  const startMs = server.clock.monotonicMs();
+  const txn = bindTxn({ server, caller }, request);
+  const scopeOf = (op: TxnOp): Scope => txn.tenantOf(op).caller.scope;
+  const { value, meta } = await blockingRead(txn, { ...request, MinQueryIndex: 0 }, () => {
+    const { ops, errors } = txnPreApply(txn);
+    const refused = errors.length > 0;
+    const masked = {
+      ...request,
+      Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
+    };
+    const result = TxnResponse.make(
+      refused ? { Errors: errors } : runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch)),
+    );
+    return { index: 1, value: { result, refused } };
+  });
+  server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
+  // Consul fills in the metadata only if the read has run.
+  const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
+  const aclFilter = new AclFilter(caller);
+  return {
+    ...readable(txn, value.result, aclFilter),
+    ...aclFilter.markFiltered(known),
+    ConsistencyLevel: "",
+  };
+}
+
+function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): TxnResponse {
+  return {
+    ...result,
+    Results: result.Results && aclFilter.rows(result.Results, (_, row) => mayReadResult(txn, row)),
+  };
+}
+
+export const txnEndpoints: readonly AnyEndpoint[] = [
+  endpoint({ method: applyMethod, handle: apply }),
+  endpoint({ method: readMethod, handle: read }),
+  endpoint({ method: txnApplyExtended, handle: apply }),
+  endpoint({ method: txnReadExtended, handle: read }),
+  endpoint({ method: txnApplyAcross, handle: apply, spansNamespaces: true }),
+  endpoint({ method: txnReadAcross, handle: read, spansNamespaces: true }),
+];

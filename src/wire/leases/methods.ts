@@ -1,0 +1,47 @@
+/** RPCs of leases. Proconsul extensions. */
+import { bool } from "../schema/scalars.ts";
+import { Lease, LeaseList, LeaseListRequest, LeaseRegisterRequest, LeaseRequest } from "./structs.ts";
+import { read, write } from "../rpc/method.ts";
+import { checkRead } from "../acl/row-checks.ts";
+
+export const leaseList = read("Lease.List", {
+  request: LeaseListRequest,
+  reply: LeaseList,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+});
+export const leaseRegister = write("Lease.Register", {
+  request: LeaseRegisterRequest,
+  reply: Lease,
+  access: {
+    custom: {
+      reason: "It is authorized like the catalog writes that it causes.",
+      permissions: ["service:write", "node:write"],
+    },
+  },
+  tenancy: "namespace",
+});
+export const leaseRenew = write("Lease.Renew", {
+  request: LeaseRequest,
+  reply: Lease,
+  access: {
+    custom: {
+      reason: "It is authorized like the catalog writes that it causes.",
+      permissions: ["service:write"],
+    },
+  },
+  tenancy: "namespace",
+  isIdempotent: true,
+});
+/** Returns false if the lease does not exist. */
+export const leaseRevoke = write("Lease.Revoke", {
+  request: LeaseRequest,
+  reply: bool,
+  access: {
+    custom: {
+      reason: "It is authorized like the catalog writes that it causes.",
+      permissions: ["service:write"],
+    },
+  },
+  tenancy: "namespace",
+});

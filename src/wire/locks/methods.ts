@@ -1,0 +1,101 @@
+/** RPCs of locks, queues, barriers, extended transactions and batches. An older server refuses their names. */
+import * as codes from "../../domain/errors/codes.ts";
+import { bool } from "../schema/scalars.ts";
+import { DCSpecificRequest } from "../structs/common.ts";
+import {
+  CoordinationReply,
+  CoordinationRequest,
+  LockList,
+  LockListRequest,
+  ProgressReply,
+  ProgressRequest,
+} from "./structs.ts";
+import {
+  KVBatchRequest,
+  KVBatchResponse,
+  TxnReadRequest,
+  TxnReadResponse,
+  TxnRequest,
+  TxnResponse,
+} from "../txn/structs.ts";
+import { read, write } from "../rpc/method.ts";
+import { keyRead, keyWrite, sessionRead, txnAccess } from "../acl/row-checks.ts";
+import type { Checks } from "../acl/access.ts";
+
+/** A claim can take any item below its key. */
+const contenderWrite: Checks<Pick<ProgressRequest, "Op" | "Key">> = [
+  { permission: "key:write", on: ({ Key }) => Key, when: ({ Op }) => Op !== "claim" },
+  { permission: "key:write", on: ({ Key }) => Key, when: ({ Op }) => Op === "claim", extent: "prefix" },
+];
+
+export const coordinationApply = write("Coordination.Apply", {
+  request: CoordinationRequest,
+  reply: CoordinationReply,
+  access: { requires: contenderWrite },
+  tenancy: "namespace",
+});
+export const coordinationProgress = read("Coordination.Progress", {
+  request: ProgressRequest,
+  reply: ProgressReply,
+  access: { requires: contenderWrite },
+  tenancy: "namespace",
+});
+export const coordinationLocks = read("Coordination.Locks", {
+  request: LockListRequest,
+  reply: LockList,
+  access: {
+    requires: [
+      { permission: "key:read", on: ({ Key }) => Key, when: ({ IsPrefix }) => !IsPrefix },
+      { permission: "key:list", on: ({ Key }) => Key, when: ({ IsPrefix }) => IsPrefix },
+    ],
+    checks: [...keyRead, ...sessionRead],
+  },
+  tenancy: "namespace",
+});
+export const coordinationStatus = read("Coordination.Status", {
+  request: DCSpecificRequest,
+  reply: bool,
+  access: { open: "It reveals only that the servers have the feature." },
+  tenancy: "namespace",
+});
+export const txnApplyExtended = write("Txn.ApplyExtended", {
+  request: TxnRequest,
+  reply: TxnResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const txnReadExtended = read("Txn.ReadExtended", {
+  request: TxnReadRequest,
+  reply: TxnReadResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+
+export const coordinationRefusals = {
+  errors: [
+    codes.invalidRequest,
+    codes.invalidSession,
+    codes.conflictingUse,
+    codes.usedKey,
+    codes.queueFull,
+    codes.coordinationUnsupported,
+    codes.delayUnsupported,
+  ],
+  unsupported: `${codes.coordinationUnsupported.text} ${codes.olderServer.text}: one does not`,
+} as const;
+
+/**
+ * Ends in log command 8, so followers need not know it. Without operations, it only checks `requires`: an agent does
+ * that before it reads a body.
+ */
+export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  request: KVBatchRequest,
+  reply: KVBatchResponse,
+  access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },
+  tenancy: "namespace",
+});
+
+export const batchRefusals = {
+  errors: [codes.invalidRequest, codes.batchTooLarge, codes.tooManyBatches],
+  unsupported: `A batch ${codes.olderServer.text}: one does not`,
+} as const;

@@ -1,0 +1,108 @@
+/** Checks that the manual's links resolve and that the files it names exist. */
+import { expect, test } from "bun:test";
+import { existsSync, readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { codeFolders, filesBelow } from "../../tools/source-files.ts";
+import { deadLinks, isDeadLink } from "../support/markdown-links.ts";
+import { blocksOf } from "../support/manual/steps.ts";
+
+const root = join(import.meta.dirname, "../..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+
+/** The project's own pages. Protocol pages are imported unchanged. */
+const pages = [
+  "README.md",
+  "SECURITY.md",
+  "ARCHITECTURE.md",
+  "CONTRIBUTING.md",
+  "CHANGELOG.md",
+  "bench/README.md",
+].concat(filesBelow(root, "docs").filter((path) => path.endsWith(".md") && !path.includes("/protocol/")));
+/** The English manual without its index. */
+const manual = pages.filter((path) => /^docs\/(?!zh\/|internals\/).+\//u.test(path));
+/** Source files and their directories. */
+const locations = new Set(
+  codeFolders.flatMap((folder) => filesBelow(root, folder)).flatMap((file) => [file, posix.dirname(file)]),
+);
+
+/** Reports whether a pattern such as `raft/node/*.ts` or `server/{a,b}.ts` matches the end of a repository path. */
+function isKnown(name: string): boolean {
+  if (existsSync(join(root, name))) return true;
+  const pattern = RegExp.escape(name)
+    .replaceAll(String.raw`\*`, "[^/]*")
+    .replace(/\\\{(.*?)\\\}/gu, (_, names: string) => `(${names.replaceAll(String.raw`\x2c`, "|")})`);
+  const full = new RegExp(`(^|/)${pattern}$`, "u");
+  return [...locations].some((location) => full.test(location));
+}
+
+test.each(pages)("%s links to pages and headings that exist", (page) => {
+  expect(deadLinks(root, page)).toEqual([]);
+});
+
+test.each(pages)("%s names files that exist", (page) => {
+  const quoted = Array.from(read(page).matchAll(/`([^`\n]+)`/gu), ([, text = ""]) =>
+    text.split(/\s+/u),
+  ).flat();
+  const names = quoted.filter(
+    (word) => word.endsWith(".ts") || /^(src|sim|tools|bench|test)\/[\w./*{},-]+$/u.test(word),
+  );
+  expect(names.filter((name) => !isKnown(name))).toEqual([]);
+});
+
+/** Reports whether a file has a test with this title. Titles may be template literals. */
+function hasTest(path: string, name: string): boolean {
+  const calls = read(path).matchAll(/\(\s*(?:"((?:[^"\\\n]|\\.)+)"|`([^`\n]+)`),/gu);
+  return Array.from(calls).some(([, plain, made = ""]) => {
+    const parts = (plain ?? made).split(/%s|\$\w+|\$\{.*?\}/u);
+    return new RegExp(`^${parts.map((part) => RegExp.escape(part)).join(".+")}$`, "u").test(name);
+  });
+}
+
+test("each guarantee has tests, and they exist", () => {
+  const guarantees = Array.from(
+    read("docs/reference/guarantees.md").matchAll(/^- (.+)$/gmu),
+    ([, text = ""]) => text.replaceAll(/\[(.*?)\]\(.*?\)/gu, "$1"),
+  );
+  const rows = Array.from(
+    read("docs/internals/guarantees.md").matchAll(/^\| (.+) \| `([^`]+)` \| (.+) \|$/gmu),
+    ([, start = "", path = "", name = ""]) => ({ start, path, name }),
+  );
+  expect(guarantees.length).toBeGreaterThan(15);
+  expect(guarantees.filter((text) => !rows.some(({ start }) => text.startsWith(start)))).toEqual([]);
+  expect(rows.filter(({ start }) => !guarantees.some((text) => text.startsWith(start)))).toEqual([]);
+  expect(rows.filter(({ path, name }) => !hasTest(path, name))).toEqual([]);
+  expect(hasTest("test/docs/docs.test.ts", "each guarantee has tests, and they are gone")).toBe(false);
+});
+
+test.each(filesBelow(root, "docs/zh").filter((path) => !path.endsWith("/README.md")))(
+  "%s has the sections and commands of the English page",
+  (page) => {
+    const outline = (path: string): unknown => ({
+      sections: [...read(path).matchAll(/^#+ /gmu)].map(([hashes]) => hashes),
+      blocks: blocksOf(read(path)).map(({ language, text }) => ({ language, text })),
+    });
+    expect(outline(page)).toEqual(outline(page.replace("/zh/", "/")));
+  },
+);
+
+test("the index lists every page of the manual", () => {
+  const listed = Array.from(
+    read("docs/README.md").matchAll(/\]\(([a-z-]+\/[a-z-]+\.md)\)/gu),
+    ([, path]) => `docs/${path}`,
+  );
+  expect(new Set(listed)).toEqual(new Set(manual));
+});
+
+test("the checks detect missing files and dead links", () => {
+  expect(pages.length).toBeGreaterThan(20);
+  expect(isKnown("dns/settings.ts")).toBe(true);
+  expect(isKnown("dns/{settings,soa}.ts")).toBe(true);
+  expect(isKnown("src/config/keys/keys-*.ts")).toBe(true);
+  expect(isKnown("dns/gone.ts")).toBe(false);
+  const isDead = (link: string): boolean => isDeadLink({ folder: root, page: "README.md" }, link);
+  expect(["docs/build/dns.md#settings", "docs/build/dns.md#gone", "docs/gone.md"].map(isDead)).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});
