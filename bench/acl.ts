@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { kvPathMicros } from "./acl-path.ts";
 import { dnsLoadGenerator, range } from "./dns-load.ts";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const management = "11111111-1111-1111-1111-111111111111";
 const limited = "22222222-2222-2222-2222-222222222222";

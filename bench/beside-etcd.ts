@@ -8,8 +8,8 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { startEtcd } from "../test/support/etcd-server.ts";
-import { program } from "../test/support/program.ts";
+import { startEtcd } from "../tools/harness/etcd-server.ts";
+import { program } from "../tools/harness/program.ts";
 import { BenchCluster } from "./cluster-kit.ts";
 import { measureClientWatchers } from "./support/client-watchers.ts";
 import { buildGoLoads, goLoadOptions, measureGoLoads, printMedians } from "./support/go-loads.ts";

@@ -6,7 +6,7 @@
  */
 import { Agent, request } from "node:http";
 import { join } from "node:path";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const rounds = 5;
 const quietMs = 3_000;

@@ -1,8 +1,8 @@
 /** Latency of a small read while the agent does heavy work for other clients. */
 import { Agent, get } from "node:http";
-import { AdsProxy } from "../test/support/ads-proxy.ts";
+import { AdsProxy } from "../tools/harness/ads-proxy.ts";
 import { changingList, put } from "./loads.ts";
-import type { Target } from "./target.ts";
+import type { Target } from "../tools/harness/measured-agent.ts";
 import { runWrk } from "./wrk.ts";
 
 export interface HeavyWork {

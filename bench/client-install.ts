@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert } from "../src/lib/assert.ts";
 import { startAgent } from "../src/sdk/testing.ts";
-import { buildClient } from "../tools/build-client.ts";
+import { buildClient } from "../tools/build/client.ts";
 
 const rounds = Number(process.argv[2] ?? 7);
 const folder = mkdtempSync(join(tmpdir(), "client-install-"));

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { putScript } from "./loads.ts";
-import { cpuSecondsOf } from "./support/process-usage.ts";
+import { cpuSecondsOf } from "../tools/harness/process-usage.ts";
 
 export const serverCount = 3;
 const catchUpEntries = 100_000;

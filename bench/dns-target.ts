@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../tools/free-ports.ts";
-import { startTarget, type Target } from "./target.ts";
+import { freePortRun } from "../tools/harness/free-ports.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 export type DnsRole = "leader" | "follower" | "client";
 

@@ -6,8 +6,8 @@
  * Needs `wrk`, `etcd` and `etcdctl` (Debian: wrk, etcd-server, etcd-client).
  */
 import { parseArgs } from "node:util";
-import { startEtcd } from "../test/support/etcd-server.ts";
-import { program } from "../test/support/program.ts";
+import { startEtcd } from "../tools/harness/etcd-server.ts";
+import { program } from "../tools/harness/program.ts";
 import { BenchCluster, failOver, rates, type Figure } from "./cluster-kit.ts";
 
 const { values } = parseArgs({

@@ -7,7 +7,7 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { program } from "../test/support/program.ts";
+import { program } from "../tools/harness/program.ts";
 import { ProductionCluster } from "./production/cluster.ts";
 import { buildGoLoads, goLoadOptions, measureGoLoads, printMedians } from "./support/go-loads.ts";
 import { printHead } from "./support/table.ts";

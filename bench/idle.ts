@@ -8,7 +8,7 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ProductionCluster } from "./production/cluster.ts";
-import { memoryMibOf, threadSecondsOf } from "./support/process-usage.ts";
+import { memoryMibOf, threadSecondsOf } from "../tools/harness/process-usage.ts";
 import { printHead, printRow } from "./support/table.ts";
 
 /** Seconds since a cluster's first write. In the first window, an agent still compiles code and releases memory. */

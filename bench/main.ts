@@ -17,7 +17,7 @@ import { testAuthority } from "../src/runtime/tls/testing/authority.ts";
 import { heavyWork, readBeside } from "./beside.ts";
 import { loads, type Load } from "./loads.ts";
 import { printHead, printRow, ratios, renderFigure } from "./support/table.ts";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 import { runWrk, type Pace } from "./wrk.ts";
 
 /** Idle time in which an agent can release memory that it retained after the load. */

@@ -7,8 +7,8 @@
  * sidecar of its own service and has `db` as its upstream.
  */
 import { join } from "node:path";
-import { AdsProxy } from "../test/support/ads-proxy.ts";
-import { startTarget, type Target } from "./target.ts";
+import { AdsProxy } from "../tools/harness/ads-proxy.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const rounds = 20;
 /** Timeout for the agent to configure all proxies. */

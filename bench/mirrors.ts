@@ -11,9 +11,9 @@ import { parseArgs } from "node:util";
 import { until } from "./cluster-kit.ts";
 import { range } from "./dns-load.ts";
 import { forEachConcurrently, HttpClient } from "./support/http-client.ts";
-import { cpuSecondsOf } from "./support/process-usage.ts";
+import { cpuSecondsOf } from "../tools/harness/process-usage.ts";
 import { printHead, printRow, renderFigure } from "./support/table.ts";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const text = { type: "string" } as const;
 const { values: options } = parseArgs({

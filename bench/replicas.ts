@@ -5,8 +5,8 @@
  * gives the rate that the servers sustain with a core each.
  */
 import { parseArgs } from "node:util";
-import { program } from "../test/support/program.ts";
-import { startTarget, type Target } from "./target.ts";
+import { program } from "../tools/harness/program.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 import { runWrk } from "./wrk.ts";
 
 /** A filter over many instances makes the servers the bottleneck, not the one agent. */

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { listenStandIns } from "../src/client/sites/testing/stand-in-server.ts";
 import { StandInSites } from "../src/client/sites/testing/stand-in-sites.ts";
-import { runCommand } from "../test/support/cluster.ts";
-import { program } from "../test/support/program.ts";
+import { runCommand } from "../tools/harness/cluster.ts";
+import { program } from "../tools/harness/program.ts";
 import { range } from "./dns-load.ts";
 import { printHead, printRow } from "./support/table.ts";
 

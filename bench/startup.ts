@@ -9,7 +9,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { measureStartup, type Startup } from "./target.ts";
+import { measureStartup, type Startup } from "../tools/harness/measured-agent.ts";
 
 const { values } = parseArgs({
   options: { peer: { type: "string" }, rounds: { type: "string", default: "9" } },

@@ -11,9 +11,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { testAuthority, type IssuedFiles } from "../src/runtime/tls/testing/authority.ts";
-import { freePortRun } from "../tools/free-ports.ts";
+import { freePortRun } from "../tools/harness/free-ports.ts";
 import { startDnsTarget, type ExtraFlags } from "./dns-target.ts";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const path = "/v1/kv/bench/first?raw";
 const quiet = ["-hcl", "disable_update_check = true"];

@@ -9,9 +9,9 @@
 import { loadavg } from "node:os";
 import { join } from "node:path";
 import type { Browser, CDPSession, Page } from "playwright-core";
-import { buildApp } from "../tools/build-app.ts";
-import { openChromium } from "../tools/chromium.ts";
-import { startTarget, type Target } from "./target.ts";
+import { buildApp } from "../tools/build/app.ts";
+import { openChromium } from "../tools/harness/chromium.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 import { memoryWhileChanging } from "./ui-memory.ts";
 
 const visitCount = 3;

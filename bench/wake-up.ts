@@ -5,7 +5,7 @@
  */
 import { Agent, request } from "node:http";
 import { join } from "node:path";
-import { startTarget, type Target } from "./target.ts";
+import { startTarget, type Target } from "../tools/harness/measured-agent.ts";
 
 const rounds = 5;
 

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Target } from "./target.ts";
+import type { Target } from "../tools/harness/measured-agent.ts";
 
 export interface WrkRun {
   readonly url: string;

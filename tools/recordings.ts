@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Directory of the recordings, filled by `tools/take-recordings.ts`. */
+/** Directory of the recordings, filled by `tools/compare/conversations/take-recordings.ts`. */
 export const recordings: string = join(import.meta.dirname, "../test/fixtures");
 
 /** Returns a parsed test vector file. */

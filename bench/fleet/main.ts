@@ -8,9 +8,9 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { HttpClient } from "../support/http-client.ts";
-import { memoryMibOf } from "../support/process-usage.ts";
+import { memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
-import { startTarget, type Target } from "../target.ts";
+import { startTarget, type Target } from "../../tools/harness/measured-agent.ts";
 import { Fleet, phases } from "./phases.ts";
 import { longestReadMs } from "./probe.ts";
 

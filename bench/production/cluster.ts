@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../cluster-kit.ts";
 import { forEachConcurrently, HttpClient } from "../support/http-client.ts";
-import { cpuSecondsOf } from "../support/process-usage.ts";
+import { cpuSecondsOf } from "../../tools/harness/process-usage.ts";
 
 export const keyCount = 1_000;
 export const coldKeyCount = 100_000;

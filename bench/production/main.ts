@@ -9,7 +9,7 @@
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { cpuSecondsOf, memoryMibOf } from "../support/process-usage.ts";
+import { cpuSecondsOf, memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
 import { ProductionCluster } from "./cluster.ts";
 import { loads, type Load } from "./loads.ts";

@@ -11,7 +11,7 @@ FROM node:24-trixie-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --no-audit --no-fund \
-  && npx bun tools/build.ts --out /built \
+  && npx bun tools/build/main.ts --out /built \
   && install -d -o 65532 -g 65532 /empty
 
 FROM debian:13-slim AS tools

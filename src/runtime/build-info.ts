@@ -14,7 +14,7 @@ export interface BuildInfo {
   readonly runtime: string;
 }
 
-// Injected by tools/build.ts. Undefined when running from source.
+// Injected by tools/build/main.ts. Undefined when running from source.
 declare const PROCONSUL_REVISION: string | undefined;
 declare const PROCONSUL_BUILD_DATE: string | undefined;
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { once } from "node:events";
 import { rejection } from "../lib/testing/rejection.ts";
-import { program } from "../../test/support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 import { until } from "../runtime/testing/until.ts";
 import { Consul } from "./consul.ts";
 import { freePortRun } from "./free-ports.ts";

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rejection } from "../lib/testing/rejection.ts";
-import { program } from "../../test/support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 import { startAgent, type TestAgent } from "./testing.ts";
 
 const slowMs = 180_000;

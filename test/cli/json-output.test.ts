@@ -15,10 +15,10 @@ import { configTools } from "../../src/main/config-tools.ts";
 import { snapshotTools } from "../../src/main/snapshot-tools.ts";
 import { openCliHost } from "../../src/runtime/cli/host.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { runCommand, type CommandResult } from "../support/cluster.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { runCommand, type CommandResult } from "../../tools/harness/cluster.ts";
 import { forgedLine, hostileText, hostileTransports } from "./hostile-text.ts";
-import { program } from "../support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const root = "7c1d0a52-0000-4000-8000-000000000001";
 const anonymous = "00000000-0000-0000-0000-000000000002";

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenStandIns } from "../../src/client/sites/testing/stand-in-server.ts";
 import { StandInSites } from "../../src/client/sites/testing/stand-in-sites.ts";
-import { runCommand } from "../support/cluster.ts";
-import { program } from "../support/program.ts";
+import { runCommand } from "../../tools/harness/cluster.ts";
+import { program } from "../../tools/harness/program.ts";
 
 test("the status of 200 sites needs fewer than 1,024 open files", async () => {
   const world = new StandInSites();

@@ -8,11 +8,11 @@ import { promisify } from "node:util";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Consul } from "../../src/sdk/consul.ts";
 import { freePortRun } from "../../src/sdk/free-ports.ts";
-import { buildSdk } from "../../tools/build-sdk.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { httpsCertificates } from "../support/http2-proxy.ts";
-import { haveProgram } from "../support/needs.ts";
-import { program } from "../support/program.ts";
+import { buildSdk } from "../../tools/build/sdk.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { httpsCertificates } from "../../tools/harness/http2-proxy.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const slowMs = 180_000;
 const run = promisify(execFile);

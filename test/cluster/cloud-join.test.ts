@@ -5,7 +5,7 @@
  * need.
  */
 import { expect, test } from "bun:test";
-import { startAgent } from "../support/agent-process.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
 import { startMockPodsApi } from "../support/mocks/mock-pods-api.ts";
 
 const slowMs = 180_000;

@@ -5,8 +5,16 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, get, leaderOf, network, outputs, startServers, write } from "../support/server-cluster.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import {
+  fast,
+  get,
+  leaderOf,
+  network,
+  outputs,
+  startServers,
+  write,
+} from "../../tools/harness/server-cluster.ts";
 
 const slowMs = 300_000;
 const settings = [

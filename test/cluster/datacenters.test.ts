@@ -1,8 +1,8 @@
 /** Two WAN-federated datacenters: either one forwards requests to the other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
-import { productionWanGossip, startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { program } from "../support/program.ts";
+import { productionWanGossip, startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { program } from "../../tools/harness/program.ts";
 
 let here: AgentProcess;
 let there: AgentProcess;

@@ -1,9 +1,9 @@
 /** User events and gossip encryption keys through the CLI, with one server and two clients. */
 import { expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 interface EventRow {
   readonly Name: string;

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const slowMs = 180_000;
 const portNames = ["http", "dns", "server", "serf-lan", "serf-wan"];

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent, type HttpResult } from "../support/cluster.ts";
-import { have } from "../support/needs.ts";
+import { Cluster, type ClusterAgent, type HttpResult } from "../../tools/harness/cluster.ts";
+import { have } from "../../tools/harness/needs.ts";
 import {
   partitionsUnavailable,
   fast,
@@ -21,7 +21,7 @@ import {
   statusOf,
   voters,
   write,
-} from "../support/server-cluster.ts";
+} from "../../tools/harness/server-cluster.ts";
 
 const canCut = have("links that can be cut", partitionsUnavailable);
 const slowMs = 300_000;

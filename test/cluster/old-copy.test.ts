@@ -3,8 +3,16 @@ import { cpSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis, QuorumFinding } from "../../src/wire/structs/quorum.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, get, leaderOf, network, outputs, startServers, write } from "../support/server-cluster.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import {
+  fast,
+  get,
+  leaderOf,
+  network,
+  outputs,
+  startServers,
+  write,
+} from "../../tools/harness/server-cluster.ts";
 
 const settings = [
   "-hcl=autopilot { cleanup_dead_servers = false }",

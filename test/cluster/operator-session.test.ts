@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
 import {
   fast,
   get,
@@ -14,8 +14,8 @@ import {
   startServers,
   statusOf,
   voters,
-} from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+} from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 interface HealthRow {
   readonly Service: { readonly ID: string };

@@ -3,8 +3,8 @@ import { afterAll, expect, test } from "bun:test";
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 const secret = "5ec2e700-0000-4000-8000-000000000001";
 const recoveryToken = "-token=rescue";

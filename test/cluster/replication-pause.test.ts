@@ -2,8 +2,8 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { ApiCaller } from "../support/api-caller.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, network, outputs } from "../support/server-cluster.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast, network, outputs } from "../../tools/harness/server-cluster.ts";
 
 const secret = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";
 const tokens = `tokens { initial_management = "${secret}", agent = "${secret}", replication = "${secret}" }`;

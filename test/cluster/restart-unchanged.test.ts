@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { seededRng } from "../../src/lib/rng.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { JsonObject, JsonValue } from "../../src/wire/schema/codec.ts";
-import { bodySchema, isObject, jsonText, Values } from "../../tools/state-differential/values.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { bodySchema, isObject, jsonText, Values } from "../../tools/compare/state/values.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 
 const schema = bodySchema("PUT", "/v1/agent/service/register") ?? {};
 const upstream = { DestinationName: "db", LocalBindPort: 9191, Config: { connect_timeout_ms: 1 } };

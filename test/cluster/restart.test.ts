@@ -7,8 +7,8 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { program } from "../support/program.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const slowMs = 180_000;
 /** `RESTART_ROUNDS=100` for the long run. */

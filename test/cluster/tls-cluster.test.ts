@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority, type IssuedFiles } from "../../src/runtime/tls/testing/authority.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { get, outputs, put, voters } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { get, outputs, put, voters } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 const slowMs = 900_000;
 const writePauseMs = 100;

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const slowMs = 180_000;
 

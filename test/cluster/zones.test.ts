@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { AutopilotState } from "../../src/wire/structs/operator-state.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, get, outputs, voters, write } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast, get, outputs, voters, write } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 const slowMs = 300_000;
 const tags = '-hcl=autopilot { redundancy_zone_tag = "zone" upgrade_version_tag = "build" }';

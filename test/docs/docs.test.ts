@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { existsSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { codeFolders, filesBelow } from "../../tools/source-files.ts";
+import { codeFolders, filesBelow } from "../../tools/check/source-files.ts";
 import { deadLinks, isDeadLink } from "../support/markdown-links.ts";
 import { blocksOf } from "../support/manual/steps.ts";
 

@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { filesBelow } from "../../tools/source-files.ts";
-import { haveEnvoy } from "../support/envoy.ts";
+import { filesBelow } from "../../tools/check/source-files.ts";
+import { haveEnvoy } from "../../tools/harness/envoy.ts";
 import { Reader } from "../support/manual/reader.ts";
 import { stepsOf, type Step } from "../support/manual/steps.ts";
-import { haveProgram } from "../support/needs.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
 
 const root = join(import.meta.dirname, "../..");
 const slowMs = 240_000;

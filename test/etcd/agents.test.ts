@@ -4,11 +4,11 @@ import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { testCertificates } from "../../src/runtime/testing/certificates.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { startEtcd, type EtcdCluster } from "../support/etcd-server.ts";
-import { fast, get, leaderOf, outputs, voters, write } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { startEtcd, type EtcdCluster } from "../../tools/harness/etcd-server.ts";
+import { fast, get, leaderOf, outputs, voters, write } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 import { hasEtcd } from "./nodes.ts";
 
 let cluster: Cluster;

@@ -13,9 +13,9 @@ import { systemNet } from "../../src/runtime/net/system-net.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { compact, leaseKeepAlive, range, txn } from "../../src/wire/etcd/api.ts";
 import { statusError } from "../../src/wire/etcd/errors.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { consensusContract, expectEverywhere, leaderOf, numbered } from "../support/consensus-contract.ts";
-import { startEtcd, type EtcdCluster } from "../support/etcd-server.ts";
+import { startEtcd, type EtcdCluster } from "../../tools/harness/etcd-server.ts";
 import { EtcdNodes, hasEtcd, Link, lost, type EtcdServer, type NodesOptions } from "./nodes.ts";
 
 let etcd: EtcdCluster;

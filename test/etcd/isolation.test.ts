@@ -1,8 +1,8 @@
 /** A leader that reaches etcd but no other server must not keep the cluster from working. */
 import { expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster } from "../support/cluster.ts";
-import { startEtcd } from "../support/etcd-server.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { startEtcd } from "../../tools/harness/etcd-server.ts";
 import {
   fast,
   get,
@@ -11,8 +11,8 @@ import {
   partitionsUnavailable,
   voters,
   write,
-} from "../support/server-cluster.ts";
-import { namespaceNetwork } from "../support/test-network.ts";
+} from "../../tools/harness/server-cluster.ts";
+import { namespaceNetwork } from "../../tools/harness/test-network.ts";
 import { hasEtcd } from "./nodes.ts";
 
 test.skipIf(!hasEtcd || partitionsUnavailable !== undefined)(

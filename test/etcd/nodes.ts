@@ -15,8 +15,8 @@ import { systemSha256 } from "../../src/runtime/sha256.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { EtcdError } from "../../src/wire/etcd/errors.ts";
 import { leaderOf, type ContractCluster, type ContractServer } from "../support/consensus-contract.ts";
-import { etcdProgram } from "../support/etcd-server.ts";
-import { haveProgram } from "../support/needs.ts";
+import { etcdProgram } from "../../tools/harness/etcd-server.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
 
 export const hasEtcd = haveProgram(etcdProgram, ["--version"]) && haveProgram("etcdctl", ["version"]);
 

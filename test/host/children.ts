@@ -3,7 +3,7 @@ import { expect } from "bun:test";
 import { basename } from "node:path";
 import { readProcess } from "../../src/runtime/process/process-table.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { program } from "../support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 import { happens, isRunning, type Row, type Scene } from "./scene.ts";
 
 /** The ways in which a job starts its processes. Each ends in a command that takes the way's name. */

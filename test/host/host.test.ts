@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Semaphore } from "../../src/lib/async/semaphore.ts";
-import { haveProgram } from "../support/needs.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
 import { childRows } from "./children.ts";
 import { logRows } from "./logs.ts";
 import { nameRows } from "./names.ts";

@@ -1,7 +1,7 @@
 /** Rows on name servers and recursors. */
 import { Resolver } from "node:dns/promises";
 import { join } from "node:path";
-import { program } from "../support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 import { nameServers, serveNames } from "./name-server.ts";
 import { happens, type Row } from "./scene.ts";
 

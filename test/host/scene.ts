@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { listProcesses, readProcess, readVariable } from "../../src/runtime/process/process-table.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { program } from "../../tools/harness/program.ts";
 
 export const isConsul = basename(program) === "consul";
 

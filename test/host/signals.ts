@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { program } from "../../tools/harness/program.ts";
 import { happens, isConsul, isRunning, type Row, type Running, type Scene } from "./scene.ts";
 
 /** Sends the signals that a Go program survives. */

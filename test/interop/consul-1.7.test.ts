@@ -6,12 +6,12 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent } from "../support/agent-process.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
-import { haveProgram } from "../support/needs.ts";
-import { program } from "../support/program.ts";
-import { toolCache } from "../support/tool-cache.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { program } from "../../tools/harness/program.ts";
+import { toolCache } from "../../tools/harness/tool-cache.ts";
 
 const consul = join(toolCache, "consul-1.7", "bin", "consul");
 const hasConsul = haveProgram(consul, ["version"]);

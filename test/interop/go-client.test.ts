@@ -5,11 +5,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { startAgent } from "../support/agent-process.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
-import { Cluster, runCommand, type ClusterAgent } from "../support/cluster.ts";
-import { haveGoProgram } from "../support/needs.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, runCommand, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { haveGoProgram } from "../../tools/harness/needs.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 import { Consul } from "../../src/sdk/client.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "go-client-"));

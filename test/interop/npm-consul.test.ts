@@ -1,7 +1,7 @@
 /** The npm `consul` client, unmodified, drives the agent end to end. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import Consul from "consul";
-import { startAgent } from "../support/agent-process.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
 
 type Agent = Awaited<ReturnType<typeof startAgent>>;
 

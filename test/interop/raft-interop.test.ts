@@ -8,7 +8,7 @@ import { dirname } from "node:path";
 import { buildGoPeer, GoPeer, libraries, OwnPeer } from "../../interop/raft/peers.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { text } from "../../src/raft/node/testing/kit.ts";
-import { have } from "../support/needs.ts";
+import { have } from "../../tools/harness/needs.ts";
 
 const giveUpMs = 20_000;
 

@@ -4,8 +4,8 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Keyring } from "../../src/wire/gossip/keyring.ts";
 import { toBase64 } from "../../src/lib/bytes/base64.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { haveProgram } from "../support/needs.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
 import { failureOf, seen, startNode, untilStatus } from "../support/gossip-nodes.ts";
 
 const present = haveProgram("serf", ["version"]);

@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { haveProgram } from "../support/needs.ts";
-import { Daemon, eventually, run } from "../support/programs.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { Daemon, eventually, run } from "../../tools/harness/programs.ts";
 
 const hasDig = haveProgram("dig");
 const hasDnsmasq = haveProgram("dnsmasq", ["--version"]) && hasDig;

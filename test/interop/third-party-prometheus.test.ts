@@ -7,10 +7,10 @@ import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { haveGoProgram, haveProgram } from "../support/needs.ts";
-import { Daemon, eventually } from "../support/programs.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { haveGoProgram, haveProgram } from "../../tools/harness/needs.ts";
+import { Daemon, eventually } from "../../tools/harness/programs.ts";
 
 const timeoutMs = 180_000;
 const hasServer = haveProgram("prometheus", ["--version"]);

@@ -1,9 +1,9 @@
 /** python-consul (Debian: python3-consul), unmodified, drives the agent. */
 import { describe, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
-import { startAgent } from "../support/agent-process.ts";
-import { have } from "../support/needs.ts";
-import { run } from "../support/programs.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
+import { have } from "../../tools/harness/needs.ts";
+import { run } from "../../tools/harness/programs.ts";
 
 // Debian's packages need Debian's Python, which may not be first on the PATH.
 const python = "/usr/bin/python3";

@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { haveGoProgram } from "../support/needs.ts";
-import { Daemon, eventually, run } from "../support/programs.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { haveGoProgram } from "../../tools/harness/needs.ts";
+import { Daemon, eventually, run } from "../../tools/harness/programs.ts";
 
 const timeoutMs = 180_000;
 const folder = mkdtempSync(join(tmpdir(), "template-"));

@@ -4,9 +4,9 @@ import { randomBytes } from "node:crypto";
 import { connect, constants, type ClientHttp2Session } from "node:http2";
 import { sendHttp2 } from "../../src/runtime/http/testing/http2.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster } from "../support/cluster.ts";
-import { httpsCertificates, httpsSettings } from "../support/http2-proxy.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { httpsCertificates, httpsSettings } from "../../tools/harness/http2-proxy.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 const cluster = new Cluster(loopbackNetwork(2));
 const metrics = '-hcl=telemetry { prometheus_retention_time = "1h", disable_hostname = true }';

@@ -10,8 +10,8 @@ import { streamEncode } from "dns-packet";
 import { endStream, frame, preface, requestFrame, uint32 } from "../../src/runtime/http/testing/http2.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { encodeFrame, frameFlag, frameType } from "../../src/wire/yamux/frame.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { httpsCertificates } from "../support/http2-proxy.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { httpsCertificates } from "../../tools/harness/http2-proxy.ts";
 
 /** Includes garbage. Without a bound, a flood takes 500 MB or more. */
 const grownMbMax = 320;

@@ -5,9 +5,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { statsConfig } from "../../src/mesh/bootstrap/stats-tags.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { envoyVersions, haveEnvoy } from "../support/envoy.ts";
-import { Daemon, eventually } from "../support/programs.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { envoyVersions, haveEnvoy } from "../../tools/harness/envoy.ts";
+import { Daemon, eventually } from "../../tools/harness/programs.ts";
 import { MockCa } from "../support/mocks/mock-ca.ts";
 
 const folder = new URL("../../src/mesh/envoy/testdata/", import.meta.url);

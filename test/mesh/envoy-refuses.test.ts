@@ -10,9 +10,9 @@ import { extension, typed, type Message } from "../../src/mesh/envoy/proto.ts";
 import { headerModifierFields } from "../../src/mesh/envoy/routes.ts";
 import type { JsonObject } from "../../src/wire/schema/codec.ts";
 import { entryFromJson } from "../../src/wire/structs/config/from-json.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { haveEnvoy } from "../support/envoy.ts";
-import { Daemon, eventually } from "../support/programs.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { haveEnvoy } from "../../tools/harness/envoy.ts";
+import { Daemon, eventually } from "../../tools/harness/programs.ts";
 
 const program = haveEnvoy();
 

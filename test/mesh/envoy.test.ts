@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo, Socket } from "node:net";
-import { envoyVersions, haveEnvoy } from "../support/envoy.ts";
-import { type CallResult, Mesh } from "../support/mesh.ts";
+import { envoyVersions, haveEnvoy } from "../../tools/harness/envoy.ts";
+import { type CallResult, Mesh } from "../../tools/harness/mesh.ts";
 import { inboundCaller, statusOver, type InboundCall } from "../support/mesh-requests.ts";
 
 const envoys = envoyVersions.map((version) => haveEnvoy(version)).filter((one) => one !== undefined);

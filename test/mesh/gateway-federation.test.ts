@@ -6,10 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority, type TestAuthority } from "../../src/runtime/tls/testing/authority.ts";
-import { productionWanGossip, startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { envoyVersions, haveEnvoy } from "../support/envoy.ts";
-import { Mesh } from "../support/mesh.ts";
-import { program } from "../support/program.ts";
+import { productionWanGossip, startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { envoyVersions, haveEnvoy } from "../../tools/harness/envoy.ts";
+import { Mesh } from "../../tools/harness/mesh.ts";
+import { program } from "../../tools/harness/program.ts";
 
 /** Nothing listens here, so direct connections fail. */
 const unreachable = "127.99.0.1";

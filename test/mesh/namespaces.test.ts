@@ -1,11 +1,11 @@
 /** The mesh across namespaces, with real Envoys at a client agent. Each namespace has a `web` or a `db`. */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { type AgentProcess, productionWanGossip, startAgent } from "../support/agent-process.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { type AgentProcess, productionWanGossip, startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
-import { haveEnvoy } from "../support/envoy.ts";
-import { type CallResult, type Entry, Mesh, type ServiceReply } from "../support/mesh.ts";
-import { establishPeering } from "../support/peered-meshes.ts";
+import { haveEnvoy } from "../../tools/harness/envoy.ts";
+import { type CallResult, type Entry, Mesh, type ServiceReply } from "../../tools/harness/mesh.ts";
+import { establishPeering } from "../../tools/harness/peered-meshes.ts";
 
 setDefaultTimeout(180_000);
 const envoy = haveEnvoy();

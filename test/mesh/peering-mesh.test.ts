@@ -1,11 +1,11 @@
 /** Cluster peering with real Envoys as gateways and sidecars: a service calls services in the peer cluster. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { envoyVersions, haveEnvoy } from "../support/envoy.ts";
-import { PeeredMeshes } from "../support/peered-meshes.ts";
-import type { CallResult } from "../support/mesh.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { envoyVersions, haveEnvoy } from "../../tools/harness/envoy.ts";
+import { PeeredMeshes } from "../../tools/harness/peered-meshes.ts";
+import type { CallResult } from "../../tools/harness/mesh.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const envoys = envoyVersions.map((version) => haveEnvoy(version)).filter((one) => one !== undefined);
 const timeoutMs = 180_000;

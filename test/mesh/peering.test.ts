@@ -4,10 +4,10 @@
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Resolver } from "node:dns/promises";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { runCommand } from "../support/cluster.ts";
-import { program } from "../support/program.ts";
-import { eventually } from "../support/programs.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { runCommand } from "../../tools/harness/cluster.ts";
+import { program } from "../../tools/harness/program.ts";
+import { eventually } from "../../tools/harness/programs.ts";
 
 const slowMs = 180_000;
 let east: AgentProcess;

@@ -1,9 +1,9 @@
 /** The rules of `connect redirect-traffic` route connections alike with `nft` and with `iptables`. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { haveProgram } from "../support/needs.ts";
-import { run } from "../support/programs.ts";
-import { namespacesMissing } from "../support/test-network.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { run } from "../../tools/harness/programs.ts";
+import { namespacesMissing } from "../../tools/harness/test-network.ts";
 
 const missing = namespacesMissing();
 if (missing !== undefined) console.warn(`skipped: traffic redirection: ${missing}`);

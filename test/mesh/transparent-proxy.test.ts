@@ -1,10 +1,10 @@
 /** Transparent proxy: iptables rules redirect an unmodified program's connections through its sidecar. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { haveEnvoy } from "../support/envoy.ts";
-import { haveProgram } from "../support/needs.ts";
-import { run } from "../support/programs.ts";
-import { namespacesMissing } from "../support/test-network.ts";
+import { haveEnvoy } from "../../tools/harness/envoy.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { run } from "../../tools/harness/programs.ts";
+import { namespacesMissing } from "../../tools/harness/test-network.ts";
 
 const missing = namespacesMissing();
 if (missing !== undefined) console.warn(`skipped: transparent proxies: ${missing}`);

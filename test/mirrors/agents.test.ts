@@ -5,9 +5,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "mirrors-"));
 const manager = "5d2c0f1e-8f3b-4d3a-9a3e-2b8f5c1d7e60";

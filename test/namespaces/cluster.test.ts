@@ -6,10 +6,10 @@ import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Consul } from "../../src/sdk/consul.ts";
 import { ApiCaller } from "../support/api-caller.ts";
-import { Cluster, type ClusterAgent, runCommand } from "../support/cluster.ts";
-import { program } from "../support/program.ts";
-import { fast, startServers, leaderOf } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent, runCommand } from "../../tools/harness/cluster.ts";
+import { program } from "../../tools/harness/program.ts";
+import { fast, startServers, leaderOf } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 const slowMs = 120_000;
 const secret = "3a5ebf6b-ca6f-1e4f-9f0d-f0a4c4b6e0c5";

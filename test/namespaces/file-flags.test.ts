@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startAgent, type TestAgent } from "../../src/sdk/testing.ts";
-import { program } from "../support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "file-flags-"));
 let agent: TestAgent;

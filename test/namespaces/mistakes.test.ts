@@ -1,7 +1,7 @@
 /** Mistyped namespace commands and client calls say what went wrong. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { startAgent, type TestAgent } from "../../src/sdk/testing.ts";
-import { program } from "../support/program.ts";
+import { program } from "../../tools/harness/program.ts";
 
 let agent: TestAgent;
 beforeAll(async () => {

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { ApiCaller } from "../support/api-caller.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 
 test("transactions and locks reach the namespaces of another datacenter", async () => {
   await using cluster = new Cluster(loopbackNetwork(2));

@@ -3,10 +3,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { writeExecutable, writeTexts } from "../../tools/packages/content.ts";
 import { writeLicenses } from "../../tools/packages/licenses.ts";
-import { uiPlugin } from "../../tools/ui-plugin.ts";
+import { uiPlugin } from "../../tools/build/ui-plugin.ts";
 import { atEnd } from "../support/at-end.ts";
-import { programVariable } from "../support/program.ts";
-import { toolCache } from "../support/tool-cache.ts";
+import { programVariable } from "../../tools/harness/program.ts";
+import { toolCache } from "../../tools/harness/tool-cache.ts";
 
 const root = join(import.meta.dirname, "../..");
 let built: Promise<string> | undefined;

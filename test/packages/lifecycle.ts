@@ -20,7 +20,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { commitTimeS } from "../../tools/packages/content.ts";
 import { makePackage, type Packager } from "../../tools/packages/linux-packages.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";

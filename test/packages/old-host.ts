@@ -12,8 +12,8 @@ import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../src/sdk/free-ports.ts";
 import { straceMissing } from "../../tools/torture/failed-syncs.ts";
-import { have } from "../support/needs.ts";
-import { toolCache } from "../support/tool-cache.ts";
+import { have } from "../../tools/harness/needs.ts";
+import { toolCache } from "../../tools/harness/tool-cache.ts";
 import { builtContent } from "./built-content.ts";
 import { SystemRoot } from "./system-root.ts";
 

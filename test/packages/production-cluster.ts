@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { blocksOf, idPattern, isShown, matchIds, stepsOfBlock, type Step } from "../support/manual/steps.ts";
 import { Terminal, type Outcome } from "../support/manual/terminal.ts";
-import { namespaceNetwork, type TestNetwork } from "../support/test-network.ts";
+import { namespaceNetwork, type TestNetwork } from "../../tools/harness/test-network.ts";
 import { Service } from "./service.ts";
 import { SystemRoot, basePrograms } from "./system-root.ts";
 import { openTunnel } from "./tunnel.ts";

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
-import { freePortRun } from "../../tools/free-ports.ts";
-import type { TestNetwork } from "../support/test-network.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import type { TestNetwork } from "../../tools/harness/test-network.ts";
 
 /** An open tunnel. Disposing closes its connections. */
 export interface Tunnel extends Disposable {

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { runFake } from "../../src/cli/testing/fake-host.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Consul } from "../../src/sdk/client.ts";
-import { runCommand } from "../support/cluster.ts";
-import { program } from "../support/program.ts";
+import { runCommand } from "../../tools/harness/cluster.ts";
+import { program } from "../../tools/harness/program.ts";
 import { sharedAgent } from "../support/shared-agent.ts";
 import { startTestProxy } from "../support/test-proxy.ts";
 

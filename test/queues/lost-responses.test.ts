@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { rejection } from "../../src/lib/testing/rejection.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Consul } from "../../src/sdk/client.ts";
-import { runCommand } from "../support/cluster.ts";
-import { program } from "../support/program.ts";
+import { runCommand } from "../../tools/harness/cluster.ts";
+import { program } from "../../tools/harness/program.ts";
 import { sharedAgent } from "../support/shared-agent.ts";
 import { startTestProxy, type TestProxy } from "../support/test-proxy.ts";
 

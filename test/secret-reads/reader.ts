@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { gunzipSync } from "node:zlib";
 import { runFake, type FakeReply, type SentRequest } from "../../src/cli/testing/fake-host.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import type { ClusterAgent } from "../support/cluster.ts";
+import type { ClusterAgent } from "../../tools/harness/cluster.ts";
 import { commandReads, endlessPaths, routeReads, topicsOf, type Read } from "./reads.ts";
 import type { Ids } from "./secrets.ts";
 

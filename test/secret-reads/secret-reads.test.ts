@@ -8,9 +8,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { childrenOf, registry } from "../../src/cli/registry.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, outputs } from "../support/server-cluster.ts";
-import { loopbackNetwork } from "../support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast, outputs } from "../../tools/harness/server-cluster.ts";
+import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 import { Reader, type Seen } from "./reader.ts";
 import { commandReads, otherCommands, unclassifiedRoutes, withoutSecret } from "./reads.ts";
 import {

@@ -9,9 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
 import { accessCases, prepare, type AccessCase, type Manage } from "../support/access-cases.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { httpsFor } from "../support/http2-proxy.ts";
-import { program } from "../support/program.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { httpsFor } from "../../tools/harness/http2-proxy.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const manager = "5d2c0f1e-8f3b-4d3a-9a3e-2b8f5c1d7e60";
 const levels = ["", "read", "write", "deny"] as const;

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, test } from "bun:test";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent } from "../support/agent-process.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
+import { program } from "../../tools/harness/program.ts";
 import { MockOidcProvider } from "../support/mocks/mock-oidc-provider.ts";
 
 const management = "6f1e0c5a-3c1d-4c59-9d0a-0d4f3a1b2c3d";

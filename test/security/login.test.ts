@@ -4,10 +4,10 @@ import { Resolver } from "node:dns/promises";
 import { messageOf } from "../../src/lib/errors.ts";
 import { ProtoWriter } from "../../src/wire/protobuf/encode.ts";
 import { ProtoMessage } from "../../src/wire/protobuf/testing/raw-message.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
 import { startMockKubernetes, podToken, type MockKubernetes } from "../support/mocks/mock-kubernetes.ts";
-import { eventually } from "../support/programs.ts";
+import { eventually } from "../../tools/harness/programs.ts";
 import { MockOidcProvider } from "../support/mocks/mock-oidc-provider.ts";
 
 const management = "6f1e0c5a-3c1d-4c59-9d0a-0d4f3a1b2c3d";

@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { createSign, generateKeyPairSync, randomUUID } from "node:crypto";
 import { Resolver } from "node:dns/promises";
-import { type AgentProcess, productionWanGossip, startAgent } from "../support/agent-process.ts";
+import { type AgentProcess, productionWanGossip, startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { podToken, startMockKubernetes } from "../support/mocks/mock-kubernetes.ts";
-import { program } from "../support/program.ts";
-import { run } from "../support/programs.ts";
+import { program } from "../../tools/harness/program.ts";
+import { run } from "../../tools/harness/programs.ts";
 
 setDefaultTimeout(120_000);
 const secret = "6f0c1c52-5d0e-4d3b-9a55-0d6a5c1f7e11";

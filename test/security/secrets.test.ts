@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
-import { program } from "../support/program.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const run = promisify(execFile);
 const slowMs = 180_000;

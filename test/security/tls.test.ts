@@ -8,10 +8,10 @@ import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent } from "../support/agent-process.ts";
-import { haveProgram } from "../support/needs.ts";
-import { program } from "../support/program.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { program } from "../../tools/harness/program.ts";
 
 const slowMs = 180_000;
 

@@ -13,9 +13,9 @@ import type {
   Page,
   Request,
 } from "playwright-core";
-import { findChromium, openChromium } from "../../tools/chromium.ts";
+import { findChromium, openChromium } from "../../tools/harness/chromium.ts";
 import { atEnd } from "./at-end.ts";
-import { have } from "./needs.ts";
+import { have } from "../../tools/harness/needs.ts";
 
 /** A page and its problems: errors, Content-Security-Policy violations and requests to other hosts. */
 export interface WatchedPage {

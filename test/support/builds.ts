@@ -1,9 +1,9 @@
 /** Build artifacts, for tests of the artifacts themselves. Reuses those of the test runner. */
 import { join } from "node:path";
-import { buildApp } from "../../tools/build-app.ts";
-import { buildBundle, buildExecutable, type BuildOptions } from "../../tools/build.ts";
-import { uiPlugin } from "../../tools/ui-plugin.ts";
-import { programVariable } from "./program.ts";
+import { buildApp } from "../../tools/build/app.ts";
+import { buildBundle, buildExecutable, type BuildOptions } from "../../tools/build/main.ts";
+import { uiPlugin } from "../../tools/build/ui-plugin.ts";
+import { programVariable } from "../../tools/harness/program.ts";
 
 const root = join(import.meta.dirname, "../..");
 const entry = join(root, "src/main.ts");

@@ -1,4 +1,4 @@
-/** What `proconsul/client` promises, done once; `test/client-runtimes.test.ts` runs it in every runtime. */
+/** What `proconsul/client` promises, done once; `test/client/runtimes.test.ts` runs it in every runtime. */
 
 /** Does a bit of everything below `prefix`, and tells what came of it. */
 export async function tour({ Consul, ConsulError }, options, prefix) {

@@ -1,7 +1,7 @@
 /** Sends HTTP/1.1 requests verbatim, each on a new connection. `fetch` would normalize paths and reuse connections. */
 import type { Socket } from "node:net";
 import { connect, type ConnectionOptions } from "node:tls";
-import type { Mesh } from "./mesh.ts";
+import type { Mesh } from "../../tools/harness/mesh.ts";
 
 type Headers = Readonly<Record<string, string>>;
 

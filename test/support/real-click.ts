@@ -1,6 +1,6 @@
 /** Clicks as a person does. Playwright's own click first scrolls clipped boxes, and so hides what nobody can reach. */
 import type { Locator } from "playwright-core";
-import { eventually } from "./programs.ts";
+import { eventually } from "../../tools/harness/programs.ts";
 
 interface Point {
   readonly x: number;

@@ -4,8 +4,8 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { program } from "./program.ts";
-import { run } from "./programs.ts";
+import { program } from "../../tools/harness/program.ts";
+import { run } from "../../tools/harness/programs.ts";
 
 const [, , excludedUser = ""] = process.argv;
 

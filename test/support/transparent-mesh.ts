@@ -5,10 +5,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { establishPeering } from "./peered-meshes.ts";
-import { Mesh } from "./mesh.ts";
-import { program } from "./program.ts";
-import { eventually, run } from "./programs.ts";
+import { establishPeering } from "../../tools/harness/peered-meshes.ts";
+import { Mesh } from "../../tools/harness/mesh.ts";
+import { program } from "../../tools/harness/program.ts";
+import { eventually, run } from "../../tools/harness/programs.ts";
 
 const [, , ...envoys] = process.argv;
 /** Any uid except that of the proxies, whose traffic is not redirected. */

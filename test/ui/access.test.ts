@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,

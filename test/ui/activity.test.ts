@@ -1,7 +1,7 @@
 /** Browser tests for the Activity page, the strips in the lists, the metrics, locks and namespaces, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import {
   accessibilityViolations,

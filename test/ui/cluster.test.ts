@@ -10,8 +10,8 @@ import {
   openPage,
   showPage,
 } from "../support/browser.ts";
-import { Cluster, type ClusterAgent } from "../support/cluster.ts";
-import { fast, network } from "../support/server-cluster.ts";
+import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { fast, network } from "../../tools/harness/server-cluster.ts";
 
 const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const timeoutMs = 240_000;

@@ -17,7 +17,7 @@ import { queries } from "../../src/ui/data/sources/queries.ts";
 import { permissionsTo } from "../../src/ui/data/sources/permissions.ts";
 import { sessions } from "../../src/ui/data/sources/sessions.ts";
 import { openTestTab, until } from "../../src/ui/data/testing/kit.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { openPages } from "../../src/ui/data/live-pages.ts";
 
 let agent: AgentProcess;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { startAgent } from "../support/agent-process.ts";
+import { startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
 import { describeInBrowser, openPageBeside, openPageInNewContext } from "../support/browser.ts";
 

@@ -5,7 +5,7 @@ import { listenStandIns } from "../../src/client/sites/testing/stand-in-server.t
 import { StandInSites } from "../../src/client/sites/testing/stand-in-sites.ts";
 import { sampleSites } from "../../tools/screenshots/sites.ts";
 import { accessibilityViolations, describeInBrowser, openPage } from "../support/browser.ts";
-import { startSitesUi } from "../support/sites-ui.ts";
+import { startSitesUi } from "../../tools/harness/sites-ui.ts";
 
 const timeoutMs = 240_000;
 const hostile = `<img src=x onerror=alert(1)>'"&${"W".repeat(120)}`;

@@ -1,14 +1,14 @@
 /** Browser tests for degraded states: no agent, permission, streaming API or script chunks. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
   openPage,
   openPageInNewContext,
 } from "../support/browser.ts";
-import { haveProgram } from "../support/needs.ts";
-import { run } from "../support/programs.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+import { run } from "../../tools/harness/programs.ts";
 import { startTestProxy, type TestProxy } from "../support/test-proxy.ts";
 
 const timeoutMs = 240_000;

@@ -8,8 +8,8 @@
 import { expect, test } from "bun:test";
 import { testSeeds } from "../support/seed.ts";
 import { seededRng } from "../../src/lib/rng.ts";
-import { Values } from "../../tools/state-differential/values.ts";
-import { Writes } from "../../tools/state-differential/writes.ts";
+import { Values } from "../../tools/compare/state/values.ts";
+import { Writes } from "../../tools/compare/state/writes.ts";
 import { RetainedFollower, RouteFollower, StreamFollower, type Follower } from "./followers.ts";
 import { blockingRoutes, probesOf, routeOf, streamTopics, unprobed } from "./probes.ts";
 import { World } from "./world.ts";

@@ -13,7 +13,7 @@ import { fromJsonValue } from "../../src/wire/schema/struct.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../src/wire/structs/catalog.ts";
 import { FederationState } from "../../src/wire/structs/federation-state.ts";
 import { TombstoneRequest } from "../../src/wire/kv/structs.ts";
-import type { Values } from "../../tools/state-differential/values.ts";
+import type { Values } from "../../tools/compare/state/values.ts";
 import type { Ids } from "./probes.ts";
 import type { World } from "./world.ts";
 import { proposeFederationState } from "../../src/fsm/federation-commands.ts";

@@ -4,8 +4,8 @@ import { Resolver } from "node:dns/promises";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../tools/free-ports.ts";
-import { startAgent, type AgentProcess } from "../support/agent-process.ts";
+import { freePortRun } from "../../tools/harness/free-ports.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { buildForWindows, haveWine, Wine, type WindowsProcess } from "./wine.ts";
 
 const slowMs = 300_000;

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildExecutable } from "../../tools/build.ts";
-import { uiPlugin } from "../../tools/ui-plugin.ts";
-import { have } from "../support/needs.ts";
-import { toolCache } from "../support/tool-cache.ts";
+import { buildExecutable } from "../../tools/build/main.ts";
+import { uiPlugin } from "../../tools/build/ui-plugin.ts";
+import { have } from "../../tools/harness/needs.ts";
+import { toolCache } from "../../tools/harness/tool-cache.ts";
 import { fetchPlatform } from "../../tools/packages/platforms.ts";
 
 const wineRoot = join(toolCache, "wine-trixie");

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { readEnvoySchema } from "../../src/runtime/envoy/schema.ts";
-import { have } from "../../test/support/needs.ts";
+import { have } from "../harness/needs.ts";
 
 const isInstalled = existsSync(join(import.meta.dirname, "node_modules/protobufjs"));
 

@@ -6,7 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { codeFolders, filesBelow, isTestFile } from "../source-files.ts";
+import { codeFolders, filesBelow, isTestFile } from "../check/source-files.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** Long runs are intended, so the timeout is a day. */

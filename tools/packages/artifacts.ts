@@ -1,8 +1,8 @@
 /** Steps that `npm run release` and `npm run build:packages` share. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { commitOf } from "../build.ts";
-import { uiPlugin } from "../ui-plugin.ts";
+import { commitOf } from "../build/main.ts";
+import { uiPlugin } from "../build/ui-plugin.ts";
 import { billOfMaterials } from "./bill-of-materials.ts";
 import { commitTimeS, writeExecutable, writeTexts } from "./content.ts";
 import { digest } from "./formats/entry.ts";

@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import description from "../../package.json" with { type: "json" };
-import { importsOf } from "../imports.ts";
-import { filesBelow, isTestFile, isTypeScript } from "../source-files.ts";
+import { importsOf } from "../check/imports.ts";
+import { filesBelow, isTestFile, isTypeScript } from "../check/source-files.ts";
 import { digest } from "./formats/entry.ts";
 import { runtimePackages } from "./platforms.ts";
 

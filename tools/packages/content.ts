@@ -2,7 +2,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
-import { buildExecutable, commitOf } from "../build.ts";
+import { buildExecutable, commitOf } from "../build/main.ts";
 import { withoutCrashUpload } from "./crash-upload.ts";
 import { withoutInvalidSignature } from "./formats/mach-o.ts";
 import { helpPages } from "./help-pages.ts";

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { haveProgram } from "../../test/support/needs.ts";
+import { haveProgram } from "../harness/needs.ts";
 import { encodeDeb } from "./formats/deb.ts";
 import type { LinuxPackage } from "./formats/entry.ts";
 import { encodeRpm } from "./formats/rpm.ts";

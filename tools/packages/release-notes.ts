@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { commitOf } from "../build.ts";
+import { commitOf } from "../build/main.ts";
 
 /** Throws unless the lockfile, the chart and the git tag, if given, have this version. */
 export function checkVersion(root: string, version: string, tag?: string): void {

@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import description from "../../package.json" with { type: "json" };
-import { buildClient } from "../build-client.ts";
+import { buildClient } from "../build/client.ts";
 import { clearOutput, notesName, writeChecksums, writePlatformFiles, type Build } from "./artifacts.ts";
 import { commitTimeS } from "./content.ts";
 import { parsePlatforms } from "./platforms.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
-import { codeFolders, filesBelow, isTypeScript } from "../source-files.ts";
+import { codeFolders, filesBelow, isTypeScript } from "../check/source-files.ts";
 
 /** The imports between the project's sources at run time. Paths are relative to the root. */
 export class ImportGraph {

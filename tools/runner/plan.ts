@@ -1,16 +1,15 @@
 /** Selects, groups and orders the test files. */
 import { dirname } from "node:path";
-import { areaOf, pureAreas } from "../layers.ts";
-import { codeFolders, filesBelow, isTestFile } from "../source-files.ts";
+import { areaOf, pureAreas } from "../check/layers.ts";
+import { codeFolders, filesBelow, isTestFile } from "../check/source-files.ts";
 import type { ImportGraph } from "./import-graph.ts";
 import type { TestGroup } from "./process.ts";
 
 /** The npm packages, the web UI in a browser, the manual's commands, the built distributions, etcd and Wine. */
 const slowPrefixes: readonly string[] = [
-  "test/package",
+  "test/packages/",
   "test/ui/",
   "test/docs/manual",
-  "test/portability",
   "test/etcd/",
   "test/windows/",
 ];
@@ -31,11 +30,12 @@ const order: readonly string[] = [
   "test/wake-ups/",
   "sim/cluster",
   ...slowPrefixes,
-  "test/streams",
+  "test/stream/",
   "test/interop/go-client",
   "src/runtime/",
-  "test/conformance",
+  "test/compare/conformance",
   "test/cluster/",
+  "test/locks/",
   "tools/torture/",
   "test/",
   "tools/",

@@ -2,7 +2,7 @@
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startTarget, type Target } from "../../bench/target.ts";
+import { startTarget, type Target } from "../harness/measured-agent.ts";
 import { fillShop, registrationOf } from "./shop.ts";
 
 const management = "f0f0f0f0-1111-4222-8333-444444444444";

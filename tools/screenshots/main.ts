@@ -7,10 +7,10 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions } from "playwright-core";
-import { startTarget } from "../../bench/target.ts";
+import { startTarget } from "../harness/measured-agent.ts";
 import { listenStandIns } from "../../src/client/sites/testing/stand-in-server.ts";
-import { startSitesUi } from "../../test/support/sites-ui.ts";
-import { openChromium } from "../chromium.ts";
+import { startSitesUi } from "../harness/sites-ui.ts";
+import { openChromium } from "../harness/chromium.ts";
 import { linkPartner } from "./partner.ts";
 import { fillShop } from "./shop.ts";
 import { sampleSites } from "./sites.ts";

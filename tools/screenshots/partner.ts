@@ -1,6 +1,6 @@
 /** Peer cluster of a haulier that exchanges services with the sample shop. */
 import { join } from "node:path";
-import { startTarget, type Target } from "../../bench/target.ts";
+import { startTarget, type Target } from "../harness/measured-agent.ts";
 
 const services = [
   { name: "freight-rates", count: 3 },

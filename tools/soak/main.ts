@@ -19,7 +19,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startTarget, type Target } from "../../bench/target.ts";
+import { startTarget, type Target } from "../harness/measured-agent.ts";
 import { growthOf, type Sample, type Tolerance } from "./growth.ts";
 import type { HeapReport } from "./probe.ts";
 import { Workload } from "./workload.ts";

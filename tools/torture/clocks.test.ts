@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { must } from "../../src/lib/assert.ts";
-import { have } from "../../test/support/needs.ts";
+import { have } from "../harness/needs.ts";
 import { Clocks, clockLibrary } from "./clocks.ts";
 
 const library = clockLibrary();

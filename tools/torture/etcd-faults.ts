@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { startEtcd, type EtcdCluster } from "../../test/support/etcd-server.ts";
-import type { TestNetwork } from "../../test/support/test-network.ts";
+import { startEtcd, type EtcdCluster } from "../harness/etcd-server.ts";
+import type { TestNetwork } from "../harness/test-network.ts";
 import type { Servers } from "./servers.ts";
 
 export const etcdMemberCount = 3;

@@ -1,5 +1,5 @@
 /** Workload of services without an agent: renewed and abandoned leases, and external checks that the servers run. */
-import type { TestNetwork } from "../../test/support/test-network.ts";
+import type { TestNetwork } from "../harness/test-network.ts";
 import { exchange, httpPort, type Exchange, type Request } from "./http.ts";
 import type { Servers } from "./servers.ts";
 

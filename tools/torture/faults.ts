@@ -1,8 +1,8 @@
 /** Fault injection. The seed determines the faults, their timing and their duration. */
 import { spawnSync } from "node:child_process";
 import type { Rng } from "../../src/lib/rng.ts";
-import type { EtcdCluster } from "../../test/support/etcd-server.ts";
-import { namespacesMissing } from "../../test/support/test-network.ts";
+import type { EtcdCluster } from "../harness/etcd-server.ts";
+import { namespacesMissing } from "../harness/test-network.ts";
 import { clockLibrary } from "./clocks.ts";
 import { doEtcdFault, etcdFaultNames } from "./etcd-faults.ts";
 import { straceMissing } from "./failed-syncs.ts";

@@ -3,8 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Outage, TimedRead } from "../../sim/histories/availability.ts";
 import { must } from "../../src/lib/assert.ts";
-import { Cluster, type ClusterAgent } from "../../test/support/cluster.ts";
-import { loopbackNetwork } from "../../test/support/test-network.ts";
+import { Cluster, type ClusterAgent } from "../harness/cluster.ts";
+import { loopbackNetwork } from "../harness/test-network.ts";
 import { exchange } from "./http.ts";
 
 const hostsOf = { dc1: [1, 2, 3], dc2: [4, 5, 6] } as const;

@@ -5,8 +5,8 @@ import { isSameKeys, mirroredPrefix, SourceHistory, stepOf, type Keys } from "..
 import { must } from "../../src/lib/assert.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { Cluster, type ClusterAgent } from "../../test/support/cluster.ts";
-import { network } from "../../test/support/server-cluster.ts";
+import { Cluster, type ClusterAgent } from "../harness/cluster.ts";
+import { network } from "../harness/server-cluster.ts";
 import type { AvailabilityOptions } from "./availability.ts";
 import { exchange } from "./http.ts";
 

@@ -5,8 +5,8 @@ import { toDataReport } from "../../src/cli/recovery/report.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { until } from "../../src/runtime/testing/until.ts";
-import { runCommand } from "../../test/support/cluster.ts";
-import { program } from "../../test/support/program.ts";
+import { runCommand } from "../harness/cluster.ts";
+import { program } from "../harness/program.ts";
 import type { Servers } from "./servers.ts";
 
 /**

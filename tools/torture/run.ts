@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { seededRng } from "../../src/lib/rng.ts";
-import { loopbackNetwork, namespaceNetwork, type TestNetwork } from "../../test/support/test-network.ts";
+import { loopbackNetwork, namespaceNetwork, type TestNetwork } from "../harness/test-network.ts";
 import { ExternalServices, monitorSettings } from "./external-services.ts";
 import { etcdFlags, etcdMemberCount, startMembers } from "./etcd-faults.ts";
 import { findDisagreement } from "./agreement.ts";

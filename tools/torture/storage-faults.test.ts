@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { testSeed } from "../../test/support/seed.ts";
-import { runCommand } from "../../test/support/cluster.ts";
-import { have } from "../../test/support/needs.ts";
+import { runCommand } from "../harness/cluster.ts";
+import { have } from "../harness/needs.ts";
 import { straceMissing } from "./failed-syncs.ts";
 import { storageFaultNames } from "./storage-faults.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { readerPlugin } from "../../../tools/reader-plugin.ts";
+import { readerPlugin } from "../../../tools/build/reader-plugin.ts";
 
 /** Size budget of the client. The UI's whole initial load has 60 kB. */
 const sizeMax = 10_000;

@@ -5,7 +5,7 @@
  *     const toNode = readerOf(wireCatalog.Node, { Locality: false });
  *     const toPort = pickOf(wireCatalog.CheckServiceNode, { Service: { Port: true } });
  *
- * Builds replace each call with plain readers and drop the import (`tools/reader-plugin.ts`), so bundles load no
+ * Builds replace each call with plain readers and drop the import (`tools/build/reader-plugin.ts`), so bundles load no
  * struct. For that, the import's name starts with `wire`, and the fields are an object literal.
  */
 import { assert } from "../../lib/assert.ts";

@@ -13,7 +13,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { systemClock } from "../../runtime/clock.ts";
 import { testAuthority } from "../../runtime/tls/testing/authority.ts";
-import { freePortRun } from "../../../tools/free-ports.ts";
+import { freePortRun } from "../../../tools/harness/free-ports.ts";
 import { openGrpcListeners, type GrpcListeners } from "./grpc.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "grpc-"));

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../../tools/free-ports.ts";
+import { freePortRun } from "../../../tools/harness/free-ports.ts";
 import { AgentCache } from "../../agent/cache/cache.ts";
 import { LeafCertificates } from "../../agent/leaf-certificates/leaf-certificates.ts";
 import { testLoad } from "../../config/testing/kit.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { freePortRun } from "../../../tools/free-ports.ts";
+import { freePortRun } from "../../../tools/harness/free-ports.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { haveProgram } from "../../../test/support/needs.ts";
+import { haveProgram } from "../../../tools/harness/needs.ts";
 import { runWorkload } from "./testing/workload.ts";
 
 const seedCount = Number(process.env["WORKLOAD_SEEDS"] ?? 2);

@@ -1,6 +1,6 @@
 /**
  * The web UI's files as one value. When running from source, this builds the UI on first use and after changes. Release
- * builds embed the files instead: `tools/ui-plugin.ts` replaces this module.
+ * builds embed the files instead: `tools/build/ui-plugin.ts` replaces this module.
  */
 import { messageOf } from "../../lib/errors.ts";
 import { execFile } from "node:child_process";
@@ -50,7 +50,7 @@ export async function readPack(app: UiApp): Promise<UiPack> {
 
 /** Runs the bundler in a child process, so that it neither blocks the agent nor grows its heap. */
 async function build(app: UiApp): Promise<UiPack> {
-  const tool = join(root, "tools/pack-ui.ts");
+  const tool = join(root, "tools/build/pack-ui.ts");
   const argv = ["--no-install", "--no-env-file", tool, "--quick", ...(app === "sites" ? ["--sites"] : [])];
   try {
     const { stdout } = await promisify(execFile)(process.execPath, argv, { maxBuffer: packBytesMax });

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execFileSync } from "node:child_process";
-import { program } from "../../../test/support/program.ts";
+import { program } from "../../../tools/harness/program.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { until } from "../../runtime/testing/until.ts";
 import { Consul } from "../consul.ts";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { program } from "../../../test/support/program.ts";
+import { program } from "../../../tools/harness/program.ts";
 import { must } from "../../lib/assert.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { CaFixture } from "../../../test/support/ca-fixture.ts";
-import { haveProgram } from "../../../test/support/needs.ts";
+import { haveProgram } from "../../../tools/harness/needs.ts";
 import { until } from "../../runtime/testing/until.ts";
 import type { IssuedCert } from "../../wire/structs/connect-ca.ts";
 

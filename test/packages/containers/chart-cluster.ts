@@ -1,6 +1,6 @@
 /** Runs the pods of the rendered chart in the full image. The tests continue from each other. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { eventually } from "../../support/programs.ts";
+import { eventually } from "../../../tools/harness/programs.ts";
 import { run } from "./command.ts";
 import { builtImage } from "./images.ts";
 import { findManifest, parseManifests, render, type Manifest } from "./manifests.ts";

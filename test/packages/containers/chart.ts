@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { blocksOf } from "../../support/manual/steps.ts";
 import { run } from "./command.ts";
 import { chart, findManifest, parseManifests, render } from "./manifests.ts";
-import { toolCache } from "../../support/tool-cache.ts";
+import { toolCache } from "../../../tools/harness/tool-cache.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const slowMs = 300_000;

@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../../tools/free-ports.ts";
-import { etcdProgram } from "../../support/etcd-server.ts";
-import { Daemon, eventually } from "../../support/programs.ts";
+import { freePortRun } from "../../../tools/harness/free-ports.ts";
+import { etcdProgram } from "../../../tools/harness/etcd-server.ts";
+import { Daemon, eventually } from "../../../tools/harness/programs.ts";
 import { run } from "./command.ts";
 
 const startMs = 240_000;

@@ -5,8 +5,8 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { eventually } from "../../support/programs.ts";
-import { namespaceNetwork, type TestNetwork } from "../../support/test-network.ts";
+import { eventually } from "../../../tools/harness/programs.ts";
+import { namespaceNetwork, type TestNetwork } from "../../../tools/harness/test-network.ts";
 import { start, type Running } from "./command.ts";
 import type { Image } from "./images.ts";
 import { podTemplateOf, type Container, type Manifest, type PodTemplate, type Volume } from "./manifests.ts";

@@ -4,8 +4,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { until } from "../../../src/runtime/testing/until.ts";
-import { freePortRun } from "../../../tools/free-ports.ts";
-import { program } from "../program.ts";
+import { freePortRun } from "../../../tools/harness/free-ports.ts";
+import { program } from "../../../tools/harness/program.ts";
 import { waitForLeader, AgentBaseline } from "./agent-baseline.ts";
 import { idPattern, isShown, matchIds, type Step } from "./steps.ts";
 import { Terminal, type Outcome, type Running } from "./terminal.ts";

@@ -1,6 +1,6 @@
 /** Browser tests for a service with many failing instances, their nodes and their sidecars. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 

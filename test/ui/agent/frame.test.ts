@@ -1,6 +1,6 @@
 /** Browser tests for the application shell: navigation, search, shortcuts and languages. */
 import { beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,

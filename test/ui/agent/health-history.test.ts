@@ -1,6 +1,6 @@
 /** Browser tests for the health history, the hold of a flapping check and the minimum healthy share. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, followLink, showPage } from "../../support/browser.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 

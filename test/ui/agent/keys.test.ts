@@ -1,7 +1,7 @@
 /** Browser tests for the Key/Value page. */
 import { beforeAll, expect, test } from "bun:test";
 import type { Locator, Page } from "playwright-core";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
@@ -9,7 +9,7 @@ import {
   openPage,
   showPage,
 } from "../../support/browser.ts";
-import { eventually } from "../../support/programs.ts";
+import { eventually } from "../../../tools/harness/programs.ts";
 import { realClick } from "../../support/real-click.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 

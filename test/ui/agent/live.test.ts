@@ -1,7 +1,7 @@
 /** Browser tests for live updates. */
 import { beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { describeInBrowser, openPage } from "../../support/browser.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 

@@ -1,8 +1,8 @@
 /** Browser tests for the overview's totals, and for the way from there through a long list and back. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
-import { eventually } from "../../support/programs.ts";
+import { eventually } from "../../../tools/harness/programs.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 
 describeInBrowser("a failing node with 40 services", () => {

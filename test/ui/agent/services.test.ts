@@ -1,9 +1,9 @@
 /** Browser tests for the overview, service and instance pages. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
-import { eventually } from "../../support/programs.ts";
+import { eventually } from "../../../tools/harness/programs.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 
 const hostile = "<img src=x onerror=alert(1)>";

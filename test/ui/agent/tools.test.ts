@@ -1,6 +1,6 @@
 /** Browser tests for nodes, sessions and the tool pages. */
 import { beforeAll, expect, test } from "bun:test";
-import type { AgentProcess } from "../../support/agent-process.ts";
+import type { AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { describeInBrowser, followLink, showPage } from "../../support/browser.ts";
 import { sharedAgent } from "../../support/shared-agent.ts";
 

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page, Request } from "playwright-core";
-import { startAgent, type AgentProcess } from "../../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, openPage, showPage } from "../../support/browser.ts";
 import { realClick } from "../../support/real-click.ts";
 

@@ -1,7 +1,7 @@
 /** Browser tests for cluster peering, with a real agent and mocked peerings in every state. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import type { Page } from "playwright-core";
-import { startAgent, type AgentProcess } from "../../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, showPage } from "../../support/browser.ts";
 import { startTestProxy, type TestProxy } from "../../support/test-proxy.ts";
 import { PeeringMock } from "./peering-mock.ts";

@@ -1,6 +1,6 @@
 /** Browser tests that peer two real clusters. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { startAgent, type AgentProcess } from "../../support/agent-process.ts";
+import { startAgent, type AgentProcess } from "../../../tools/harness/agent-process.ts";
 import { accessibilityViolations, describeInBrowser, openPage } from "../../support/browser.ts";
 import { realClick } from "../../support/real-click.ts";
 

@@ -1,6 +1,6 @@
 /** Runs the listener's tests again, with every connection on an HTTP thread. */
 import { afterAll, beforeAll } from "bun:test";
-import { bundledThreadProgram } from "../../../../tools/thread-plugin.ts";
+import { bundledThreadProgram } from "../../../../tools/build/thread-plugin.ts";
 import { canHandOffSockets } from "../../net/socket-handoff.ts";
 import { threadProgram } from "./program-source.ts";
 

@@ -1,4 +1,4 @@
-/** Locates the program of an HTTP thread in the sources. Builds replace this module: see `tools/thread-plugin.ts`. */
+/** Locates the program of an HTTP thread in the sources. `tools/build/thread-plugin.ts` replaces this module. */
 import { join } from "node:path";
 
 /** A path or, with `isCode`, the program's text. */

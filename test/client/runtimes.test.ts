@@ -1,0 +1,100 @@
+/** Runs the same `proconsul/client` bundle in every runtime that docs/build/client.md lists. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { execFile } from "node:child_process";
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { buildSdk } from "../../tools/build/sdk.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { describeInBrowser, openPage } from "../support/browser.ts";
+import { program as proconsul } from "../../tools/harness/program.ts";
+import { haveProgram } from "../../tools/harness/needs.ts";
+
+const slowMs = 180_000;
+/** Expected results of the tour in every runtime. */
+const everything = [
+  "blaß",
+  null,
+  "missing",
+  "watched blaß",
+  "watched red",
+  "put",
+  "ready",
+  true,
+  true,
+  "TimeoutError",
+  1,
+  80,
+];
+
+/** CORS headers as documented in docs/build/client.md. */
+const forPages = `http_config { response_headers {
+  "Access-Control-Allow-Origin"   = "*"
+  "Access-Control-Allow-Methods"  = "GET, PUT, DELETE"
+  "Access-Control-Allow-Headers"  = "*"
+  "Access-Control-Expose-Headers" = "*"
+} }`;
+
+let folder: string;
+let agent: AgentProcess;
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), "client runtimes "));
+  await buildSdk(join(folder, "sdk"));
+  copyFileSync(join(import.meta.dirname, "../support/client-tour.mjs"), join(folder, "tour.mjs"));
+  const main = `import * as client from "./sdk/client.js";
+import { tour } from "./tour.mjs";
+const [address, prefix] = (globalThis.Deno?.args ?? process.argv.slice(2));
+console.log(await tour(client, address, prefix));
+`;
+  writeFileSync(join(folder, "main.mjs"), main);
+  agent = await startAgent([proconsul], { extra: [`-hcl=${forPages}`] });
+}, slowMs);
+
+afterAll(async () => {
+  await agent[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+const denoArgs = ["run", "--quiet", "--allow-net=127.0.0.1"];
+const runtimes = [
+  { name: "Node", program: "node", args: [], isThere: true },
+  { name: "Bun", program: process.execPath, args: [], isThere: true },
+  { name: "Deno", program: "deno", args: denoArgs, isThere: haveProgram("deno", ["--version"]) },
+] as const;
+
+test.each(runtimes.filter(({ isThere }) => isThere))(
+  "$name",
+  async ({ name, program, args }) => {
+    const words = [...args, "main.mjs", agent.httpUrl, name];
+    const { stdout } = await promisify(execFile)(program, words, { cwd: folder });
+    expect(JSON.parse(stdout)).toEqual(everything);
+  },
+  slowMs,
+);
+
+describeInBrowser("a page of another origin", () => {
+  test(
+    "in a browser",
+    async () => {
+      using site = Bun.serve({
+        hostname: "127.0.0.1",
+        port: 0,
+        fetch: async ({ url }) => {
+          const { pathname } = new URL(url);
+          const html = { headers: { "Content-Type": "text/html" } };
+          if (pathname === "/") return new Response("<title>a page</title>", html);
+          // Unlike the headless shell, a full browser also requests /favicon.ico.
+          const file = Bun.file(folder + pathname);
+          return (await file.exists()) ? new Response(file) : new Response(null, { status: 404 });
+        },
+      });
+      const { page } = await openPage(site.url.href);
+      const script = `Promise.all([import("/sdk/client.js"), import("/tour.mjs")])
+      .then(([client, { tour }]) => tour(client, "${agent.httpUrl}", "page"))`;
+      expect(JSON.parse(await page.evaluate<string>(script))).toEqual(everything);
+    },
+    slowMs,
+  );
+});

@@ -1,0 +1,180 @@
+/** Runs every distribution: the sources, their build, the Node bundle and the standalone executable. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { execFileSync } from "node:child_process";
+import { randomBytes, X509Certificate } from "node:crypto";
+import {
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { connect } from "node:http2";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { sendHttp2 } from "../../src/runtime/http/testing/http2.ts";
+import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { builtApp, builtFiles } from "../support/builds.ts";
+import { httpsCertificates } from "../../tools/harness/http2-proxy.ts";
+import { startSitesUi } from "../../tools/harness/sites-ui.ts";
+
+const root = join(import.meta.dirname, "../..");
+const slowMs = 600_000;
+
+/** Inside the repository, but separate from the output of `npm run build`. */
+let built = "";
+/** Outside the repository and its node_modules. */
+let remote = "";
+/** Directory of the build that the launcher uses. */
+let app = "";
+
+beforeAll(async () => {
+  mkdirSync(join(root, "dist"), { recursive: true });
+  built = mkdtempSync(join(root, "dist/test-"));
+  remote = mkdtempSync(join(tmpdir(), "portability-"));
+  const { executable, bundle } = await builtFiles(built);
+  copyFileSync(bundle, join(remote, "proconsul.mjs"));
+  copyFileSync(executable, join(remote, "proconsul"));
+  const builds = await builtApp();
+  app = join(builds, readFileSync(join(builds, "current"), "utf8").trim());
+  symlinkSync(join(root, "bin/proconsul"), join(remote, "consul"));
+}, slowMs);
+
+afterAll(() => {
+  for (const folder of [built, remote]) rmSync(folder, { recursive: true, force: true });
+});
+
+const ways: readonly { readonly way: string; readonly command: () => readonly [string, ...string[]] }[] = [
+  { way: "the sources", command: () => [process.execPath, join(root, "src/main.ts")] },
+  { way: "the launcher, through a symlink of another name", command: () => [join(remote, "consul")] },
+  { way: "the bundle under Node in a folder of its own", command: () => [join(remote, "proconsul.mjs")] },
+  { way: "the executable in a folder of its own", command: () => [join(remote, "proconsul")] },
+];
+
+describe.each(ways)("$way", ({ command }) => {
+  let agent: AgentProcess;
+  beforeAll(async () => {
+    agent = await startAgent(command(), {
+      https: "open",
+      extra: ["-ui"],
+      dataDir: mkdtempSync(join(remote, "data-")),
+    });
+  }, slowMs);
+  afterAll(() => agent[Symbol.asyncDispose]());
+
+  test(
+    "prints its version",
+    () => {
+      const [program, ...before] = command();
+      expect(execFileSync(program, [...before, "version"], { encoding: "utf8" })).toMatch(/\d+\.\d+\.\d+/);
+    },
+    slowMs,
+  );
+
+  test(
+    "creates certificates",
+    () => {
+      const [program, ...before] = command();
+      const folder = mkdtempSync(join(remote, "tls-"));
+      const run = (...args: readonly string[]): string =>
+        execFileSync(program, [...before, "tls", ...args], { encoding: "utf8", cwd: folder });
+      expect(run("ca", "create")).toContain("==> Saved consul-agent-ca-key.pem\n");
+      expect(run("cert", "create", "-server")).toContain("==> Saved dc1-server-consul-0-key.pem\n");
+      const [authority, leaf] = ["consul-agent-ca.pem", "dc1-server-consul-0.pem"].map(
+        (name) => new X509Certificate(readFileSync(join(folder, name))),
+      );
+      expect(authority !== undefined && leaf?.verify(authority.publicKey)).toBe(true);
+    },
+    slowMs,
+  );
+
+  test(
+    "serves the web UI with compressed assets",
+    async () => {
+      const page = await (await fetch(`${agent.httpUrl}/ui/dc1/kv/a%2Fb/edit`)).text();
+      const script = /<script [^>]*src="([^"]+)"/u.exec(page)?.[1] ?? "no script";
+      expect(script).toMatch(/^\/ui\/start-\w+\.js$/u);
+      const run = await fetch(`${agent.httpUrl}${script}`);
+      expect(run.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
+      expect(run.headers.get("content-encoding")).toMatch(/^(br|gzip)$/u);
+      expect((await run.text()).length).toBeGreaterThan(0);
+    },
+    slowMs,
+  );
+
+  test(
+    "serves the page for all sites",
+    async () => {
+      await using ui = await startSitesUi(`site "a" { address = "${agent.httpUrl}" }`, {
+        command: command(),
+      });
+      const read = async (name: string): Promise<string> => (await fetch(ui.url + name)).text();
+      expect(await read("")).toContain('src="./main.js"');
+      expect(await read("main.js")).toContain("Clear filters");
+      expect(JSON.parse(await read("overview"))).toMatchObject({ sites: [{ name: "a" }] });
+      expect(await ui.stop()).toBe(0);
+    },
+    slowMs,
+  );
+
+  test(
+    "serves HTTP/2, and keeps the connection after a refused upload",
+    async () => {
+      const session = connect(`https://127.0.0.1:${agent.httpsPort}`, {
+        ca: httpsCertificates().authority.cert,
+      }).on("error", () => undefined);
+      const body = randomBytes(300_000);
+      expect((await sendHttp2(session, "/v1/kv/h2", { body })).status).toBe(200);
+      expect((await sendHttp2(session, "/v1/kv/h2", { body: Buffer.alloc(4_000_000) })).status).toBe(413);
+      expect((await sendHttp2(session, "/v1/kv/h2?raw")).body.equals(body)).toBe(true);
+      session.destroy();
+    },
+    slowMs,
+  );
+
+  test(
+    "persists a value and returns it to the CLI",
+    async () => {
+      const url = `${agent.httpUrl}/v1/kv/a%2Fb`;
+      const put = await fetch(url, { method: "PUT", body: "kept" });
+      expect(await put.text()).toBe("true");
+      expect(await (await fetch(`${url}?raw`)).text()).toBe("kept");
+      const [program, ...before] = command();
+      const args = [...before, "kv", "get", `-http-addr=${agent.httpUrl}`, "a/b"];
+      expect(execFileSync(program, args, { encoding: "utf8" })).toBe("kept\n");
+    },
+    slowMs,
+  );
+});
+
+describe("without a usable temporary directory", () => {
+  const start = (name: string): Promise<AgentProcess> =>
+    startAgent(["env", `TMPDIR=${join(remote, "missing")}`, join(remote, name)], {
+      dataDir: mkdtempSync(join(remote, "data-")),
+    });
+
+  test.each(["proconsul", "proconsul.mjs"])(
+    "%s runs a durable server",
+    async (name) => {
+      await using agent = await start(name);
+      expect(await (await fetch(`${agent.httpUrl}/v1/kv/a`, { method: "PUT" })).text()).toBe("true");
+    },
+    slowMs,
+  );
+});
+
+test("the build of the sources refers to the launcher as its executable", () => {
+  // Uses a separate tree in npm's layout, since the launcher's path is relative to the build's.
+  const tree = mkdtempSync(join(remote, "tree-"));
+  const folder = join(tree, "dist/app/build-1");
+  cpSync(app, folder, { recursive: true });
+  cpSync(join(root, "bin"), join(tree, "bin"), { recursive: true });
+  symlinkSync(join(root, "node_modules"), join(tree, "node_modules"));
+  writeFileSync(join(tree, ".bashrc"), "");
+  const args = [join(folder, "main.js"), "-autocomplete-install"];
+  execFileSync(process.execPath, args, { env: { ...process.env, HOME: tree } });
+  expect(readFileSync(join(tree, ".bashrc"), "utf8")).toContain(join(tree, "bin/proconsul"));
+});

@@ -1,0 +1,141 @@
+/**
+ * Builds the two self-contained distributions: `dist/proconsul.mjs`, a bundle for Node 20 or Bun, and the executable
+ * `dist/proconsul`. Also builds the launcher's bundle, see `app.ts`.
+ */
+import { execFileSync } from "node:child_process";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, statSync } from "node:fs";
+import { extname, join } from "node:path";
+import { parseArgs } from "node:util";
+import type { BunPlugin } from "bun";
+import { buildApp } from "./app.ts";
+import { writeLicenses } from "../packages/licenses.ts";
+import type { Platform } from "../packages/platforms.ts";
+import { readerPlugin } from "./reader-plugin.ts";
+import { threadPlugin } from "./thread-plugin.ts";
+import { uiPlugin } from "./ui-plugin.ts";
+
+export interface BuildOptions {
+  /** Entry module. */
+  readonly entry: string;
+  /** Output directory; created if missing. */
+  readonly outFolder: string;
+  /** The commit and its date as `buildInfo` reports them; empty for unknown. */
+  readonly revision: string;
+  readonly buildDate: string;
+  /** Result of `uiPlugin`. The web UI is the slowest part, so builds share one. */
+  readonly ui?: BunPlugin;
+}
+
+/** Built-ins that the sources use and Node 20 lacks. */
+const node20Polyfills = `Promise.withResolvers ??= () => {
+  const ends = {};
+  const promise = new Promise((resolve, reject) => Object.assign(ends, { resolve, reject }));
+  return { promise, ...ends };
+};`;
+
+/** Writes `proconsul.mjs` and returns its path. Throws `AggregateError` with the bundler's errors. */
+export async function buildBundle(options: BuildOptions): Promise<string> {
+  const result = await Bun.build({
+    entrypoints: [options.entry],
+    // Also transpiles `using`, which Node 20 lacks.
+    target: "node",
+    format: "esm",
+    banner: `#!/usr/bin/env node\n${node20Polyfills}`,
+    define: definitions(options),
+    plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
+  });
+  const output = result.outputs.find((file) => file.kind === "entry-point");
+  if (output === undefined) throw new Error("the bundler wrote no entry point");
+  return replaceFile(join(options.outFolder, "proconsul.mjs"), async (path) => {
+    await Bun.write(path, output);
+    chmodSync(path, 0o755);
+  });
+}
+
+/** Writes the executable `proconsul` or `proconsul.exe`, by default for this platform, and returns its path. */
+export async function buildExecutable(options: BuildOptions, platform?: Platform): Promise<string> {
+  const name = platform?.target.includes("windows") === true ? "proconsul.exe" : "proconsul";
+  return replaceFile(join(options.outFolder, name), async (path) => {
+    await Bun.build({
+      entrypoints: [options.entry],
+      target: "bun",
+      format: "esm",
+      bytecode: true,
+      // Loads parts lazily: a client agent never loads server code, nor a CLI command the agent's.
+      splitting: true,
+      minify: { syntax: true, whitespace: true, identifiers: false },
+      define: definitions(options),
+      plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
+      compile: {
+        outfile: path,
+        // Ignores .env and bunfig.toml in the working directory.
+        autoloadDotenv: false,
+        autoloadBunfig: false,
+        ...(platform === undefined ? {} : { target: platform.target, executablePath: platform.runtime }),
+      },
+    });
+  });
+}
+
+/** The last commit of `root` and its date; empty without git, or unless `root` is the top of a clone. */
+export function commitOf(root: string): Pick<BuildOptions, "revision" | "buildDate"> {
+  // git would report the commit of an enclosing repository, such as one with packaging recipes.
+  if (!existsSync(join(root, ".git"))) return { revision: "", buildDate: "" };
+  try {
+    const git = ["-C", root, "log", "-1", "--no-show-signature", "--format=%H %ct"];
+    const [hash = "", timeS = ""] = execFileSync("git", git, { encoding: "utf8", stdio: "pipe" })
+      .trim()
+      .split(" ");
+    // git's own short forms depend on its version and on the size of the clone.
+    const buildDate = new Date(Number(timeS) * 1000).toISOString().replace(".000", "");
+    return { revision: hash.slice(0, 8), buildDate };
+  } catch (error) {
+    // The build must work without the git program.
+    if (error instanceof Error) return { revision: "", buildDate: "" };
+    throw error;
+  }
+}
+
+function definitions(options: BuildOptions): Record<string, string> {
+  return {
+    PROCONSUL_REVISION: JSON.stringify(options.revision),
+    PROCONSUL_BUILD_DATE: JSON.stringify(options.buildDate),
+  };
+}
+
+/** Replaces a file atomically, so that a running agent keeps the old one. */
+async function replaceFile(path: string, write: (aside: string) => Promise<void>): Promise<string> {
+  const folder = join(path, "..");
+  mkdirSync(folder, { recursive: true });
+  const scratch = mkdtempSync(join(folder, ".build-"));
+  try {
+    // Bun appends `.exe` to a Windows executable that lacks it.
+    const aside = join(scratch, `result${extname(path)}`);
+    await write(aside);
+    renameSync(aside, path);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+  return path;
+}
+
+async function main(): Promise<void> {
+  const root = join(import.meta.dirname, "../..");
+  const { values } = parseArgs({ options: { entry: { type: "string" }, out: { type: "string" } } });
+  const ui = await uiPlugin();
+  const options: BuildOptions = {
+    entry: values.entry ?? join(root, "src/main.ts"),
+    outFolder: values.out ?? join(root, "dist"),
+    ...commitOf(root),
+    ui,
+  };
+  if (values.entry === undefined && values.out === undefined) {
+    await buildApp({ root, entry: options.entry, folder: join(root, "dist/app"), ui });
+  }
+  writeLicenses(root, options.outFolder);
+  for (const path of [await buildBundle(options), await buildExecutable(options)]) {
+    console.log(`${path} ${(statSync(path).size / 1e6).toFixed(1)} MB`);
+  }
+}
+
+if (import.meta.main) await main();
