@@ -4,7 +4,7 @@ import { DefinitionFiles } from "../../src/agent/registry/definition-files.ts";
 import { configurationKey } from "../../src/agent/registry/keys.ts";
 import { sameCheck, sameService } from "../../src/agent/same.ts";
 import { UpdateSequencer } from "../../src/agent/update-sequencer.ts";
-import { UpdateOrder } from "../../src/server/endpoints/update-order.ts";
+import { UpdateOrder } from "../../src/server/catalog/update-order.ts";
 import type { Agent } from "../../src/agent/agent.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import type { NodeService } from "../../src/wire/definitions/service.ts";

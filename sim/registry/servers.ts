@@ -5,7 +5,7 @@
 import { FakeCatalog } from "../../src/agent/testing/kit.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import type { Rng } from "../../src/lib/rng.ts";
-import { UpdateOrder } from "../../src/server/endpoints/update-order.ts";
+import { UpdateOrder } from "../../src/server/catalog/update-order.ts";
 import { RpcAbandonedError } from "../../src/wire/rpc/error-text.ts";
 import { RpcError, type Rpc, type RpcMethod } from "../../src/wire/rpc/method.ts";
 import { ServiceConfigResponse } from "../../src/wire/structs/service-config.ts";

@@ -4,10 +4,10 @@
  * Holds only names and synopses. A command's module is imported when it runs, so `version` does not pay for `snapshot
  * inspect`. Groups have their own table.
  */
-import { aclCommands } from "./acl-registry.ts";
+import { aclCommands } from "./commands/acl/registry.ts";
 import { migrateCommands } from "./commands/migrate/registry.ts";
 import { mirrorCommands } from "./commands/mirrors/registry.ts";
-import { namespaceCommands } from "./commands/namespace/registry.ts";
+import { namespaceCommands } from "./commands/namespaces/registry.ts";
 import { sitesCommands } from "./commands/sites/registry.ts";
 import { groupSynopses } from "./help/group-synopses.ts";
 import { kvCommands } from "./commands/kv/registry.ts";

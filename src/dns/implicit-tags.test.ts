@@ -1,7 +1,7 @@
 /** DNS lookups of named ports and AI roles, against a real server's state. */
 import { beforeAll, expect, test } from "bun:test";
-import { catalogEndpoints } from "../server/endpoints/catalog.ts";
-import { healthEndpoints } from "../server/endpoints/health.ts";
+import { catalogEndpoints } from "../server/catalog/catalog.ts";
+import { healthEndpoints } from "../server/catalog/health.ts";
 import { TestCluster } from "../server/peering/testing/kit.ts";
 import { Server } from "../server/server.ts";
 import { testContext } from "../server/testing/kit.ts";

@@ -4,7 +4,7 @@ import { ExchangeSecretRequest, ExchangeSecretResponse } from "../wire/peering/r
 import { peerStreamService as name } from "../wire/peering/stream.ts";
 import { structMessage } from "../wire/protobuf/struct-message.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
-import { peeringExchangeSecret } from "../wire/rpc/peering-methods.ts";
+import { peeringExchangeSecret } from "../wire/peering/methods.ts";
 import { messageBytesMax, reply, streaming, unary, type GrpcService } from "./service.ts";
 
 /** Accepts peering streams. */

@@ -10,7 +10,7 @@ import { kvHistoryRoutes } from "./kv/kv-history-routes.ts";
 import { kvRoutes } from "./kv/kv-routes.ts";
 import { leaseRoutes } from "./leases/lease-routes.ts";
 import { operatorRoutes } from "./operator/operator-routes.ts";
-import { queryRoutes } from "./catalog/query-routes.ts";
+import { queryRoutes } from "./queries/query-routes.ts";
 import { sessionRoutes } from "./sessions/session-routes.ts";
 import { txnRoutes } from "./txn/txn-routes.ts";
 import { plainRoutes } from "./table-routes.ts";

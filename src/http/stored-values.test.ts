@@ -22,7 +22,7 @@ import { FederationState } from "../wire/structs/federation-state.ts";
 import { AutopilotSetConfigRequest } from "../wire/structs/operator.ts";
 import { createApp } from "./app.ts";
 import { configEntryRoutes } from "./mesh/config-entry-routes.ts";
-import { federationStateRoutes } from "./mesh/federation-state-routes.ts";
+import { federationStateRoutes } from "./federation/federation-state-routes.ts";
 import { serverRoutes } from "./server-routes.ts";
 import type { HttpContext } from "./types.ts";
 import { proposeFederationState } from "../fsm/federation-commands.ts";

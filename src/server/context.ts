@@ -17,7 +17,7 @@ import type {
   PreparedQueryExecuteRemoteRequest,
   PreparedQueryExecuteResponse,
 } from "../wire/structs/prepared-query.ts";
-import type { AclReplicationTracker } from "./leader/acl-replication/status.ts";
+import type { AclReplicationTracker } from "./acl/replication/status.ts";
 import type { ClusterView } from "./leader/autopilot/autopilot-core.ts";
 import type { PeeringDeps } from "./peering/deps.ts";
 import type { PeerStates } from "./peering/peer-states.ts";

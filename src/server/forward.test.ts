@@ -18,7 +18,7 @@ import { catalogRegister, kvsApply, kvsGet, statusLeader } from "../wire/rpc/met
 import { RegisterRequest } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../wire/structs/common.ts";
 import { DirEntry, KeyRequest, KVSRequest } from "../wire/kv/structs.ts";
-import { catalogWriteEndpoints } from "./endpoints/catalog-writes.ts";
+import { catalogWriteEndpoints } from "./catalog/catalog-writes.ts";
 import { kvEndpoints } from "./kv/kv.ts";
 import { RateLimitedError } from "./request-limits.ts";
 import { Server } from "./server.ts";

@@ -23,7 +23,7 @@ import { AclAuthMethod, AclBindingRule, AclRole, AclToken } from "../wire/struct
 import { RegisterRequest } from "../wire/structs/catalog.ts";
 import { entryFromJson } from "../wire/structs/config/from-json.ts";
 import type { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
-import { configEntryEndpoints } from "./endpoints/mesh/config-entry.ts";
+import { configEntryEndpoints } from "./mesh/config/config-entry.ts";
 import { Snapshots } from "./endpoints/snapshot.ts";
 import { Reconciler } from "./leader/reconciler.ts";
 import { refuseSnapshotAdditions, withFeatureGate } from "./mixed-cluster.ts";

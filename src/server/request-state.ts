@@ -9,7 +9,7 @@ import { ExpiryClock } from "./expiry-clock.ts";
 import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
-import { UpdateOrder } from "./endpoints/update-order.ts";
+import { UpdateOrder } from "./catalog/update-order.ts";
 
 export interface RequestState {
   readonly waitingQueries: WaitingQueries;

@@ -12,7 +12,7 @@ import { StateStore } from "../state/store/store.ts";
 import { catalogNodes, catalogNodeServices, catalogRegister, statusLeader } from "../wire/rpc/methods.ts";
 import { Node, RegisterRequest } from "../wire/structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../wire/structs/common.ts";
-import { catalogEndpoints } from "./endpoints/catalog.ts";
+import { catalogEndpoints } from "./catalog/catalog.ts";
 import type { RootContext } from "./context.ts";
 import { Server } from "./server.ts";
 import { statusEndpoints } from "./endpoints/status.ts";

@@ -81,13 +81,13 @@ const rare: Readonly<Record<string, readonly [file: string, text: string]>> = {
     "src/server/telemetry/usage-metrics.ts",
     '"leader.replication.paused_objects"',
   ],
-  consul_peering_healthy: ["src/server/leader/mesh/peering-work.ts", '"peering.healthy"'],
+  consul_peering_healthy: ["src/server/peering/peering-work.ts", '"peering.healthy"'],
   consul_leader_replication_acl_tokens_status: [
-    "src/server/leader/acl-replication/replicator.ts",
+    "src/server/acl/replication/replicator.ts",
     "`leader.replication.acl-${kind.kind}`",
   ],
   consul_leader_replication_acl_tokens_index: [
-    "src/server/leader/acl-replication/replicator.ts",
+    "src/server/acl/replication/replicator.ts",
     "`${metric}.index`",
   ],
 };

@@ -18,7 +18,7 @@ const filesMax = 10;
 /** Limit on a part that loads on demand, with those of its imports that the frame lacks. */
 const partBytesMax = 30_000;
 /** CodeMirror. A plain text field works while it loads. */
-const largeParts: Readonly<Record<string, number>> = { "src/ui/pages/keys/edit/code-editor.ts": 140_000 };
+const largeParts: Readonly<Record<string, number>> = { "src/ui/pages/kv/edit/code-editor.ts": 140_000 };
 
 interface Load {
   readonly page: string;

@@ -6,7 +6,7 @@ import { discoveryChainGet } from "../../wire/rpc/discovery-chain-methods.ts";
 import { internalServiceDump } from "../../wire/rpc/dump-methods.ts";
 import { internalIntentionUpstreams, internalPeeredUpstreams } from "../../wire/rpc/mesh-methods.ts";
 import { healthServiceNodes } from "../../wire/rpc/methods.ts";
-import { trustBundleRead } from "../../wire/rpc/peering-methods.ts";
+import { trustBundleRead } from "../../wire/peering/methods.ts";
 import { preparedQueryExecute } from "../../wire/rpc/prepared-query-methods.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { entriesIn } from "../../mesh/chain/entries.ts";

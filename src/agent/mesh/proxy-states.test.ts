@@ -21,7 +21,7 @@ import {
   internalIntentionUpstreams,
   internalIntentionUpstreamsDestination,
 } from "../../wire/rpc/mesh-methods.ts";
-import { trustBundleListByService } from "../../wire/rpc/peering-methods.ts";
+import { trustBundleListByService } from "../../wire/peering/methods.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { instance, MeshWorld, sidecar } from "./testing/test-world.ts";
 

@@ -13,7 +13,7 @@ import { namespaceList } from "../../wire/namespaces/methods.ts";
 import { NamespaceQuery } from "../../wire/namespaces/structs.ts";
 import { PeeringReadRequest } from "../../wire/peering/requests.ts";
 import { catalogDatacenters, catalogNodes } from "../../wire/rpc/methods.ts";
-import { peeringRead } from "../../wire/rpc/peering-methods.ts";
+import { peeringRead } from "../../wire/peering/methods.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import type { CatalogReader, ReadContext } from "../catalog-reader.ts";

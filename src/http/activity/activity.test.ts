@@ -4,7 +4,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { monotonicMs } from "../../lib/clock.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
-import { healthRecording } from "../../server/leader/health-recording.ts";
+import { healthRecording } from "../../server/catalog/health-recording.ts";
 import { activityBytesMax, activityLog } from "../../state/activity/log.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";

@@ -4,7 +4,7 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { healthOf } from "../../mesh/envoy/endpoints.ts";
-import { FloorMonitor } from "../../server/leader/floor-monitor.ts";
+import { FloorMonitor } from "../../server/catalog/floor-monitor.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { decodeMessage } from "../../wire/dns/decode.ts";
 import { dnsType } from "../../wire/dns/message.ts";

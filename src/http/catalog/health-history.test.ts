@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { settled } from "../../lib/testing/manual-clock.ts";
-import { healthRecording } from "../../server/leader/health-recording.ts";
+import { healthRecording } from "../../server/catalog/health-recording.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { healthHistoryLimits } from "../../state/catalog/health-history-log.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";

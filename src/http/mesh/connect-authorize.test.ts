@@ -8,7 +8,7 @@ import { intentionsOf } from "../../mesh/intentions/of-entry.ts";
 import { PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import { intentionMatch } from "../../wire/rpc/intention-methods.ts";
-import { trustBundleListByService } from "../../wire/rpc/peering-methods.ts";
+import { trustBundleListByService } from "../../wire/peering/methods.ts";
 import { ServiceIntentions } from "../../wire/structs/config/intentions.ts";
 import { authorizeRoute } from "./connect-authorize.ts";
 import type { HttpContext, RoutedRequest } from "../types.ts";

@@ -8,7 +8,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { PeeringTrustBundle } from "../../wire/peering/structs.ts";
-import { trustBundleListByService, trustBundleRead } from "../../wire/rpc/peering-methods.ts";
+import { trustBundleListByService, trustBundleRead } from "../../wire/peering/methods.ts";
 import { CaRoot, IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import { createApp } from "../app.ts";
 import { createConnectCaRoutes } from "./connect-ca-routes.ts";

@@ -4,7 +4,7 @@ import { contenderTimeouts } from "../../server/locks/timeouts.ts";
 import { contextIn } from "../../server/namespaces/binding.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 import { namespaceRemoval } from "../../server/namespaces/removal.ts";
-import { healthRecording } from "../../server/leader/health-recording.ts";
+import { healthRecording } from "../../server/catalog/health-recording.ts";
 import { historyShrinking } from "../../server/namespaces/history-shrinking.ts";
 import { receipts } from "../../state/txn/receipts.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";

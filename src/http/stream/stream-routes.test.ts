@@ -5,7 +5,7 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { kvEndpoints } from "../../server/kv/kv.ts";
 import { Server } from "../../server/server.ts";
-import { streamEndpoints } from "../../server/endpoints/stream/stream.ts";
+import { streamEndpoints } from "../../server/stream/stream.ts";
 import { InstantConsensus, stoppedClock, testContext } from "../../server/testing/kit.ts";
 import { ChangeLog } from "../../state/store/change-log.ts";
 import { StateStore } from "../../state/store/store.ts";

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { catalogEndpoints } from "../../server/endpoints/catalog.ts";
-import { configEntryEndpoints } from "../../server/endpoints/mesh/config-entry.ts";
-import { dumpEndpoints } from "../../server/endpoints/dumps.ts";
-import { gatewayEndpoints } from "../../server/endpoints/mesh/gateways.ts";
+import { catalogEndpoints } from "../../server/catalog/catalog.ts";
+import { configEntryEndpoints } from "../../server/mesh/config/config-entry.ts";
+import { dumpEndpoints } from "../../server/catalog/dumps.ts";
+import { gatewayEndpoints } from "../../server/mesh/gateways.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";

@@ -6,7 +6,7 @@ import type { HttpRequest } from "../../http/types.ts";
 import { must } from "../../lib/assert.ts";
 import { NoLeaderError, type ConsensusServer } from "../../ports/consensus.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { catalogEndpoints } from "../../server/endpoints/catalog.ts";
+import { catalogEndpoints } from "../../server/catalog/catalog.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext, testServer } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";

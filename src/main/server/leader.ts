@@ -5,28 +5,28 @@ import { serfLanDefaults } from "../../gossip/core/serf/options.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
-import { AclMaintenance } from "../../server/leader/acl-maintenance.ts";
-import { AclReplicator } from "../../server/leader/acl-replication/replicator.ts";
+import { AclMaintenance } from "../../server/acl/acl-maintenance.ts";
+import { AclReplicator } from "../../server/acl/replication/replicator.ts";
 import { Autopilot } from "../../server/leader/autopilot/autopilot.ts";
 import { initializeAutopilot } from "../../server/leader/autopilot/autopilot-config.ts";
 import type { RootContext } from "../../server/context.ts";
-import { publishOrigin } from "../../server/endpoints/coordinate.ts";
+import { publishOrigin } from "../../server/catalog/coordinate.ts";
 import {
   CoordinateUpdates,
   defaultCoordinateLimits,
   type CoordinateBatchLimits,
-} from "../../server/endpoints/coordinate-batch.ts";
+} from "../../server/catalog/coordinate-batch.ts";
 import { resetProvenance } from "../../server/federation/guard/provenance.ts";
 import { runLeaderLoop } from "../../server/leader/leader-loop.ts";
 import {
   configEntryReplication,
   type EntryReplicationDeps,
-} from "../../server/leader/mesh/entry-replication.ts";
-import { legacyIntentionReplication } from "../../server/leader/mesh/intention-format.ts";
-import { federationRoutines } from "../../server/leader/mesh/federation-maintenance.ts";
+} from "../../server/mesh/config/entry-replication.ts";
+import { legacyIntentionReplication } from "../../server/mesh/config/intention-format.ts";
+import { federationRoutines } from "../../server/federation/federation-maintenance.ts";
 import type { LeaderRoutine } from "../../server/leader/leader-routine.ts";
-import { writeBootstrapEntries } from "../../server/leader/mesh/bootstrap-entries.ts";
-import { peeringWork, type PeeringWork } from "../../server/leader/mesh/peering-work.ts";
+import { writeBootstrapEntries } from "../../server/mesh/config/bootstrap-entries.ts";
+import { peeringWork, type PeeringWork } from "../../server/peering/peering-work.ts";
 import { Reconciler } from "../../server/leader/reconciler.ts";
 import type { LeaderSessionTimers } from "../../server/sessions/session-timers.ts";
 import { leaseExpiry } from "../../server/leases/expiry.ts";

@@ -27,7 +27,7 @@ import { NodeService } from "../../wire/definitions/service.ts";
 import { configEntryApply } from "../../wire/rpc/config-entry-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { catalogRegister, healthServiceNodes } from "../../wire/rpc/methods.ts";
-import * as methods from "../../wire/rpc/peering-methods.ts";
+import * as methods from "../../wire/peering/methods.ts";
 import { RegisterRequest, ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { openGrpcListeners } from "../listeners/grpc.ts";

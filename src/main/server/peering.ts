@@ -2,7 +2,7 @@
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { cachePeerStates, type PeerStates } from "../../server/peering/peer-states.ts";
 import type { Server } from "../../server/server.ts";
-import { peeringList } from "../../wire/rpc/peering-methods.ts";
+import { peeringList } from "../../wire/peering/methods.ts";
 import type { GrpcStreamDialer } from "../../rpc/grpc/grpc-stream.ts";
 import { GrpcPeerDialer } from "../../server/peering/dialer.ts";
 import { gatewaysToDial } from "../../server/peering/dial-addresses.ts";

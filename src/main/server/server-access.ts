@@ -5,7 +5,7 @@ import { openBootstrapReset } from "../../runtime/data/bootstrap-reset.ts";
 import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
 import type { RootContext } from "../../server/context.ts";
-import { AclReplicationTracker } from "../../server/leader/acl-replication/status.ts";
+import { AclReplicationTracker } from "../../server/acl/replication/status.ts";
 import { ReplicationGuard } from "../../server/federation/guard/guard.ts";
 import { WriteThrough } from "../../server/federation/write-through.ts";
 import type { StateStore } from "../../state/store/store.ts";

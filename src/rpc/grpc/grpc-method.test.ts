@@ -10,7 +10,7 @@ import { PeeringReadRequest, PeeringReadResponse } from "../../wire/peering/requ
 import { Peering } from "../../wire/peering/structs.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { operatorTransferLeader } from "../../wire/rpc/operator-methods.ts";
-import { peeringRead } from "../../wire/rpc/peering-methods.ts";
+import { peeringRead } from "../../wire/peering/methods.ts";
 import { TransferLeaderRequest } from "../../wire/structs/operator-state.ts";
 import { callServer } from "../call-server.ts";
 import type { GrpcCaller, GrpcReply } from "./grpc-caller.ts";

@@ -5,8 +5,8 @@ import { activityOf } from "../../state/activity/events.ts";
 import { activityEvent } from "../../state/events/change-events.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
-import { SharedEvent } from "../endpoints/stream/stream-rows.ts";
-import type { NamedTopic } from "../endpoints/stream/stream-topics.ts";
+import { SharedEvent } from "../stream/stream-rows.ts";
+import type { NamedTopic } from "../stream/stream-topics.ts";
 import { mayReadKind, visibilityOf } from "./visibility.ts";
 
 /** Renders the readable events that the stream topic `activity` begins with, oldest first. */

@@ -12,7 +12,7 @@ import {
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
-import { mayReadCheck } from "../endpoints/visible-rows.ts";
+import { mayReadCheck } from "../catalog/visible-rows.ts";
 import { mayReadKind, mayReadWholeKind } from "./visibility.ts";
 import { firstRegistrations } from "../../state/activity/first-registrations.ts";
 import { timelineIntervals } from "../../domain/activity-kinds.ts";

@@ -4,8 +4,8 @@ import { qualify } from "../../domain/qualified-name.ts";
 import type { Activity, ActivityVisibility } from "../../state/activity/events.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
 import { emptyEntry, isConfigKind } from "../../wire/structs/config/entry.ts";
-import { mayRead } from "../config/entry-authorization.ts";
-import { mayReadCheck } from "../endpoints/visible-rows.ts";
+import { mayRead } from "../mesh/config/entry-authorization.ts";
+import { mayReadCheck } from "../catalog/visible-rows.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
 

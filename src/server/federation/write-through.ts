@@ -6,7 +6,7 @@ import * as acl from "../../wire/rpc/acl-methods.ts";
 import { configEntryApply, configEntryDelete } from "../../wire/rpc/config-entry-methods.ts";
 import { intentionApply } from "../../wire/rpc/intention-methods.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
-import type { AclReplicationKind } from "../leader/acl-replication/status.ts";
+import type { AclReplicationKind } from "../acl/replication/status.ts";
 import { RoundRequests } from "../leader/replication-loop.ts";
 
 type Replicated = AclReplicationKind | "entries" | "namespaces";

@@ -6,7 +6,7 @@ import type { Lease } from "../../wire/leases/structs.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { readMeta } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
-import { mayReadCheck } from "../endpoints/visible-rows.ts";
+import { mayReadCheck } from "../catalog/visible-rows.ts";
 import type { LeaseStore } from "./lease-store.ts";
 
 const listedMax = 1000;

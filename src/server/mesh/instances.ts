@@ -4,7 +4,7 @@ import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
-import { mayReadInstance } from "../endpoints/visible-rows.ts";
+import { mayReadInstance } from "../catalog/visible-rows.ts";
 
 /** Returns the instances of the service with a qualified name, or with `connect` its proxies. */
 export function instancesNamed(

@@ -9,7 +9,7 @@ import { namespaceList } from "../../wire/namespaces/methods.ts";
 import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces/structs.ts";
 import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
-import type { EntryReplicationDeps } from "../leader/mesh/entry-replication.ts";
+import type { EntryReplicationDeps } from "../mesh/config/entry-replication.ts";
 import { type Round, runReplicationLoop } from "../leader/replication-loop.ts";
 import { unlessRefused } from "../refused.ts";
 

@@ -17,7 +17,7 @@ import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Autopilot } from "../leader/autopilot/autopilot.ts";
 import type { RootContext } from "../context.ts";
-import { proposeCoordinates } from "../endpoints/coordinate-batch.ts";
+import { proposeCoordinates } from "../catalog/coordinate-batch.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { newRequestState } from "../request-state.ts";
 

@@ -21,7 +21,7 @@ const intentions: PageEntry = { load: () => import("../pages/intentions/intentio
 const map: PageEntry = { load: () => import("../pages/map/map.tsx") };
 const config: PageEntry = { load: () => import("../pages/config/config.tsx") };
 const unknown: PageEntry = { load: () => import("../pages/unknown/unknown.tsx") };
-const keys: PageEntry = { load: () => import("../pages/keys/keys.tsx") };
+const keys: PageEntry = { load: () => import("../pages/kv/keys.tsx") };
 const sessions: PageEntry = { load: () => import("../pages/sessions/sessions.tsx") };
 const namespaces: PageEntry = { load: () => import("../pages/namespaces/namespaces.tsx") };
 const more: PageEntry = { load: () => import("../pages/tools/more.tsx") };
@@ -30,9 +30,9 @@ const logs: PageEntry = { load: () => import("../pages/tools/logs.tsx") };
 const metrics: PageEntry = { load: () => import("../pages/metrics/metrics.tsx") };
 const watch: PageEntry = { load: () => import("../pages/tools/watch.tsx") };
 const queries: PageEntry = { load: () => import("../pages/queries/queries.tsx") };
-const access: PageEntry = { load: () => import("../pages/access/access.tsx") };
-const loginEnd: PageEntry = { load: () => import("../pages/access/login-end.tsx") };
-const peers: PageEntry = { load: () => import("../pages/peers/peers.tsx") };
+const access: PageEntry = { load: () => import("../pages/acl/access.tsx") };
+const loginEnd: PageEntry = { load: () => import("../pages/acl/login-end.tsx") };
+const peers: PageEntry = { load: () => import("../pages/peering/peers.tsx") };
 const query: PageEntry = { load: () => import("../pages/queries/query.tsx") };
 
 export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { listCommands, readCommands } from "./keys/commands.ts";
+import { listCommands, readCommands } from "./kv/commands.ts";
 import { cliCommand, curlCommand, digCommand, dnsNameOf, shellWord } from "./commands.ts";
 
 const defaults = { origin: "http://127.0.0.1:8500", datacenter: "", hasTokens: false };

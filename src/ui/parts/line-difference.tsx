@@ -1,6 +1,6 @@
 /** Unified diff of two texts. */
 import type { JSX } from "preact";
-import { diffLines } from "../model/keys/line-diff.ts";
+import { diffLines } from "../model/kv/line-diff.ts";
 import { usePageStyle } from "./page-style.ts";
 import linesStyle from "../style/lines.css" with { type: "text" };
 

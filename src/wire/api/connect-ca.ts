@@ -11,7 +11,7 @@ import { caConfigurationDetails, leafDetails } from "./details/ca.ts";
 import { area, choice, nothing } from "./operation.ts";
 import { blocking, datacenter, reads } from "./parameters.ts";
 import { rpc, servedBy } from "./rpc-operation.ts";
-import { trustBundleRead } from "../rpc/peering-methods.ts";
+import { trustBundleRead } from "../peering/methods.ts";
 
 export const caApi = area(
   "Certificate authority",

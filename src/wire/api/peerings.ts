@@ -9,7 +9,7 @@ import {
   peeringGenerateToken,
   peeringList,
   peeringRead,
-} from "../rpc/peering-methods.ts";
+} from "../peering/methods.ts";
 import { resolvedExports, resolvedImports } from "../rpc/shared-service-methods.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";

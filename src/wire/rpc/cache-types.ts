@@ -24,7 +24,7 @@ import {
   healthServiceNodes,
 } from "./methods.ts";
 import { catalogGatewayServices } from "./operator-methods.ts";
-import { peeringList, trustBundleListByService, trustBundleRead } from "./peering-methods.ts";
+import { peeringList, trustBundleListByService, trustBundleRead } from "../peering/methods.ts";
 import { preparedQueryExecute } from "./prepared-query-methods.ts";
 import type { ServiceSpecificRequest } from "../structs/catalog.ts";
 

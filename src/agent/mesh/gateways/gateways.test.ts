@@ -8,7 +8,7 @@ import { catalogServiceList, internalExportedServices } from "../../../wire/rpc/
 import { federationStateGateways } from "../../../wire/rpc/federation-state-methods.ts";
 import { catalogDatacenters, healthServiceNodes } from "../../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../../wire/rpc/operator-methods.ts";
-import { peeringList, trustBundleListByService } from "../../../wire/rpc/peering-methods.ts";
+import { peeringList, trustBundleListByService } from "../../../wire/peering/methods.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import { IngressGateway } from "../../../wire/structs/config/gateways.ts";

@@ -3,7 +3,7 @@ import {
   deletePeering,
   generatePeeringToken,
   establishPeering,
-} from "../../../client/mesh/peering-writes.ts";
+} from "../../../client/peering/peering-writes.ts";
 import { mapFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { defineCommand, orFail } from "../../command.ts";

@@ -3,7 +3,7 @@ import { call } from "../../../client/http/api.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { text, anyValue } from "../../../client/json/reader.ts";
-import { toPeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
+import { toPeering, type PeeringRow } from "../../../client/peering/peerings.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { clientFlags, connect, partitionFlag } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";

@@ -9,7 +9,7 @@ import * as methods from "../../../wire/rpc/acl-methods.ts";
 import { AclPolicy, AclTemplatedPolicy, AclToken } from "../../../wire/structs/acl.ts";
 import * as requests from "../../../wire/structs/acl-requests.ts";
 import type { RootContext } from "../../context.ts";
-import { AclMaintenance } from "../../leader/acl-maintenance.ts";
+import { AclMaintenance } from "../acl-maintenance.ts";
 import { withFeatureGate } from "../../mixed-cluster.ts";
 import { Server } from "../../server.ts";
 import { InstantConsensus, testContext, testPool } from "../../testing/kit.ts";

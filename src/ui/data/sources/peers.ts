@@ -1,6 +1,6 @@
 /** Sources for cluster peering. */
 import type { Reading, ReadOptions } from "../../../client/http/http-client.ts";
-import { peeringList, readPeering, type PeeringRow } from "../../../client/mesh/peerings.ts";
+import { peeringList, readPeering, type PeeringRow } from "../../../client/peering/peerings.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { listOf } from "../../../client/json/reader.ts";
 import { read } from "../../../client/http/indexed-read.ts";

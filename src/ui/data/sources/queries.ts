@@ -1,4 +1,4 @@
-import { queryList, queryRead, type PreparedQuery } from "../../../client/catalog/queries.ts";
+import { queryList, queryRead, type PreparedQuery } from "../../../client/queries/queries.ts";
 import type { Source } from "../live.ts";
 
 export const queries: Source<readonly PreparedQuery[]> = { key: "queries", topics: [], read: queryList };

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { toPeering } from "../../../client/mesh/peerings.ts";
+import { toPeering } from "../../../client/peering/peerings.ts";
 import { exportsTo, withExport, withoutExport } from "../../../client/mesh/exported-services.ts";
 import { comparePeerings, lastContactOf, peeringStateOf, healthOfPeering } from "./peers.ts";
 

@@ -1,5 +1,5 @@
 /** Peering states and their sort order. */
-import type { PeeringRow } from "../../../client/mesh/peerings.ts";
+import type { PeeringRow } from "../../../client/peering/peerings.ts";
 import { compareStatuses, type HealthStatus } from "../health/health.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";

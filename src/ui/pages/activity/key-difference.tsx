@@ -6,8 +6,8 @@ import { useLive } from "../../parts/hooks/use-live.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
-import { ValueComparison } from "../keys/edit/comparison.tsx";
-import { Masked } from "../keys/masked.tsx";
+import { ValueComparison } from "../kv/edit/comparison.tsx";
+import { Masked } from "../kv/masked.tsx";
 
 const text = messages({
   en: {

@@ -19,7 +19,7 @@ import type { Language } from "../../text/language.ts";
 
 /** Loaded lazily, because these sections are rare or less urgent. */
 const Leaderless = lazy(async () => (await import("../cluster/leaderless.tsx")).Leaderless);
-const FailingPeerings = lazy(async () => (await import("../peers/failing-peerings.tsx")).FailingPeerings);
+const FailingPeerings = lazy(async () => (await import("../peering/failing-peerings.tsx")).FailingPeerings);
 const ServerTile = lazy(async () => (await import("./server-summary.tsx")).ServerTile);
 const ServerList = lazy(async () => (await import("./server-summary.tsx")).ServerList);
 const Changes = lazy(async () => (await import("./changes.tsx")).Changes);

@@ -1,6 +1,6 @@
 /** Prepared query list. */
 import type { JSX } from "preact";
-import type { PreparedQuery } from "../../../client/catalog/queries.ts";
+import type { PreparedQuery } from "../../../client/queries/queries.ts";
 import { queries } from "../../data/sources/queries.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { DataTable, type Column } from "../../parts/data-table.tsx";

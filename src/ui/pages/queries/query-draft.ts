@@ -1,5 +1,5 @@
 /** Editable JSON of a prepared query, without server-assigned fields. */
-import type { PreparedQuery } from "../../../client/catalog/queries.ts";
+import type { PreparedQuery } from "../../../client/queries/queries.ts";
 
 /** Placeholder ID of a new query. Real IDs are UUIDs. */
 export const newQueryId = "create";

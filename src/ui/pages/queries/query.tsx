@@ -8,7 +8,7 @@ import {
   queryUpdate,
   type QueryDefinition,
   type QueryResult,
-} from "../../../client/catalog/queries.ts";
+} from "../../../client/queries/queries.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { queryOf } from "../../data/sources/queries.ts";
 import type { Route } from "../../model/address.ts";

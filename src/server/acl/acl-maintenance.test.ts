@@ -1,0 +1,65 @@
+import { expect, test } from "bun:test";
+import { anonymousId } from "../../acl/authorizer.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { serverTokenKey } from "./local-access.ts";
+import { AclWorld, rootSecret } from "./testing/kit.ts";
+import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
+import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+
+const minute = 60e9;
+
+test("a leader creates the built-in policies and tokens once", async () => {
+  const world = await AclWorld.open();
+  const { store } = world;
+  const rows = (): unknown => [aclPolicies.all(store), aclTokens.all(store)];
+  expect(aclPolicies.all(store).map(({ Name }) => Name)).toEqual([
+    "builtin/global-read-only",
+    "global-management",
+  ]);
+  expect(aclTokens.all(store).map(({ SecretID }) => SecretID)).toEqual([rootSecret, "anonymous"]);
+  const [before, secret] = [rows(), getSystemMetadata(store, serverTokenKey)];
+  await world.maintenance.start();
+  expect(rows()).toEqual(before);
+  // Each leader rotates the server management token.
+  expect(getSystemMetadata(store, serverTokenKey)).not.toBe(secret);
+});
+
+test("a built-in policy keeps the description that users gave it", async () => {
+  const world = await AclWorld.open();
+  const [, management] = aclPolicies.all(world.store);
+  const changed = { ...management, Description: "mine", Hash: null };
+  await world.policy(changed);
+  await world.maintenance.start();
+  expect(aclPolicies.all(world.store)[1]?.Description).toBe("mine");
+});
+
+test("tokens are deleted in order of expiration", async () => {
+  const world = await AclWorld.open();
+  const left = (): readonly string[] => aclTokens.all(world.store).map(({ Description }) => Description);
+  const always = left();
+  await world.token({ Description: "long", ExpirationTTL: 3 * minute });
+  await world.token({ Description: "short", ExpirationTTL: minute, Local: true });
+  await world.clock.pass(60_000);
+  expect(left()).toContain("short");
+  await world.clock.pass(1);
+  expect(left().toSorted()).toEqual([...always, "long"].toSorted());
+  await world.clock.pass(180_000);
+  expect(left()).toEqual(always);
+  expect(world.clock.timerCount).toBe(0);
+  world.maintenance.stop();
+});
+
+test("built-in policies and tokens are recreated after restoring a snapshot without them", async () => {
+  const world: AclWorld = new AclWorld({ prepareToLead: () => world.maintenance.start() });
+  const management = async (): Promise<string | undefined> =>
+    (await world.read(anonymousId)).Token?.Description;
+  expect(await management()).toBe("Anonymous Token");
+  const bare = stateMachine(new StateStore());
+  await world.context.consensus.restore(Uint8Array.from(Buffer.concat([...bare.snapshot()])));
+  expect(aclTokens.all(world.store)).toEqual([]);
+  expect(await management()).toBe("Anonymous Token");
+  const short = await world.token({ ExpirationTTL: minute });
+  await world.clock.pass(60_001);
+  expect(aclTokens.get(world.store, short.AccessorID)).toBeUndefined();
+});

@@ -1,0 +1,259 @@
+/** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { joinName, qualify } from "../../domain/qualified-name.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
+import { peerAuthorizer } from "../../acl/authorizer.ts";
+import {
+  findInstances,
+  instancesAtAddress,
+  instancesIndex,
+  deferInstances,
+  listNodes,
+  collectServices,
+  type Instance,
+  type MetaFilters,
+  metaMatcher,
+} from "../../state/catalog/reads.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
+import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import * as methods from "../../wire/rpc/methods.ts";
+import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
+import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { withStableIndex } from "../steady-read.ts";
+import { blockingRead, type ReadResult } from "../blocking.ts";
+import { withCentralConfig } from "../mesh/central-config.ts";
+import { endpoint, type AnyEndpoint } from "../context.ts";
+import { rowFilter } from "../endpoints/filter.ts";
+import { sortByDistance, sourceOf } from "./near.ts";
+import { servicesOfAnyGateway } from "../mesh/gateway-services.ts";
+import { virtualIpOf } from "../../state/mesh/virtual-ips.ts";
+import { catalogWriteEndpoints } from "./catalog-writes.ts";
+import { nodeServiceEndpoints } from "./node-services.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
+import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
+import { lowerName } from "../../domain/lower-name.ts";
+
+const datacenters = endpoint({
+  method: methods.catalogDatacenters,
+  handle: async ({ settings, otherDatacenters }) => [
+    settings.datacenter,
+    ...(otherDatacenters?.byDistance() ?? []),
+  ],
+});
+
+const nodes = endpoint({
+  method: methods.catalogNodes,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const filter = rowFilter({ server, caller }, request, Node);
+    const read = (scope: Scope, wanted: MetaFilters): readonly Node[] =>
+      scope.partition.cached("nodes", wanted, listNodes);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      index: scope.maxIndex(nodesIndex),
+      value: read(scope, request.NodeMetaFilters),
+    }));
+    const aclFilter = new AclFilter(caller, request.PeerName);
+    const visible = await aclFilter.slicedRows(server, value, {
+      may: (authorizer, { Node: node }) => permits(authorizer, nodeRead, node),
+      filter,
+      unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
+    });
+    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
+    const Nodes = sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (node) => node.Node });
+    return { Nodes, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+const services = endpoint({
+  method: methods.catalogServices,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const wanted = request.NodeMetaFilters;
+    const filter = rowFilter({ server, caller }, request, ServiceNode);
+    const index = (scope: Scope): number =>
+      wanted === null && filter === undefined
+        ? scope.maxIndex(servicesIndex)
+        : scope.maxIndex(servicesIndex, nodesIndex);
+    const aclFilter = new AclFilter(caller, request.PeerName);
+    const isSelecting = Object.keys(wanted ?? {}).length > 0;
+    if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
+      const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+        index: index(scope),
+        value: deferInstances(scope),
+      }));
+      const matches = metaMatcher(wanted);
+      const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
+      const tags = new Map<string, Set<string>>();
+      aclFilter.pinPermissions();
+      await mapChunks(server.clock, value.rows, (slice) =>
+        addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
+      );
+      return { Services: tagsByName(tags), ...aclFilter.markFiltered(meta) };
+    }
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const at = index(scope);
+      return scope
+        .cached(
+          "services",
+          wanted,
+          (scope, wanted) => new SlicedResult(server.clock, collectServices(scope, wanted)),
+        )
+        .with((found) => ({ index: at, value: found }));
+    });
+    const Services = aclFilter.map(value, (authorizer, name) => permits(authorizer, serviceRead, name));
+    return { Services, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+/** Reduces an instance on an unreadable node to its name and tags, which the list of services shows anyway. */
+function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]): readonly ServiceNode[] {
+  return aclFilter
+    .rows(instances, (authorizer, { row }) => permits(authorizer, serviceRead, row.Service))
+    .map(({ node, row }) =>
+      aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined
+        ? ServiceNode.make({ ServiceName: row.Service, ServiceTags: row.Tags })
+        : toServiceNode({ node, row }),
+    );
+}
+
+function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]): void {
+  for (const { ServiceName, ServiceTags } of rows) {
+    const tags = getOrCreate(found, ServiceName, () => new Set<string>());
+    for (const tag of ServiceTags ?? []) tags.add(tag);
+  }
+}
+
+function tagsByName(
+  found: ReadonlyMap<string, ReadonlySet<string>>,
+): Readonly<Record<string, readonly string[]>> {
+  const services = Object.create(null) as Record<string, readonly string[]>;
+  for (const [name, tags] of found) services[name] = [...tags];
+  return services;
+}
+
+const serviceNodes = endpoint({
+  method: methods.catalogServiceNodes,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    if (request.ServiceName === "" && request.ServiceAddress === "")
+      throw new RpcError("Must provide service name");
+    const filter = rowFilter({ server, caller }, request, ServiceNode);
+    const found = (scope: Scope): ReadResult<FoundNodes> =>
+      request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
+    const read = withCentralConfig(request.MergeCentralConfig, found, ({ instances }, merge) =>
+      foundNodes(instances.map(({ node, row }) => ({ node, row: merge(row) }))),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    // Proxies have their own names, so check the requested service explicitly.
+    const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
+    if (request.Connect && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
+      return { ServiceNodes: [], ...meta };
+    const aclFilter = new AclFilter(caller, request.PeerName);
+    const unfiltered = withoutSelectors(request);
+    const visible = await aclFilter.slicedRows(server, value.rows, {
+      may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
+      filter,
+      unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows),
+    });
+    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
+    return {
+      ServiceNodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (row) => row.Node }),
+      ...aclFilter.markFiltered(meta),
+    };
+  },
+});
+
+interface FoundNodes {
+  readonly rows: readonly ServiceNode[];
+  readonly instances: readonly Instance[];
+}
+
+function foundNodes(instances: readonly Instance[]): FoundNodes {
+  return { instances, rows: instances.map(toServiceNode) };
+}
+
+function nodesOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<FoundNodes> {
+  const query = instanceQuery(request);
+  const { all, value } = scope.cached("service nodes", query, (scope, query) => {
+    const found = findInstances(scope, { ...query, health: false });
+    const matches = metaMatcher(query.meta);
+    const selected = found.filter(({ node }) => matches(node.Meta));
+    return { all: found, value: foundNodes(selected) };
+  });
+  // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
+  return { index: instancesIndex(scope, all, { ...query, health: false }), value };
+}
+
+/** Returns the request without its tags and node metadata; `undefined` if it has neither. */
+export function withoutSelectors(request: ServiceSpecificRequest): ServiceSpecificRequest | undefined {
+  if (!request.TagFilter && request.NodeMetaFilters === null) return undefined;
+  return { ...request, TagFilter: false, NodeMetaFilters: null };
+}
+
+function nodesAtAddress(
+  scope: Scope,
+  { ServiceAddress: address }: ServiceSpecificRequest,
+): ReadResult<FoundNodes> {
+  const value = foundNodes(instancesAtAddress(scope, address));
+  return { index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex), value };
+}
+
+/** Builds the instance query of a request. Agents before 1.3 send a single tag in `ServiceTag`. */
+export function instanceQuery(request: ServiceSpecificRequest): {
+  readonly service: string;
+  readonly connect: boolean;
+  readonly tags: readonly string[] | undefined;
+  readonly meta: MetaFilters;
+} {
+  const given = request.ServiceTag === "" ? (request.ServiceTags ?? []) : [request.ServiceTag];
+  // Without duplicates, each row is compared with at most as many tags as it has.
+  const tags = given.length > 1 ? [...new Set(given.map((tag) => tag.toLowerCase()))] : given;
+  return {
+    // All spellings share one cached result.
+    service: lowerName(request.ServiceName),
+    connect: request.Connect,
+    // Connect queries ignore tags, which would be those of the proxy.
+    tags: request.TagFilter && !request.Connect ? tags : undefined,
+    meta: request.NodeMetaFilters,
+  };
+}
+
+const gatewayServices = endpoint({
+  method: catalogGatewayServices,
+  handle: async (server, request, caller) => {
+    const read = withStableIndex(
+      (scope) => servicesOfAnyGateway(scope, qualify(scope.namespace, request.ServiceName)),
+      (rows) => JSON.stringify(rows),
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const aclFilter = new AclFilter(caller);
+    const visible = aclFilter.rows(value, (authorizer, { Service }) =>
+      mayReadNamed(authorizer, joinName(Service)),
+    );
+    return { Services: visible, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+/** Looks up the name in this datacenter; Consul also ignores the request's datacenter here. */
+const virtualIp = endpoint({
+  method: methods.catalogVirtualIp,
+  handle: async (_, { ServiceName: name, PeerName: peer }, { authorizer, scope }) => {
+    enforce(peerAuthorizer(authorizer, peer), serviceRead, name);
+    return virtualIpOf(scope, qualify(scope.namespace, name), peer) ?? "";
+  },
+});
+
+export const catalogEndpoints: readonly AnyEndpoint[] = [
+  ...catalogWriteEndpoints,
+  nodes,
+  services,
+  serviceNodes,
+  ...nodeServiceEndpoints,
+  gatewayServices,
+  virtualIp,
+  datacenters,
+];

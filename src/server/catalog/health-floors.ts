@@ -1,0 +1,132 @@
+/** Reads and sets the minimum healthy share of services. A Proconsul extension. */
+import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { propose } from "../../fsm/propose.ts";
+import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import { instancesOf, catalogIndexes } from "../../state/catalog/tables.ts";
+import {
+  floorOwner,
+  floorOwnerKey,
+  floorKey,
+  floorPercent,
+  servicesWithFloor,
+  servicesWithRemovedFloor,
+  floorsIndex,
+} from "../../state/catalog/health-floors.ts";
+import { metadataPrefix } from "../../state/namespaces/table.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import * as methods from "../../wire/rpc/health-methods.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { blockingRead } from "../blocking.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { quotaOf } from "../namespaces/row-limits.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { HealthFloorRequest } from "../../wire/structs/health-floor.ts";
+import { applyFloor } from "../../wire/summaries/healthy.ts";
+import { flooredService } from "./health-floor.ts";
+import { mayReadInstance } from "./visible-rows.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { enforce, permits } from "../../acl/declared-checks.ts";
+import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
+
+const nameLengthMax = 512;
+/** Tombstones that one write drops. */
+const droppedMax = 64;
+
+const list = endpoint({
+  method: methods.healthFloors,
+  handle: async (server, request, caller) => {
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
+      return {
+        index: Math.max(floorsIndex(scope), scope.maxIndex(...catalogIndexes)),
+        value: names.flatMap((name) => flooredService(scope, name) ?? []),
+      };
+    });
+    const aclFilter = new AclFilter(caller);
+    // Rules match the registered spelling of a name, and shares are stored in lower case.
+    const readable = aclFilter.rows(value, (authorizer, { instances, rule }) =>
+      permits(
+        authorizer,
+        serviceRead,
+        instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
+      ),
+    );
+    const Floors = readable.map(({ instances, rule }) =>
+      applyFloor(aclFilter.rows(instances, mayReadInstance), rule),
+    );
+    return { Floors, ...aclFilter.markFiltered(meta) };
+  },
+});
+
+async function setFloor(
+  server: ServerContext,
+  { Service, MinHealthyPercent }: HealthFloorRequest,
+  { authorizer, scope }: Caller,
+): Promise<boolean> {
+  // The share covers every spelling of the name.
+  const registered = Array.from(instancesOf(scope, Service), ({ row }) => row.Service);
+  const storedOwner = floorOwner(scope, Service);
+  for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
+    enforce(authorizer, serviceWrite, name);
+  if (Service === "" || Service.length > nameLengthMax)
+    throw new RpcError(
+      `${codes.invalidFloor.text}: the service name must have 1 to ${nameLengthMax} characters`,
+    );
+  if (MinHealthyPercent > 100)
+    throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
+  const isNew = floorPercent(scope, Service) === 0;
+  if (MinHealthyPercent > 0)
+    clusterLevel(server).require({ subject: "A minimum healthy share", level: featureLevels.operations });
+  else if (isNew) return true;
+  const write: WriteEntry = (Op, key, Value = "") => {
+    const Entry = SystemMetadataEntry.make({ Key: metadataPrefix(scope) + key, Value });
+    return propose(server.consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op, Entry }));
+  };
+  if (isNew) await admitFloor(scope, write);
+  const owner = registered[0] ?? storedOwner ?? Service;
+  if (MinHealthyPercent > 0 && owner !== storedOwner) await write("upsert", floorOwnerKey(Service), owner);
+  await write("upsert", floorKey(Service), String(MinHealthyPercent));
+  return true;
+}
+
+type WriteEntry = (op: "upsert" | "delete", key: string, value?: string) => Promise<unknown>;
+
+/**
+ * Limits a namespace to `Objects` shares, and about as many tombstones. Shares are counted apart from other objects:
+ * servers of earlier releases apply that count too, and must reach the same result.
+ */
+async function admitFloor(scope: Scope, write: WriteEntry): Promise<void> {
+  const limit = quotaOf(scope)?.Objects ?? 0;
+  if (limit === 0) return;
+  if (servicesWithFloor(scope).length >= limit)
+    throw new RpcError(
+      `${codes.quotaExceeded.text}: "${scope.namespace}" may have ${limit} minimum healthy ${limit === 1 ? "share" : "shares"}`,
+    );
+  const removed = servicesWithRemovedFloor(scope);
+  if (removed.length < limit) return;
+  await write("upsert", floorKey(""), "0");
+  const keys = removed.slice(0, droppedMax).flatMap((name) => [floorOwnerKey(name), floorKey(name)]);
+  await Promise.all(keys.map((key) => write("delete", key)));
+}
+
+export function healthFloorEndpoints(): readonly AnyEndpoint[] {
+  // A namespace's writes take turns, so that each counts the earlier ones, and none drops a share that was set again.
+  const lastWrites = new Map<string, Promise<unknown>>();
+  const set = endpoint({
+    method: methods.healthSetFloor,
+    handle: (server, request, caller) => {
+      const { namespace } = caller.scope;
+      const run = (): Promise<boolean> => setFloor(server, request, caller);
+      if (quotaOf(caller.scope) === undefined) return run();
+      const write = (lastWrites.get(namespace) ?? Promise.resolve()).then(run, run);
+      lastWrites.set(namespace, write);
+      return write.finally(() => {
+        if (lastWrites.get(namespace) === write) lastWrites.delete(namespace);
+      });
+    },
+  });
+  return [list, set];
+}

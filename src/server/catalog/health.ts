@@ -1,0 +1,220 @@
+/** The `Health.*` endpoints. Source: Consul's Health service; protocol reference, RPC section 8. */
+import { qualify } from "../../domain/qualified-name.ts";
+import { instancesIndex, type MetaFilters, metaMatcher } from "../../state/catalog/reads.ts";
+import { checkServiceNodes, checksInState, serviceChecks } from "../../state/catalog/health.ts";
+import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
+import * as methods from "../../wire/rpc/methods.ts";
+import {
+  CheckServiceNode,
+  HealthCheck,
+  type IndexedHealthChecks,
+  type ServiceSpecificRequest,
+} from "../../wire/structs/catalog.ts";
+import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
+import { stableAcrossNamespaces } from "../steady-read.ts";
+import { instanceQuery, withoutSelectors } from "./catalog.ts";
+import { withCentralConfig } from "../mesh/central-config.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { rowFilter } from "../endpoints/filter.ts";
+import { gatewaysOfService } from "../mesh/gateway-services.ts";
+import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
+import { peerAuthorizer } from "../../acl/authorizer.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { mayReadCheck, mayReadInstance } from "./visible-rows.ts";
+import { applyFloor, type FloorRule } from "../../wire/summaries/healthy.ts";
+import { floorRuleIndex, floorRuleOf } from "./health-floor.ts";
+import { healthHistoryEndpoint } from "./health-history.ts";
+import { hasInstances, nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { serviceRead } from "../../wire/acl/row-checks.ts";
+import type { Earlier } from "../../state/store/read-cache.ts";
+
+const checksOfState = endpoint({
+  method: methods.healthChecksInState,
+  joinsAllNodes: true,
+  merge: concatLists,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const state = request.State;
+    return readChecks(server, { request, caller }, (scope, meta) =>
+      scope.cached("checks in state", { state, meta }, checksInState),
+    );
+  },
+});
+
+const checksOfNode = endpoint({
+  method: methods.healthNodeChecks,
+  merge: concatLists,
+  nodeOf: ({ Node }) => Node,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const filter = rowFilter({ server, caller }, request, HealthCheck);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      index: scope.maxIndex(checksIndex),
+      value: scope.cached("node checks", request.Node, nodeChecks),
+    }));
+    const aclFilter = new AclFilter(caller, request.PeerName);
+    return { HealthChecks: aclFilter.rows(value, mayReadCheck, { filter }), ...aclFilter.markFiltered(meta) };
+  },
+});
+
+const checksOfService = endpoint({
+  method: methods.healthServiceChecks,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    // Consul rejects a tag filter here instead of ignoring it.
+    if (request.TagFilter) throw new RpcError("Tag filtering is not supported");
+    const service = request.ServiceName;
+    return readChecks(server, { request, caller }, (scope, meta) =>
+      scope.cached("service checks", { service, meta }, serviceChecks),
+    );
+  },
+});
+
+const serviceNodes = endpoint({
+  method: methods.healthServiceNodes,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const read = instancesRead(request, caller);
+    const filter = rowFilter({ server, caller }, request, CheckServiceNode);
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const aclFilter = new AclFilter(caller, peerOfInstances(request));
+    const widest = request.Ingress ? undefined : withoutSelectors(request);
+    const unselected = widest && (() => healthOfService(caller.scope, widest).value.nodes);
+    const visible = await aclFilter.slicedRows(server, value.nodes, {
+      may: mayReadInstance,
+      filter,
+      unselected,
+    });
+    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
+    const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
+    const { rule } = value;
+    return {
+      Nodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf }),
+      HealthFloor:
+        rule === undefined || visible.length === 0
+          ? null
+          : caller.scope.retention.derive(visible, rule, () => applyFloor(visible, rule)),
+      ...aclFilter.markFiltered(meta),
+    };
+  },
+});
+
+/** The instances that a request selects, and the minimum healthy share of their service. */
+interface Selection {
+  readonly nodes: readonly CheckServiceNode[];
+  readonly rule?: FloorRule | undefined;
+}
+
+function instancesRead(
+  request: ServiceSpecificRequest,
+  { authorizer }: Caller,
+): (scope: Scope) => ReadResult<Selection> {
+  if (request.ServiceName === "") throw new RpcError("Must provide service name");
+  // Proxies have their own names, so check the requested service explicitly.
+  const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
+  if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
+    throw new PermissionDeniedError();
+  const read = (scope: Scope): ReadResult<Selection> => {
+    if (!request.Ingress) return healthOfService(scope, request);
+
+    const wanted = { kind: "ingress-gateway", service: qualify(scope.namespace, request.ServiceName) };
+    const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
+    return { index, value: { nodes } };
+  };
+  const isWanted = request.MergeCentralConfig;
+  return withCentralConfig(
+    isWanted,
+    request.Ingress ? stableAcrossNamespaces(read) : read,
+    ({ nodes, rule }, merge) => ({
+      nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
+      rule,
+    }),
+  );
+}
+
+/** Ingress gateways are always local, as in Consul. */
+function peerOfInstances({ Ingress, PeerName }: ServiceSpecificRequest): string {
+  return Ingress ? "" : PeerName;
+}
+
+const noNodes: Selection = { nodes: [] };
+
+interface CachedInstances {
+  readonly selection: Selection;
+  /** The instances before the node metadata filter. */
+  readonly all: readonly CheckServiceNode[];
+}
+
+function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<Selection> {
+  const query = instanceQuery(request);
+  const isLocal = request.PeerName === "";
+  const found = scope.incremental("health", query, selectInstances);
+  if (found === undefined)
+    return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
+  // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
+  const proxies = query.connect
+    ? found.all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }]))
+    : [];
+  const index = instancesIndex(scope, proxies, { ...query, health: true });
+  return {
+    index: isLocal ? Math.max(index, floorRuleIndex(scope, query.service)) : index,
+    value: found.selection,
+  };
+}
+
+function selectInstances(
+  scope: Scope,
+  query: ReturnType<typeof instanceQuery>,
+  earlier?: Earlier<CachedInstances | undefined>,
+): CachedInstances | undefined {
+  const all = checkServiceNodes(scope, query, earlier?.value && { ...earlier, value: earlier.value.all });
+  if (all.length === 0 && !query.connect && !hasInstances(scope, query.service)) return undefined;
+  const matches = metaMatcher(query.meta);
+  const nodes = query.meta === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
+  const rule =
+    scope.peerName === "" ? floorRuleOf(scope, { service: query.service, instances: nodes }) : undefined;
+  return { selection: { nodes, rule }, all };
+}
+
+interface ChecksRequest extends ReadOptions {
+  readonly PeerName: string;
+  readonly Source: NearSource;
+  readonly Filter: string;
+  readonly NodeMetaFilters: MetaFilters;
+}
+
+/** Returns the checks visible to the caller, in the requested order. */
+async function readChecks(
+  server: ServerContext,
+  { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
+  read: (scope: Scope, meta: MetaFilters) => readonly HealthCheck[],
+): Promise<IndexedHealthChecks> {
+  const filter = rowFilter({ server, caller }, request, HealthCheck);
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+    index:
+      request.NodeMetaFilters === null
+        ? scope.maxIndex(checksIndex)
+        : scope.maxIndex(checksIndex, nodesIndex),
+    value: read(scope, request.NodeMetaFilters),
+  }));
+  const aclFilter = new AclFilter(caller, request.PeerName);
+  const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null);
+  const visible = await aclFilter.slicedRows(server, value, { may: mayReadCheck, filter, unselected });
+  const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
+  const HealthChecks = sortByDistance(caller.scope.cluster, visible, {
+    ...order,
+    nodeOf: (check) => check.Node,
+  });
+  return { HealthChecks, ...aclFilter.markFiltered(meta) };
+}
+
+export const healthEndpoints: readonly AnyEndpoint[] = [
+  checksOfState,
+  checksOfNode,
+  checksOfService,
+  serviceNodes,
+  healthHistoryEndpoint,
+];

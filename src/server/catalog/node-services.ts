@@ -1,0 +1,118 @@
+/**
+ * Endpoints that return a node with its services. Source: Consul's Catalog service; protocol reference, RPC section 8.
+ */
+import type { RowFilter } from "../../acl/visible.ts";
+import { nodeServices } from "../../state/catalog/reads.ts";
+import { sortedKeys } from "../../wire/schema/json-text.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import * as methods from "../../wire/rpc/methods.ts";
+import type { NodeServices } from "../../wire/structs/catalog.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { AclFilter } from "../acl-filter.ts";
+import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
+import { withCentralConfig } from "../mesh/central-config.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { concatLists } from "../namespaces/wildcard.ts";
+import { rowFilter } from "../endpoints/filter.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
+import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
+
+const servicesOfNode = endpoint({
+  method: methods.catalogNodeServices,
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const { value, meta } = await readNode(server, request, caller);
+    return { NodeServices: value, ...meta };
+  },
+});
+
+const serviceListOfNode = endpoint({
+  method: methods.catalogNodeServiceList,
+  nodeOf: ({ Node }) => Node,
+  merge: (replies) => {
+    const lists = replies.map((reply) => reply.NodeServices);
+    const Node = lists.find((list) => list.Node !== null)?.Node ?? null;
+    return { ...concatLists(replies), NodeServices: { ...concatLists(lists), Node } };
+  },
+  readsPeers: true,
+  handle: async (server, request, caller) => {
+    const { value, meta } = await readNode(server, request, caller);
+    const list =
+      value === null ? { Node: null, Services: null } : { Node: value.Node, Services: servicesIn(value) };
+    return { NodeServices: list, ...meta };
+  },
+});
+
+type NodeRequest = Parameters<typeof blockingRead>[1] & {
+  readonly PeerName: string;
+  readonly Node: string;
+  readonly Filter: string;
+  readonly MergeCentralConfig: boolean;
+};
+
+async function readNode(
+  server: ServerContext,
+  request: NodeRequest,
+  caller: Caller,
+): ReturnType<typeof blockingRead<NodeServices | null>> {
+  const read = servicesRead(request);
+  const filter = rowFilter({ server, caller }, request, NodeService);
+  return visibleServices(
+    caller,
+    { PeerName: request.PeerName, filter },
+    await blockingRead({ server, caller }, request, read),
+  );
+}
+
+interface FoundServices {
+  readonly value: NodeServices | null;
+  readonly meta: ReadMeta;
+}
+
+/** Applies ACL filtering to the node and its services. */
+function visibleServices(
+  caller: Caller,
+  { PeerName, filter }: { readonly PeerName: string; readonly filter: RowFilter<NodeService> },
+  { value, meta }: FoundServices,
+): FoundServices {
+  const aclFilter = new AclFilter(caller, PeerName);
+  const node = value?.Node ?? null;
+  if (value === null || node === null) return { value, meta };
+  if (aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined)
+    return { value: null, meta: aclFilter.markFiltered(meta) };
+  const services = value.Services ?? {};
+  const Services = aclFilter.map(
+    services,
+    (authorizer, _, row) => permits(authorizer, serviceRead, row.Service),
+    filter,
+  );
+  return {
+    value: Services === services ? value : { Node: node, Services },
+    meta: aclFilter.markFiltered(meta),
+  };
+}
+
+function servicesRead(request: NodeRequest): (scope: Scope) => ReadResult<NodeServices | null> {
+  if (request.Node === "") throw new RpcError("Must provide node");
+  const read = (scope: Scope): ReadResult<NodeServices | null> => ({
+    index: scope.maxIndex(nodesIndex, servicesIndex),
+    value: nodeServices(scope, request.Node),
+  });
+  return withCentralConfig(request.MergeCentralConfig, read, mergedServices);
+}
+
+function mergedServices(
+  found: NodeServices | null,
+  merge: (service: NodeService) => NodeService,
+): NodeServices | null {
+  const rows = Object.entries(found?.Services ?? {}).map(([id, row]) => [id, merge(row)] as const);
+  return found && { ...found, Services: Object.fromEntries(rows) };
+}
+
+function servicesIn({ Services: byId }: NodeServices): NonNullable<NodeServices["Services"]>[string][] {
+  return sortedKeys(byId ?? {}).flatMap((id) => byId?.[id] ?? []);
+}
+
+export const nodeServiceEndpoints: readonly AnyEndpoint[] = [servicesOfNode, serviceListOfNode];

@@ -1,0 +1,264 @@
+/** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
+import * as codes from "../../../domain/errors/codes.ts";
+import { defaultNamespace, namespaceOf } from "../../../domain/namespaces.ts";
+import {
+  configEntriesIndex,
+  entryRows,
+  ownEntriesIndex,
+  ownEntryRows,
+  readWrittenEntry,
+} from "../../../state/mesh/config-entries.ts";
+import * as methods from "../../../wire/rpc/config-entry-methods.ts";
+import { RpcError } from "../../../wire/rpc/method.ts";
+import { ServiceDefaults } from "../../../wire/structs/config/defaults.ts";
+import {
+  emptyEntry,
+  isConfigKind,
+  nameOfEntry,
+  type ConfigEntry,
+  type ConfigKind,
+} from "../../../wire/structs/config/entry.ts";
+import {
+  isNamespacedKind,
+  qualifiedEntry,
+  qualifiedNameOf,
+  qualifyEntryName,
+} from "../../../wire/structs/config/references.ts";
+import type { ConfigEntryRequest } from "../../../wire/structs/config/requests.ts";
+import { blockingRead, type ReadResult } from "../../blocking.ts";
+import { costProblem } from "./entry-cost.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
+import { requireEntryRead, demandReplace, requireEntryWrite, mayRead } from "./entry-authorization.ts";
+import {
+  entryProblem,
+  isSameEntry,
+  nameProblem,
+  normalizeEntry,
+} from "../../../wire/structs/config/rules/entry-rules.ts";
+import { ineffectiveExportProblem } from "../../../wire/structs/config/rules/gateway-rules.ts";
+import { certificateProblems } from "./certificate-rules.ts";
+import { refuseIfConsulPanics, refuseUnenforceable } from "./mixed-cluster.ts";
+import { withStableIndex } from "../../steady-read.ts";
+import { AclFilter } from "../../acl-filter.ts";
+import type { RowFilter } from "../../../acl/visible.ts";
+import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
+import { repeatedRowFilter } from "../../endpoints/filter.ts";
+import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import type { Scope } from "../../../state/store/scope.ts";
+import { changeStamp } from "../../change-stamp.ts";
+import { isStranger } from "../../../acl/authorizer.ts";
+import { requireMigratedIntentions } from "./legacy-intentions.ts";
+import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
+
+function knownKind(kind: string): ConfigKind {
+  if (!isConfigKind(kind)) throw new RpcError(`${codes.unknownEntryKind.text}: ${kind}`);
+  return kind;
+}
+
+function refuseIf(problem: string | undefined): void {
+  if (problem !== undefined) throw new RpcError(problem);
+}
+
+/** Normalizes an entry and validates its name. Intentions require the service mesh. Throws `RpcError`. */
+function normal({ authority }: ServerContext, given: ConfigEntry, { scope }: Caller): ConfigEntry {
+  if (given.Kind === "service-intentions" && authority === undefined)
+    throw new RpcError(codes.connectOff.text);
+  if (given.Kind === "service-intentions") requireMigratedIntentions(scope);
+  const entry = normalizeEntry({ ...given, Namespace: namespaceOf(given) || scope.namespace });
+  refuseIf(nameProblem(entry));
+  return entry;
+}
+
+/** Readdresses a request to the primary datacenter. */
+function addressedToPrimary({ settings }: ServerContext, request: ConfigEntryRequest): ConfigEntryRequest {
+  return { ...request, Datacenter: settings.primaryDatacenter };
+}
+
+/** Rejects `exported-services` in a secondary datacenter, where users may expect it to apply only locally. */
+function refuseExports({ Entry, Datacenter }: ConfigEntryRequest): void {
+  if (Entry.Kind !== "exported-services") return;
+  const rule =
+    Datacenter === ""
+      ? "in secondary datacenters must target the primary datacenter explicitly."
+      : "must not target secondary datacenters.";
+  throw new RpcError(`exported-services writes ${rule}`);
+}
+
+const apply = endpoint({
+  method: methods.configEntryApply,
+  handle: async (server, request, caller) => {
+    // Config entries are global and written in the primary datacenter.
+    const { primary } = server;
+    if (primary !== undefined) {
+      refuseExports(request);
+      return primary.call(methods.configEntryApply, addressedToPrimary(server, request), caller.signal);
+    }
+    const startMs = server.clock.monotonicMs();
+    const Entry = normal(server, request.Entry, caller);
+    requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
+    checkEntryLimits(caller.scope, Entry);
+    refuseIf(costProblem(Entry));
+    refuseIf(entryProblem(Entry));
+    if (Entry.Kind === "inline-certificate")
+      for (const reason of certificateProblems(Entry)) refuseIf(reason);
+    if (Entry.Kind === "exported-services") refuseIf(ineffectiveExportProblem(Entry));
+    refuseIf(envoyProblem(Entry));
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
+    demandReplace(caller.authorizer, before);
+    if (before !== undefined && isSameEntry(before, Entry)) return true;
+    refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
+    refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
+    const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
+    const Stamp = changeStamp(server, { caller });
+    const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
+      ...request,
+      Entry,
+      Op,
+      Token: "",
+      Stamp,
+    });
+    server.metrics.timer("config_entry.apply", server.clock.monotonicMs() - startMs);
+    return done;
+  },
+});
+
+const remove = endpoint({
+  method: methods.configEntryDelete,
+  handle: async (server, request, caller) => {
+    const { primary } = server;
+    if (primary !== undefined)
+      return primary.call(methods.configEntryDelete, addressedToPrimary(server, request), caller.signal);
+    const startMs = server.clock.monotonicMs();
+    const Entry = normal(server, request.Entry, caller);
+    requireEntryWrite(caller.authorizer, qualifiedEntry(Entry));
+    const before = readWrittenEntry(caller.scope, { kind: Entry.Kind, name: qualifiedNameOf(Entry) });
+    demandReplace(caller.authorizer, before);
+    if (before === undefined) return { Deleted: true };
+    const isCas = request.Op === "delete-cas";
+    const Op = isCas ? request.Op : "delete";
+    const Stamp = changeStamp(server, { caller });
+    const done = await proposeConfigEntry((server.unbound ?? server).consensus, {
+      ...request,
+      Entry,
+      Op,
+      Token: "",
+      Stamp,
+    });
+    server.metrics.timer("config_entry.delete", server.clock.monotonicMs() - startMs);
+    return { Deleted: done || !isCas };
+  },
+});
+
+const get = endpoint({
+  method: methods.configEntryGet,
+  handle: async (server, request, caller) => {
+    const kind = knownKind(request.Kind);
+    const isShared = request.AllNamespaces || !isNamespacedKind(kind);
+    const name = qualifyEntryName(kind, {
+      Name: request.Name,
+      Namespace: request.AllNamespaces ? "*" : caller.scope.namespace,
+    });
+    requireEntryRead(caller.authorizer, emptyEntry(kind, name));
+    const { value: Entry, meta } = await blockingRead({ server, caller }, request, (scope) => ({
+      value: readWrittenEntry(scope, { kind, name }) ?? null,
+      index: isShared ? configEntriesIndex(scope) : ownEntriesIndex(scope),
+    }));
+    // The stored name may be in another letter case.
+    if (Entry !== null) requireEntryRead(caller.authorizer, qualifiedEntry(Entry));
+    return { Entry, ...meta };
+  },
+});
+
+interface Found {
+  readonly Entries: readonly ConfigEntry[];
+  readonly aclFilter: AclFilter;
+}
+
+interface Wanted {
+  /** "" for all kinds. */
+  readonly kind: string;
+  readonly allNamespaces: boolean;
+  readonly isSelected?: (entry: ConfigEntry) => boolean;
+  readonly filter?: RowFilter<ConfigEntry>;
+}
+
+/**
+ * Returns a read of the matching entries visible to the caller. Changes to other entries do not end a blocking query.
+ */
+function visibleEntries(
+  caller: Caller,
+  { kind, allNamespaces, isSelected = () => true, filter }: Wanted,
+): (scope: Scope) => ReadResult<Found> {
+  const read = (scope: Scope): ReadResult<Found> => {
+    const aclFilter = new AclFilter(caller);
+    const rows = (allNamespaces ? entryRows : ownEntryRows)(scope, kind).flatMap(({ entry, qualified }) =>
+      entry && qualified && isSelected(entry) ? [{ entry, qualified }] : [],
+    );
+    const Entries = aclFilter
+      .rows(rows, (authorizer, { qualified }) => mayRead(authorizer, qualified), {
+        filter: filter && (({ entry }) => filter(entry)),
+      })
+      .map(({ entry }) => entry);
+    return {
+      index: allNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
+      value: { Entries, aclFilter },
+    };
+  };
+  return withStableIndex(read, ({ Entries }) =>
+    JSON.stringify(Entries.map((entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex])),
+  );
+}
+
+const list = endpoint({
+  method: methods.configEntryList,
+  handle: async (server, request, caller) => {
+    const { Kind, Filter } = request;
+    if (Kind !== "") knownKind(Kind);
+    if (Filter !== "" && Kind !== "service-defaults")
+      throw new RpcError(`filtering not supported for config entry kind=${Kind}`);
+    const passes = repeatedRowFilter({ server, caller }, request, ServiceDefaults);
+    const filter =
+      passes &&
+      ((entry: ConfigEntry): boolean =>
+        passes({ ...(entry as ServiceDefaults), Namespace: entry.Namespace || defaultNamespace }));
+    const read = visibleEntries(caller, {
+      kind: Kind,
+      allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
+      // Another team's entries do not count as filtered. They do in `listAll`, or replication would delete them.
+      isSelected: (entry) =>
+        !isStranger(caller.authorizer, namespaceOf(entry)) ||
+        mayRead(caller.authorizer, qualifiedEntry(entry)),
+      filter,
+    });
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    return { Kind, Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
+  },
+});
+
+/** The kinds known to Consul 1.8, whose servers send no `Kinds`. */
+const oldKinds: readonly string[] = [
+  "service-defaults",
+  "proxy-defaults",
+  "service-router",
+  "service-splitter",
+  "service-resolver",
+  "ingress-gateway",
+  "terminating-gateway",
+];
+
+const listAll = endpoint({
+  method: methods.configEntryListAll,
+  handle: async (server, request, caller) => {
+    const given = request.Kinds ?? [];
+    const kinds = new Set<string>(given.length === 0 ? oldKinds : given);
+    const read = visibleEntries(caller, {
+      kind: "",
+      allNamespaces: true,
+      isSelected: ({ Kind }) => kinds.has(Kind),
+    });
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
+  },
+});
+
+export const configEntryEndpoints: readonly AnyEndpoint[] = [apply, remove, get, list, listAll];

@@ -1,0 +1,59 @@
+/** Lists the services that the cluster exports to peers and imports from them. */
+import { isPeeringLive } from "../../domain/peering-state.ts";
+import { meshServices, namesOfKinds } from "../../state/catalog/reads.ts";
+import { listPeerings } from "../../state/mesh/peerings.ts";
+import { servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
+import type { RpcMethod } from "../../wire/rpc/method.ts";
+import { resolvedExports, resolvedImports } from "../../wire/rpc/shared-service-methods.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
+import { byBytes } from "../../wire/schema/json-text.ts";
+import type { DCSpecificRequest } from "../../wire/structs/common.ts";
+import { ImportedService, ResolvedExportedService } from "../../wire/structs/shared-services.ts";
+import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
+import { endpoint, type AnyEndpoint } from "../context.ts";
+import { exportsByService } from "../peering/exports/exported-services.ts";
+import { withStableIndex } from "../steady-read.ts";
+import { repeatedRowFilter } from "../endpoints/filter.ts";
+import type { Scope } from "../../state/store/scope.ts";
+
+function listEndpoint<Row>(
+  method: RpcMethod<DCSpecificRequest, ReadMeta & { readonly Services: readonly Row[] | null }>,
+  row: Codec<Row>,
+  list: (scope: Scope) => ReadResult<readonly Row[]>,
+): AnyEndpoint {
+  return endpoint({
+    method,
+    handle: async (server, request, caller) => {
+      const filter = repeatedRowFilter({ server, caller }, request, row) ?? (() => true);
+      const read = (scope: Scope): ReadResult<readonly Row[]> => {
+        const { index, value } = list(scope);
+        return { index, value: value.filter((one) => filter(one)) };
+      };
+      const stable = withStableIndex(read, JSON.stringify);
+      const { value, meta } = await blockingRead({ server, caller }, request, stable);
+      return { Services: value, ...meta };
+    },
+  });
+}
+
+/** A service that the peer defines only by routing entries arrives as a proxy without instances of its own. */
+function importedServices(scope: Scope): ReadResult<readonly ImportedService[]> {
+  const peerings = listPeerings(scope);
+  let { index } = peerings;
+  const services = peerings.value.filter(isPeeringLive).flatMap(({ Name: SourcePeer }) => {
+    const rows = scope.peer(SourcePeer);
+    index = Math.max(index, servicesIndexEverywhere(rows));
+    return namespaceScopes(rows).flatMap((one) => {
+      const names = new Set([...namesOfKinds(one, [""]), ...meshServices(one)]);
+      return [...names].map((Service) => one.own<ImportedService>({ Service, SourcePeer }));
+    });
+  });
+  const value = services.sort((a, b) => byBytes(a.Service, b.Service) || byBytes(a.SourcePeer, b.SourcePeer));
+  return { index, value };
+}
+
+export const sharedServiceEndpoints: readonly AnyEndpoint[] = [
+  listEndpoint(resolvedExports, ResolvedExportedService, exportsByService),
+  listEndpoint(resolvedImports, ImportedService, importedServices),
+];

@@ -1,0 +1,171 @@
+/** Runs a prepared query in this datacenter. Source: Consul's prepared_query_endpoint.go. */
+import { foldNamespace } from "../../domain/namespaces.ts";
+import { shuffled } from "../../lib/collections/shuffled.ts";
+import { checkServiceNodes } from "../../state/catalog/health.ts";
+import { listNodes, metaMatcher } from "../../state/catalog/reads.ts";
+import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import type {
+  PreparedQuery,
+  PreparedQueryExecuteRequest,
+  PreparedQueryExecuteResponse,
+  ServiceQuery,
+} from "../../wire/structs/prepared-query.ts";
+import type { ScopedContext } from "../context.ts";
+import type { AclFilter } from "../acl-filter.ts";
+import { mayReadInstance } from "../catalog/visible-rows.ts";
+import { sortByDistance, sourceOf, type NearSource } from "../catalog/near.ts";
+import type { HealthFloor } from "../../wire/structs/health-floor.ts";
+import { applyFloor, isHealthy, keptBy } from "../../wire/summaries/healthy.ts";
+import { floorRuleOf } from "../catalog/health-floor.ts";
+import { lowerName } from "../../domain/lower-name.ts";
+
+/** A query's instances and response metadata. */
+export type QueryResult = Pick<
+  PreparedQueryExecuteResponse,
+  "Service" | "Namespace" | "Nodes" | "DNS" | "Datacenter" | "PeerName" | "HealthFloor"
+>;
+
+interface QueryContext extends ScopedContext {
+  /** Uses the query's own token if it has one, otherwise the caller's. */
+  readonly aclFilter: AclFilter;
+}
+
+interface ExecuteOptions {
+  readonly Connect: boolean;
+  /** 0 or less is unlimited. */
+  readonly Limit: number;
+}
+
+interface Found {
+  readonly Nodes: readonly CheckServiceNode[];
+  readonly HealthFloor: HealthFloor | null;
+}
+
+/** The source node is moved to the front if it is among this many results. */
+const searchDepth = 10;
+
+/** Returns the matching instances in random order. */
+export function runQuery(context: QueryContext, query: PreparedQuery, options: ExecuteOptions): QueryResult {
+  const { Nodes, HealthFloor } = instances(context, query, options);
+  return resultOf(context, query, {
+    Nodes: limited([...shuffled(Nodes, (limit) => context.server.random(limit))], options),
+    HealthFloor,
+  });
+}
+
+/** Returns the matching instances, nearest first if the query or caller asks for it, otherwise in random order. */
+export function runNearest(
+  context: QueryContext,
+  query: PreparedQuery,
+  request: PreparedQueryExecuteRequest,
+): QueryResult {
+  const { server, scope } = context;
+  const { datacenter } = server.settings;
+  const source = sourceOf({
+    PeerName: query.Service.Peer,
+    Source: nearSource({ server, scope }, query, request),
+  });
+  const { Nodes, HealthFloor } = instances(context, query, request);
+  const random = [...shuffled(Nodes, server.random)];
+  const sorted = sortByDistance(scope, random, { source, datacenter, nodeOf: nodeNameOf });
+  const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
+  return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
+}
+
+function resultOf(
+  { server }: QueryContext,
+  { Service: service, DNS }: PreparedQuery,
+  found: Found,
+): QueryResult {
+  const { Service, Peer: PeerName } = service;
+  const Datacenter = PeerName === "" ? server.settings.datacenter : "";
+  return { Service, Namespace: service.Namespace.toLowerCase(), ...found, DNS, Datacenter, PeerName };
+}
+
+function instances(
+  { scope, aclFilter }: QueryContext,
+  { Service: wanted }: PreparedQuery,
+  { Connect }: ExecuteOptions,
+): Found {
+  const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
+  const connect = wanted.Connect || Connect;
+  const lookup = { service: lowerName(wanted.Service), connect, tags: undefined };
+  const all = rows.incremental<typeof lookup, readonly CheckServiceNode[]>(
+    "prepared query",
+    lookup,
+    (recording, args, earlier) => checkServiceNodes(recording, args, earlier).map(withoutEmpty),
+  );
+  const selected = aclFilter.rows(
+    all,
+    (authorizer, one) => mayReadInstance(authorizer.in(rows.namespace), one),
+    { filter: filterOf(wanted) },
+  );
+  const ignored = new Set(wanted.IgnoreCheckIDs ?? []);
+  const isFloored = wanted.Peer === "" && selected.length > 0;
+  const rule = isFloored && floorRuleOf(rows, { service: wanted.Service, instances: selected });
+  const HealthFloor = rule ? applyFloor(selected, { ...rule, ignored }) : null;
+  const isKept = keptBy(HealthFloor);
+  const counted = ({ Checks }: CheckServiceNode): CheckServiceNode["Checks"] =>
+    ignored.size === 0 ? Checks : Checks && Checks.filter(({ CheckID }) => !ignored.has(CheckID));
+  return {
+    Nodes: selected.filter((one) => isHealthy(counted(one), wanted.OnlyPassing) || isKept(one)),
+    HealthFloor,
+  };
+}
+
+/** Queries return null for no checks, unlike the health endpoints. */
+function withoutEmpty(instance: CheckServiceNode): CheckServiceNode {
+  return instance.Checks?.length === 0 ? { ...instance, Checks: null } : instance;
+}
+
+/** Builds the filter on metadata and tags. */
+function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean {
+  const tags = (wanted.Tags ?? []).map((tag) => tag.toLowerCase());
+  const needed = tags.filter((tag) => !tag.startsWith("!"));
+  const banned = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
+  const [matchesNode, matchesService] = [metaMatcher(wanted.NodeMeta), metaMatcher(wanted.ServiceMeta)];
+  return ({ Node: node, Service: service }) => {
+    if (!matchesNode(node?.Meta) || !matchesService(service?.Meta)) return false;
+    if (tags.length === 0) return true;
+    const serviceTags = (service?.Tags ?? []).map((tag) => tag.toLowerCase());
+    return (
+      needed.every((tag) => serviceTags.includes(tag)) && !banned.some((tag) => serviceTags.includes(tag))
+    );
+  };
+}
+
+/** Returns the sort source. The request overrides the query's `Near`. */
+function nearSource(
+  { server, scope }: ScopedContext,
+  query: PreparedQuery,
+  { Source, Agent }: PreparedQueryExecuteRequest,
+): NearSource {
+  const Datacenter = Source.Datacenter === "" ? Agent.Datacenter : Source.Datacenter;
+  const node = Source.Node === "" ? query.Service.Near : Source.Node;
+  if (node === "_agent") return { Datacenter, Node: Agent.Node };
+  if (node !== "_ip") return { Datacenter, Node: node };
+  if (Source.Ip === "") {
+    server.log.warn("a query that sorts by distance from the source IP was run without a source IP");
+    return { Datacenter, Node: "" };
+  }
+  const near = listNodes(scope, null).find(({ Address }) => Address === Source.Ip);
+  return { Datacenter, Node: near?.Node ?? "" };
+}
+
+function nodeNameOf({ Node: node }: CheckServiceNode): string {
+  return node?.Node ?? "";
+}
+
+/** Moves the source node ahead of other nodes at distance zero. */
+function ownFirst(nodes: readonly CheckServiceNode[], name: string): readonly CheckServiceNode[] {
+  if (name === "") return nodes;
+  const wanted = name.toLowerCase();
+  const at = nodes.slice(0, searchDepth).findIndex((one) => nodeNameOf(one).toLowerCase() === wanted);
+  const [own, first] = [nodes[at], nodes[0]];
+  if (at <= 0 || own === undefined || first === undefined) return nodes;
+  return nodes.with(0, own).with(at, first);
+}
+
+function limited<T>(items: readonly T[], { Limit }: ExecuteOptions): readonly T[] {
+  return Limit > 0 ? items.slice(0, Limit) : items;
+}

@@ -1,0 +1,280 @@
+/** Computes the events of stream topics. Identical requests at the same index share the work. */
+import { getNamespace } from "../../state/namespaces/table.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { concatSliced, mapSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
+import type { Commit } from "../../state/store/change-log.ts";
+import {
+  eventsOfTopics,
+  respelledNodes,
+  topicRows,
+  type Topic,
+  type TopicRow,
+} from "../../state/events/change-events.ts";
+import type { StreamEvent } from "../../wire/structs/stream.ts";
+import { activitySnapshot } from "../activity/stream-snapshot.ts";
+import type { ScopedContext } from "../context.ts";
+import { SharedEvent } from "./stream-rows.ts";
+import type { NamedTopic } from "./stream-topics.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { isReplaced } from "../../state/kv/history.ts";
+import { kvHistoryLog } from "../../state/kv/tables.ts";
+import { kvHistoryIndex } from "../../state/kv/history.ts";
+
+/** Rows filtered and characters rendered before yielding to the event loop. */
+const rowsInOneGo = 500;
+const unitsInOneGo = 1024 * 1024;
+/** Also bounds the time, because a summary's cost does not show in its size. */
+const msInOneGo = 4;
+/** Snapshots with more rows or characters than this are shared by concurrent requests, then released. */
+const cachedRowsMax = 4096;
+const cachedUnitsMax = 1024 * 1024;
+
+/** Topics whose rows are identified by their node's name. */
+const topicsByNode: ReadonlySet<Topic["kind"]> = new Set(["catalog", "nodes", "checks", "health"]);
+
+/** Size of an event that is not rendered. */
+const eventBytes = 200;
+
+/** The unfiltered result shared by identical requests. */
+interface SharedResult {
+  readonly all: readonly SharedEvent[];
+  /** The rendered list, once a caller could read all of it. */
+  snapshotEvents?: readonly StreamEvent[];
+  renderedUnits: number;
+}
+
+/** The results of one version of the state. Callers choose topics and positions, so they count against the budget. */
+class SharedResults {
+  readonly #entries: RetainedMap<string, SharedResult>;
+  readonly #building = new Map<string, Promise<SharedResult>>();
+  #isOutdated = false;
+
+  constructor(retention: Retention) {
+    this.#entries = retention.map();
+  }
+
+  get(key: string): SharedResult | undefined {
+    return this.#entries.get(key);
+  }
+
+  add(key: string, all: readonly SharedEvent[]): SharedResult {
+    const result = { all, renderedUnits: 0 };
+    this.#retain(key, result);
+    return result;
+  }
+
+  /** Adds the result of long work, which concurrent callers share. */
+  build(key: string, start: () => SlicedResult<SharedEvent[]>): Promise<SharedResult> {
+    return getOrCreate(this.#building, key, () =>
+      start()
+        .done()
+        .then((all) => this.add(key, all))
+        .finally(() => this.#building.delete(key)),
+    );
+  }
+
+  /** Records that a caller has rendered this many characters of a result's events. */
+  recordRendered(key: string, units: number): void {
+    const result = this.#entries.get(key);
+    if (result === undefined || units <= result.renderedUnits) return;
+    result.renderedUnits = units;
+    this.#retain(key, result);
+  }
+
+  delete(key: string): void {
+    this.#entries.delete(key);
+  }
+
+  /** Releases the results, and retains none that are still being built. */
+  outdate(): void {
+    this.#isOutdated = true;
+    this.#entries.clear();
+  }
+
+  #retain(key: string, result: SharedResult): void {
+    if (this.#isOutdated) return;
+    this.#entries.set(key, result, key.length + result.all.length * eventBytes + result.renderedUnits);
+  }
+}
+
+/** Holds the shared results of the state's current version. */
+export class EventCache {
+  #version = "";
+  #results: SharedResults | undefined;
+
+  current(scope: Scope): SharedResults {
+    const { epoch, lastIndex, erasures, amendments } = scope.changes;
+    const version = `${epoch} ${lastIndex} ${erasures} ${amendments}`;
+    if (this.#results !== undefined && this.#version === version) return this.#results;
+    this.#results?.outdate();
+    this.#version = version;
+    return (this.#results = new SharedResults(scope.retention));
+  }
+}
+
+/** Tells a namespace from an earlier one of the same name. Empty for the default namespace. */
+export function incarnationOf(scope: Scope): string {
+  const { namespace } = scope;
+  return namespace && ` ${namespace} ${getNamespace(scope, namespace)?.CreateIndex}`;
+}
+
+/** Neither a purge of the key history nor the removal of a namespace appears in the change log. */
+function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
+  return (
+    `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryIndex)}/` +
+    topics.map(({ text }) => `${text.length} ${text}`).join("")
+  );
+}
+
+export interface Subscription {
+  readonly topics: readonly NamedTopic[];
+  readonly authorizer: Authorizer;
+  readonly cache: EventCache;
+}
+
+/** Returns the readable rows. Captures them synchronously and renders them asynchronously. */
+export async function snapshotEvents(
+  { scope, server: { clock } }: ScopedContext,
+  { topics, authorizer, cache }: Subscription,
+): Promise<readonly StreamEvent[]> {
+  const activityTopic = topics.find(({ topic }) => topic.kind === "activity");
+  const activity =
+    activityTopic && new SlicedResult(clock, activitySnapshot(scope, authorizer, activityTopic));
+  const key = `all ${keyOf(scope, topics)}`;
+  const shared = cache.current(scope);
+  const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> => {
+    const about = { text, isSnapshot: true };
+    return mapSliced(
+      topicRows(scope, topic),
+      (changed) => new SharedEvent({ index: indexOf(changed), changed }, about),
+    );
+  };
+  const { all } =
+    shared.get(key) ??
+    (await shared.build(key, () => new SlicedResult(clock, concatSliced(topics.map(eventsOf)))));
+  const events: StreamEvent[] = [];
+  let units = 0;
+  let pauseAtUnits = unitsInOneGo;
+  let pauseAtMs = clock.monotonicMs() + msInOneGo;
+  for (const [at, one] of all.entries()) {
+    const event = one.seenBy(authorizer);
+    if (event !== undefined) events.push(event);
+    units += event?.Data.length ?? 0;
+    if ((at + 1) % rowsInOneGo !== 0 && units < pauseAtUnits && clock.monotonicMs() < pauseAtMs) continue;
+    pauseAtUnits = units + unitsInOneGo;
+    await pause(clock, 0);
+    pauseAtMs = clock.monotonicMs() + msInOneGo;
+  }
+  if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
+  else shared.recordRendered(key, units);
+  return activity === undefined ? events : events.concat(await activity.done());
+}
+
+/** Returns a row's modify index; for composite rows, that of their main parts. */
+function indexOf({ kind, row }: TopicRow): number {
+  if (row === undefined) return 0;
+  if (kind === "config-entry") return row.entry?.ModifyIndex ?? 0;
+  if (kind === "instance") return row.Service?.ModifyIndex ?? 0;
+  if (kind === "service-state") return Math.max(...row.map(({ Service }) => Service?.ModifyIndex ?? 0));
+  if (kind === "node-state") return Math.max(0, ...(row.Checks ?? []).map(({ ModifyIndex }) => ModifyIndex));
+  return kind === "transition" || kind === "activity" ? row.Index : row.ModifyIndex;
+}
+
+export interface Resumption extends Subscription {
+  /** The subscriber has seen everything up to this index. */
+  readonly from: number;
+  /** See `StreamRequest.IsConnected`. */
+  readonly isConnected: boolean;
+}
+
+/**
+ * Returns the readable changes in log order, and in topic order within a commit. Returns `undefined` if some were
+ * evicted or may not be replayed. Callers who may read all changes get the same array, so that handlers render it once.
+ */
+export function changeEvents(scope: Scope, resumption: Resumption): readonly StreamEvent[] | undefined {
+  const { topics, authorizer, from, cache } = resumption;
+  if (from >= scope.changes.lastIndex) return [];
+  const commits = scope.commitsSince(from);
+  if (commits === undefined || hasWithheldValue(scope, commits, resumption)) return undefined;
+  const isByNode = topics.some(({ topic }) => topicsByNode.has(topic.kind));
+  if (isByNode && respelledNodes(scope, commits).some((node) => authorizer.may("node:read", node)))
+    return undefined;
+  const touched = withoutUnchangedKeys(topics, commits);
+  const result = changesResult(scope, commits, { ...resumption, topics: touched });
+  if (result === undefined) return undefined;
+  if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
+  const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
+  const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
+  cache.current(scope).recordRendered(`${from} ${keyOf(scope, touched)}`, units);
+  return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
+    ? (result.snapshotEvents ??= events)
+    : events;
+}
+
+/** A client may follow hundreds of keys, of which few change at a time. */
+function withoutUnchangedKeys(
+  topics: readonly NamedTopic[],
+  commits: readonly Commit[],
+): readonly NamedTopic[] {
+  if (topics.filter(({ topic }) => topic.kind === "key").length < 2) return topics;
+  const changed = new Set<string>();
+  for (const { changes } of commits)
+    for (const { table, key } of changes) if (table === "kvs") changed.add(key);
+  return topics.filter(({ topic }) => topic.kind !== "key" || changed.has(topic.key));
+}
+
+/** Caches each topic's events too, for subscribers with other topic combinations. */
+function changesResult(
+  scope: Scope,
+  commits: readonly Commit[],
+  { topics, from, cache }: Resumption,
+): SharedResult | undefined {
+  const shared = cache.current(scope);
+  const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(scope, some)}`;
+  const known = shared.get(keyFrom(topics));
+  if (known !== undefined) return known;
+  const results = new Map(topics.map((named) => [named, shared.get(keyFrom([named]))]));
+  const missing = topics.filter((named) => results.get(named) === undefined);
+  const found = eventsOfTopics(
+    scope,
+    commits,
+    missing.map(({ topic }) => topic),
+  );
+  if (found === undefined) return undefined;
+  for (const [at, named] of missing.entries()) {
+    const about = { text: named.text, isSnapshot: false };
+    const events = (found[at] ?? []).map((event) => new SharedEvent(event, about));
+    results.set(named, shared.add(keyFrom([named]), events.sort(byIndex)));
+  }
+  const parts = [...results.values()];
+  if (parts.length === 1) return parts[0];
+  return shared.add(keyFrom(topics), parts.flatMap((part) => part?.all ?? []).sort(byIndex));
+}
+
+function byIndex(a: SharedEvent, b: SharedEvent): number {
+  return a.index - b.index;
+}
+
+/** Finds a subscribed value that was purged, or that was replaced without a history while the subscriber was away. */
+function hasWithheldValue(
+  scope: Scope,
+  commits: readonly Commit[],
+  { topics, authorizer, from, isConnected }: Resumption,
+): boolean {
+  if (isConnected && from >= scope.changes.erasedThrough) return false;
+  const isSubscribed = (key: string): boolean =>
+    topics.some(({ topic }) =>
+      topic.kind === "kv" ? key.startsWith(topic.prefix) : topic.kind === "key" && key === topic.key,
+    );
+  return commits.some(({ changes }) =>
+    changes.some(({ table, key, after, isErased }) => {
+      if (table !== "kvs" || after === undefined) return false;
+      const isUnrecorded = !isConnected && kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0;
+      const isWithheld = isErased === true || (isUnrecorded && isReplaced(scope, after));
+      return isWithheld && authorizer.may("key:read", key) && isSubscribed(key);
+    }),
+  );
+}

@@ -1,0 +1,148 @@
+/**
+ * Change streams: a snapshot of some topics, then every change in log order.
+ *
+ * A stream is a sequence of requests, each carrying the previous index and epoch. Servers keep no subscriber state, so
+ * any server can serve the next request and slow subscribers cost no memory. An index is valid only within its epoch:
+ * one cluster's history, seen with one set of permissions.
+ */
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { fnv64, hexOf64 } from "../../lib/bytes/fnv64.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { isSkippedIndex } from "../../state/cluster/skipped-indexes.ts";
+import { watchTopic } from "../../state/events/change-events.ts";
+import { WatchSet } from "../../state/store/watch.ts";
+import { streamRead } from "../../wire/rpc/stream-methods.ts";
+import { isOutdated, type StreamReply, type StreamRequest } from "../../wire/structs/stream.ts";
+import { readMeta, waitForChange } from "../blocking.ts";
+import {
+  endpoint,
+  type AnyEndpoint,
+  type Caller,
+  type ScopedContext,
+  type ServerContext,
+} from "../context.ts";
+import { historyIdOf } from "../leader/history-id.ts";
+import {
+  changeEvents,
+  EventCache,
+  incarnationOf,
+  snapshotEvents,
+  type Subscription,
+} from "./stream-events.ts";
+import { authorizeTopics, parseTopics } from "./stream-topics.ts";
+
+/** Interval at which waiting streams check their server's contact with the leader. */
+const contactCheckMs = 1000;
+
+/** The state that all streams of a server share. */
+interface Streams {
+  readonly epochs: WeakMap<Authorizer, { readonly historyId: string; readonly epoch: string }>;
+  readonly contact: ContactWatch;
+  readonly events: EventCache;
+}
+
+interface StreamContext extends ScopedContext {
+  readonly streams: Streams;
+}
+
+async function read(context: StreamContext, request: StreamRequest, caller: Caller): Promise<StreamReply> {
+  const { server, scope, streams } = context;
+  const { clock } = server;
+  const topics = parseTopics(request.Topics ?? []);
+  if (request.RequireConsistent) {
+    await server.consensus.verifyLeader();
+    await caller.refresh?.();
+  }
+  const restores = scope.changes.epoch;
+  let deadlineMs = clock.monotonicMs() + waitMs(server, request);
+  // The caller has seen everything up to this index.
+  let from = request.MinQueryIndex;
+  let knownEpoch = request.Epoch;
+  for (;;) {
+    const { authorizer } = caller;
+    const subscription = { topics: authorizeTopics(authorizer, topics), authorizer, cache: streams.events };
+    const Epoch = epochOf(context, authorizer);
+    knownEpoch ||= Epoch;
+    if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
+    const Events = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
+    if (Events === undefined || scope.changes.epoch !== restores || isSkippedIndex(scope, from))
+      return { ...(await snapshot(context, request, subscription)), IsLate: true };
+    const leftMs = deadlineMs - clock.monotonicMs();
+    if (Events.length > 0 || leftMs <= 0 || caller.signal?.aborted === true) {
+      // A caller whose index is ahead receives this server's index.
+      const meta = readMeta(server, request, Math.max(1, scope.changes.lastIndex));
+      return { Events, Snapshot: false, IsLate: false, Epoch, ...meta };
+    }
+    from = Math.max(from, scope.changes.lastIndex);
+    const watch = new WatchSet();
+    for (const { topic } of subscription.topics) watchTopic(caller.scope.recording(watch), topic);
+    const interrupt = (end: () => void): Disposable => onOutdated(context, request, end);
+    const { isReleased, unchangedThrough } = await waitForChange({ server, caller }, watch, {
+      leftMs,
+      interrupt,
+    });
+    if (isReleased) deadlineMs = 0;
+    // Skips other topics' commits, which may have been evicted meanwhile.
+    from = Math.max(from, unchangedThrough);
+  }
+}
+
+function epochOf({ scope, streams: { epochs } }: StreamContext, authorizer: Authorizer): string {
+  // A namespace is removed without events, so its subscribers start over.
+  const historyId = historyIdOf(scope) + incarnationOf(scope);
+  const known = epochs.get(authorizer);
+  if (known?.historyId === historyId) return known.epoch;
+  const epoch = hexOf64(fnv64(new TextEncoder().encode(`${historyId} ${authorizer.revision ?? ""}`)));
+  epochs.set(authorizer, { historyId, epoch });
+  return epoch;
+}
+
+/** Defaults to the blocking query timeout. Less than a millisecond means no wait. */
+function waitMs({ settings }: ServerContext, { MaxQueryTime }: StreamRequest): number {
+  const topics = MaxQueryTime <= 0 ? settings.defaultQueryTimeMs : Math.floor(MaxQueryTime / millisecondNs);
+  return Math.min(topics, settings.maxQueryTimeMs);
+}
+
+async function snapshot(
+  context: StreamContext,
+  request: StreamRequest,
+  subscription: Subscription,
+): Promise<StreamReply> {
+  const { server, scope } = context;
+  const index = Math.max(1, scope.changes.lastIndex);
+  const Epoch = epochOf(context, subscription.authorizer);
+  const Events = request.ChangesOnly ? [] : await snapshotEvents(context, subscription);
+  return { Events, Snapshot: true, IsLate: false, Epoch, ...readMeta(server, request, index) };
+}
+
+/** The waiting streams of a server share one timer. */
+interface ContactWatch {
+  readonly waiting: Map<() => void, StreamRequest>;
+  timer: Disposable | undefined;
+}
+
+/** Calls `end` when a reply to the request would be outdated, until disposed. */
+function onOutdated({ server, streams }: StreamContext, request: StreamRequest, end: () => void): Disposable {
+  const shared = streams.contact;
+  const check = (): void => {
+    const meta = readMeta(server, request, 0);
+    for (const [release, one] of shared.waiting) if (isOutdated(meta, one)) release();
+    shared.timer = shared.waiting.size === 0 ? undefined : server.clock.after(contactCheckMs, check);
+  };
+  shared.waiting.set(end, request);
+  shared.timer ??= server.clock.after(contactCheckMs, check);
+  return { [Symbol.dispose]: () => void shared.waiting.delete(end) };
+}
+
+export function streamEndpoints(): readonly AnyEndpoint[] {
+  const contact: ContactWatch = { waiting: new Map(), timer: undefined };
+  const streams: Streams = { epochs: new WeakMap(), contact, events: new EventCache() };
+  return [
+    endpoint({
+      method: streamRead,
+      // It follows no topic that the token cannot read, and keeps its scope while the permissions change.
+      servesStrangers: true,
+      handle: (server, request, caller) => read({ server, scope: caller.scope, streams }, request, caller),
+    }),
+  ];
+}

@@ -1,0 +1,135 @@
+import { expect, test } from "bun:test";
+import { FakeAgent } from "../../../../client/testing/fake-agent.ts";
+import { kvPut, kvRead, type KvPair } from "../../../../client/kv/kv.ts";
+import { rejection } from "../../../../lib/testing/rejection.ts";
+import { ManualClock } from "../../../../lib/testing/manual-clock.ts";
+import { openDrafts, type DraftStorage } from "../../../model/kv/stored-draft.ts";
+import { Editing } from "./editing.ts";
+
+const target = { key: "a", ttlMs: undefined };
+const names = { mine: "mine", theirs: "theirs" };
+
+/** Test fixture: a fake agent with one key, and a tab's storage. */
+class Fixture {
+  readonly agent = new FakeAgent(new ManualClock());
+  readonly client = this.agent.client();
+  readonly #items = new Map<string, string>();
+  readonly #storage: DraftStorage = {
+    getItem: (name) => this.#items.get(name) ?? null,
+    setItem: (name, value) => void this.#items.set(name, value),
+    removeItem: (name) => void this.#items.delete(name),
+  };
+
+  async write(text: string): Promise<KvPair | undefined> {
+    const value = new TextEncoder().encode(text);
+    await kvPut(this.client, { key: "a", value, flags: 7n, condition: { kind: "always" } });
+    return (await kvRead(this.client, "a")).found;
+  }
+
+  async stored(): Promise<string> {
+    const { found } = await kvRead(this.client, "a");
+    return `${new TextDecoder().decode(found?.Value)} ${found?.Flags}`;
+  }
+
+  open(pair: KvPair | undefined): Editing {
+    const drafts = openDrafts(this.#storage, "dc1");
+    return new Editing({ agent: this.client, drafts, slot: "a", pair });
+  }
+}
+
+test("a save preserves the flags, and editing continues from the saved value", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  for (const text of ["two", "three"]) {
+    editing.type(text);
+    expect(await editing.save(target)).toBe("saved");
+    expect(editing.editState.value).toBe("saved");
+    const before = editing.writing.value;
+    editing.receive((await kvRead(fixture.client, "a")).found);
+    expect(editing.writing.value).toBe(before);
+  }
+  expect(await fixture.stored()).toBe("three 7");
+});
+
+test("a lock acquired concurrently is not a conflict", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  editing.type("two");
+  fixture.agent.sessions.set("s", { name: "", ttl: "", deletes: false });
+  const value = new TextEncoder().encode("one");
+  await kvPut(fixture.client, { key: "a", value, flags: 7n, condition: { kind: "acquire", session: "s" } });
+  expect(await editing.save(target)).toBe("saved");
+  expect(await fixture.stored()).toBe("two 7");
+});
+
+test("a concurrent write is not overwritten, even before its change arrives", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("1\n2\n3"));
+  await fixture.write("1\n2\nTHREE");
+  editing.type("ONE\n2\n3");
+  expect(await editing.save(target)).toBe("clash");
+  expect(editing.editState.value).toBe("both");
+  expect(editing.join(names)).toBe(0);
+  expect(await editing.save(target)).toBe("saved");
+  expect(await fixture.stored()).toBe("ONE\n2\nTHREE 7");
+});
+
+test("live updates replace the editor's content only if it is unedited", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  editing.receive(await fixture.write("two"));
+  expect(editing.writing.value.text).toBe("two");
+  editing.type("mine");
+  editing.receive(await fixture.write("three"));
+  expect(editing.writing.value.text).toBe("mine");
+  const undo = editing.takeTheirs();
+  expect(editing.writing.value.text).toBe("three");
+  undo();
+  expect([editing.writing.value.text, editing.editState.value]).toEqual(["mine", "both"]);
+  editing.keepMine();
+  expect(await editing.save(target)).toBe("saved");
+});
+
+test("a draft survives a reload with its base version", async () => {
+  const fixture = new Fixture();
+  const before = fixture.open(await fixture.write("one"));
+  before.type("mine");
+  before.keep();
+  const after = fixture.open(await fixture.write("theirs"));
+  expect([after.writing.value.text, after.editState.value]).toEqual(["mine", "both"]);
+  after.takeTheirs();
+  after.keep();
+  expect(fixture.open(await fixture.write("theirs")).editState.value).toBe("saved");
+});
+
+test("losing the agent after a successful write is not a conflict", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  editing.type("two");
+  fixture.agent.deliver = (reply) => {
+    fixture.agent.fault = "refused";
+    return Promise.resolve(reply);
+  };
+  expect(await editing.save(target)).toBe("saved");
+  expect(editing.editState.value).toBe("saved");
+  fixture.agent.fault = "none";
+  fixture.agent.deliver = (reply) => Promise.resolve(reply);
+  editing.type("three");
+  expect(await editing.save(target)).toBe("saved");
+  expect(await fixture.stored()).toBe("three 7");
+});
+
+test("a save without a response keeps the draft", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(await fixture.write("one"));
+  editing.type("two");
+  fixture.agent.fault = "refused";
+  expect(await rejection(editing.save(target))).toThrow("connection refused");
+  expect(editing.writing.value.text).toBe("two");
+  // If the write succeeded after all, the live update resolves the state.
+  fixture.agent.fault = "none";
+  editing.receive(await fixture.write("two"));
+  expect(editing.editState.value).toBe("saved");
+  editing.type("three");
+  expect(editing.editState.value).toBe("mine");
+});

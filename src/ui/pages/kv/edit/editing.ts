@@ -1,0 +1,220 @@
+/** Edit session of one key: reconciles the draft with concurrent changes on the agent. */
+import { computed, signal, type ReadonlySignal } from "@preact/signals";
+import { kvPut, kvRead, type KvPair } from "../../../../client/kv/kv.ts";
+import { problemOf } from "../../../../client/http/problem.ts";
+import type { AgentApi } from "../../../data/live.ts";
+import {
+  toEditorContent,
+  encodeEditorContent,
+  parseFlags,
+  editStateOf,
+  type Content,
+  type EditState,
+  type EditorContent,
+} from "../../../model/kv/draft.ts";
+import { mergeTexts, type MergeNames } from "../../../model/kv/merge.ts";
+import type { Drafts } from "../../../model/kv/stored-draft.ts";
+import { formOf } from "../../../model/kv/value.ts";
+
+/** Result of a save. `clash` means a concurrent write; both versions are preserved. */
+export type Saved = "saved" | "clash";
+
+export interface SaveTarget {
+  readonly key: string;
+  /** TTL of the key; `undefined` for no expiration. */
+  readonly ttlMs: number | undefined;
+}
+
+export interface EditingParts {
+  readonly agent: AgentApi;
+  readonly drafts: Drafts;
+  /** Storage key of the draft: the key itself, or a placeholder for a new key. */
+  readonly slot: string;
+  readonly pair: KvPair | undefined;
+}
+
+const empty = new Uint8Array();
+/** Save attempts. Acquiring a lock advances only the index, so a failed check-and-set is retried. */
+const triesMax = 3;
+
+/** Edits one key, starting from its stored draft or else from its current value. */
+export class Editing {
+  readonly #parts: EditingParts;
+  readonly #writing;
+  readonly #turn = signal(0);
+  readonly #flags;
+  readonly #now;
+  /** Content when editing began, or when it was last reconciled with the agent. */
+  readonly #base;
+  readonly #isPersistent = signal(true);
+  /** Content to save; `undefined` while the value or flags are invalid. */
+  readonly mine: ReadonlySignal<Content | undefined>;
+  readonly editState: ReadonlySignal<EditState>;
+
+  constructor(parts: EditingParts) {
+    const { drafts, slot, pair } = parts;
+    const draft = drafts.get(slot);
+    this.#parts = parts;
+    this.#writing = signal(draft?.writing ?? toEditorContent(pair?.Value ?? empty));
+    this.#flags = signal(draft?.flags ?? String(pair?.Flags ?? 0n));
+    this.#now = signal(pair);
+    this.#base = signal(draft === undefined ? contentOf(pair) : draft.base);
+    this.mine = computed(() => {
+      const value = encodeEditorContent(this.#writing.value);
+      const flags = parseFlags(this.#flags.value);
+      return value === undefined || flags === undefined ? undefined : { value, flags };
+    });
+    this.editState = computed(() =>
+      editStateOf({ base: this.#base.value, mine: this.mine.value, now: contentOf(this.#now.value) }),
+    );
+  }
+
+  get writing(): ReadonlySignal<EditorContent> {
+    return this.#writing;
+  }
+
+  /** Revision counter, incremented when anything but typing changes the content. */
+  get turn(): ReadonlySignal<number> {
+    return this.#turn;
+  }
+
+  get flags(): ReadonlySignal<string> {
+    return this.#flags;
+  }
+
+  /** True if there are no unsaved changes. */
+  get isIdle(): boolean {
+    const editState = this.editState.value;
+    if (editState === "saved" || editState === "theirs") return true;
+    return this.#now.value === undefined && this.#base.value === undefined && this.#writing.value.text === "";
+  }
+
+  /** Current entry on the agent. */
+  get now(): ReadonlySignal<KvPair | undefined> {
+    return this.#now;
+  }
+
+  /** False if the draft is too large to survive a reload. */
+  get isPersistent(): ReadonlySignal<boolean> {
+    return this.#isPersistent;
+  }
+
+  /** Records typed text. */
+  readonly type = (text: string): void => {
+    this.#settle();
+    this.#writing.value = { ...this.#writing.peek(), text };
+  };
+
+  readonly typeFlags = (text: string): void => {
+    this.#settle();
+    this.#flags.value = text;
+  };
+
+  /** Replaces the editor's content. */
+  readonly put = (writing: EditorContent): void => {
+    this.#settle();
+    this.#writing.value = writing;
+    this.#turn.value += 1;
+  };
+
+  /** Applies a live update. Never replaces the user's edits. */
+  receive(next: KvPair | undefined): void {
+    const known = this.#now.peek();
+    if (next !== undefined && known !== undefined && next.ModifyIndex < known.ModifyIndex) return;
+    const isUntouched = this.editState.peek() === "saved";
+    this.#now.value = next;
+    // The user's own save also arrives as an update and must not reset the editor.
+    if (next !== undefined && isUntouched && this.editState.peek() !== "saved") this.#take(contentOf(next));
+  }
+
+  /** Saves with check-and-set. Rejects as `kvPut` does, keeping the draft. */
+  async save(target: SaveTarget): Promise<Saved> {
+    for (let tries = 0; tries < triesMax; tries += 1) {
+      const wanted = this.mine.peek();
+      if (wanted === undefined || this.editState.peek() !== "mine") return "clash";
+      if (await this.#write(target, wanted)) return "saved";
+    }
+    return "clash";
+  }
+
+  async #write(target: SaveTarget, wanted: Content): Promise<boolean> {
+    const { agent } = this.#parts;
+    const held = this.#now.peek();
+    const modifyIndex = BigInt(held?.ModifyIndex ?? 0);
+    const isDone = await kvPut(agent, { ...target, ...wanted, condition: { kind: "cas", modifyIndex } });
+    if (isDone) {
+      this.#base.value = wanted;
+      this.#now.value = pairWith(wanted, target.key, held);
+    }
+    try {
+      this.#now.value = (await kvRead(agent, target.key)).found;
+    } catch (error) {
+      // The write succeeded; only its index is unknown.
+      if (!isDone || problemOf(error) === undefined) throw error;
+    }
+    return isDone;
+  }
+
+  /** Loads the agent's version into the editor. Returns an undo function. */
+  takeTheirs(): () => void {
+    const [base, writing, flags] = [this.#base.peek(), this.#writing.peek(), this.#flags.peek()];
+    this.#take(contentOf(this.#now.peek()));
+    return () => {
+      this.put(writing);
+      this.#flags.value = flags;
+      this.#base.value = base;
+    };
+  }
+
+  /** Rebases the draft, so that the next save overwrites the agent's version. */
+  readonly keepMine = (): void => {
+    this.#base.value = contentOf(this.#now.peek());
+  };
+
+  /** Merges both versions into the editor. Returns the number of conflicts. */
+  join(names: MergeNames): number {
+    const [before, theirs] = [this.#base.peek(), contentOf(this.#now.peek())].map((one) =>
+      formOf(one?.value ?? empty),
+    );
+    if (before?.kind !== "text" || theirs?.kind !== "text") return 0;
+    const mine = this.#writing.peek();
+    const versions = { base: before.text, mine: mine.text, theirs: theirs.text };
+    const { text, conflictCount } = mergeTexts(versions, names);
+    this.keepMine();
+    this.put({ ...mine, text });
+    return conflictCount;
+  }
+
+  /** Persists the draft, or deletes it if there are no unsaved changes. */
+  readonly keep = (): void => {
+    const { drafts, slot } = this.#parts;
+    if (this.isIdle) return drafts.drop(slot);
+    this.#isPersistent.value = drafts.put(slot, {
+      base: this.#base.peek(),
+      writing: this.#writing.peek(),
+      flags: this.#flags.peek(),
+      atMs: Date.now(),
+    });
+  };
+
+  /** Rebases when the editor matches the agent. This is the only way to detect a save whose response was lost. */
+  #settle(): void {
+    if (this.editState.peek() === "saved") this.keepMine();
+  }
+
+  #take(content: Content | undefined): void {
+    this.#base.value = content;
+    this.#flags.value = String(content?.flags ?? 0n);
+    this.put(toEditorContent(content?.value ?? empty));
+  }
+}
+
+function contentOf(pair: KvPair | undefined): Content | undefined {
+  return pair && { value: pair.Value, flags: pair.Flags };
+}
+
+/** Builds the expected entry after a write, for use until it is read back. */
+function pairWith({ value, flags }: Content, key: string, before: KvPair | undefined): KvPair {
+  const none = { CreateIndex: 0, ModifyIndex: 0, LockIndex: 0, Session: "", Namespace: "", Partition: "" };
+  return { ExpiresAt: undefined, ...none, ...before, Key: key, Value: value, Flags: flags };
+}

@@ -1,0 +1,120 @@
+/** Value editor shared by existing and new keys. */
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useMemo } from "preact/hooks";
+import type { KvPair } from "../../../../client/kv/kv.ts";
+import { rewrite } from "../../../model/kv/draft.ts";
+import { formatJson } from "../../../model/kv/format-json.ts";
+import { openDrafts } from "../../../model/kv/stored-draft.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { CodeField } from "./code-field.tsx";
+import { Conflict } from "./conflict.tsx";
+import { Editing } from "./editing.ts";
+import { FileButton, FlagsField, FormChoice, useSyntax } from "./edit-tools.tsx";
+import { SaveTools, type SaveProps } from "./save-tools.tsx";
+import { text } from "./text.ts";
+
+export interface EditorProps extends SaveProps {
+  /** True to focus the value on mount. */
+  readonly takesFocus: boolean;
+  /** Additional fields. */
+  readonly children?: ComponentChildren;
+}
+
+export function Editor({
+  editing,
+  target,
+  onSaved,
+  onClose,
+  takesFocus,
+  children,
+}: EditorProps): JSX.Element {
+  const words = useText(text);
+  const { notices } = useUi();
+  const [syntax, chooseSyntax] = useSyntax(target?.key ?? "", editing.writing.value.text);
+  const writing = editing.writing.value;
+  const editState = editing.editState.value;
+  const checked = writing.form === "text" ? syntax : "text";
+  return (
+    <div class="edit">
+      <div class="toolbar">
+        <FormChoice
+          form={writing.form}
+          syntax={syntax}
+          onSyntax={chooseSyntax}
+          onForm={(form) => {
+            const rewritten = rewrite(writing, form);
+            if (rewritten === undefined) notices.notify(words.cannotConvert);
+            else editing.put(rewritten);
+          }}
+        />
+        {checked === "json" ? <FormatButton editing={editing} /> : null}
+        <FileButton onRead={editing.put} />
+      </div>
+      {editState === "both" || editState === "theirs" ? (
+        <Conflict editing={editing} onGone={onClose} />
+      ) : null}
+      {editing.isPersistent.value ? null : <p class="banner">{words.notPersisted}</p>}
+      <CodeField
+        text={writing.text}
+        turn={editing.turn.value}
+        syntax={checked}
+        label={words.value}
+        takesFocus={takesFocus}
+        onChange={editing.type}
+      />
+      {editing.mine.value === undefined ? <p class="error">{words[`bad_${writing.form}`]}</p> : null}
+      <div class="toolbar save-bar">
+        <SaveTools {...{ editing, target, onSaved, onClose }} syntax={checked} />
+      </div>
+      <div class="toolbar edit-more">
+        <FlagsField value={editing.flags.value} onChange={editing.typeFlags} />
+        {children}
+      </div>
+    </div>
+  );
+}
+
+/** Formats JSON. Validates only on click, because the value may be large. */
+function FormatButton({ editing }: { readonly editing: Editing }): JSX.Element {
+  const words = useText(text);
+  const { notices } = useUi();
+  const format = (): void => {
+    const writing = editing.writing.peek();
+    const formatted = formatJson(writing.text);
+    if (formatted === undefined) notices.notify(words.noJson);
+    else editing.put({ ...writing, text: formatted });
+  };
+  return (
+    <button type="button" class="quiet-button" onClick={format}>
+      {words.format}
+    </button>
+  );
+}
+
+/** Debounce delay for persisting the draft. */
+const keepEveryMs = 300;
+
+/** Creates an edit session that receives live updates and persists its draft. */
+export function useEditing(slot: string, pair: KvPair | undefined): Editing {
+  const { live, router } = useUi();
+  const { scope } = router;
+  const editing = useMemo(
+    () => new Editing({ agent: live.agent, drafts: openDrafts(sessionStorage, scope), slot, pair }),
+    [live, scope, slot],
+  );
+  useEffect(() => editing.receive(pair), [editing, pair]);
+  const { value: writing } = editing.writing;
+  const { value: flags } = editing.flags;
+  useEffect(() => {
+    const timer = setTimeout(editing.keep, keepEveryMs);
+    return () => clearTimeout(timer);
+  }, [editing, writing, flags]);
+  useEffect(() => {
+    window.addEventListener("pagehide", editing.keep);
+    return () => {
+      window.removeEventListener("pagehide", editing.keep);
+      editing.keep();
+    };
+  }, [editing]);
+  return editing;
+}

@@ -1,0 +1,93 @@
+/** Form for a new key. The name is kept in the URL and the value in a draft, so both survive a reload. */
+import type { JSX } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { parseGoDurationMs } from "../../../../lib/go/duration.ts";
+import { DecodeError } from "../../../../lib/errors.ts";
+import { foldersTo, isFolder, nameOf, typedPath } from "../../../model/kv/paths.ts";
+import { PageTitle } from "../../../parts/page-title.tsx";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { Editor, useEditing } from "./editor.tsx";
+import { text } from "./text.ts";
+
+export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  // The NUL prefix cannot collide with a key that a browser can request.
+  const editing = useEditing(`\u0000new ${prefix}`, undefined);
+  const typed = router.query.value.get("key") ?? prefix;
+  const ttl = router.query.value.get("ttl") ?? "";
+  const key = typedPath(typed);
+  const ttlMs = readTtl(ttl);
+  const isNamed = key !== "" && key !== prefix;
+  const target = isNamed && ttlMs !== "bad" ? { key, ttlMs } : undefined;
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    // Runs after the frame has focused the title, to move focus to the name field.
+    const timer = setTimeout(() => field.current?.focus());
+    return () => clearTimeout(timer);
+  }, []);
+  const rename = (name: string): void => {
+    // Discards any conflict found under the previous name.
+    editing.receive(undefined);
+    router.setQuery({ key: name });
+  };
+  return (
+    <>
+      <PageTitle title={words.newKey} />
+      <label class="new-name">
+        {words.name}
+        <input
+          class="mono"
+          value={typed}
+          placeholder="app/web/color"
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          ref={field}
+          onInput={(event) => rename(event.currentTarget.value)}
+        />
+      </label>
+      <p class="key-summary new-path" role="status">
+        {isNamed && !isFolder(key)
+          ? words.creates([...foldersTo(key), key].map(nameOf).join(" ▸ "))
+          : words.nameWhy}
+      </p>
+      <Editor
+        editing={editing}
+        target={target}
+        onSaved={(name) => router.go({ page: "key", key: name })}
+        takesFocus={false}
+        onClose={() => router.back({ page: "folder", prefix })}
+      >
+        <label>
+          {words.ttl}
+          <input
+            class="mono"
+            value={ttl}
+            size={8}
+            placeholder={words.never}
+            aria-invalid={ttlMs === "bad"}
+            onInput={(event) => router.setQuery({ ttl: event.currentTarget.value })}
+          />
+          {ttlMs === "bad" ? <span class="error">{words.badTtl}</span> : null}
+        </label>
+      </Editor>
+    </>
+  );
+}
+
+/** Parses a Go duration such as `90s`, with `d` for days; "" means no TTL. */
+function readTtl(typed: string): number | undefined | "bad" {
+  const duration = typed
+    .replaceAll(/\s/gu, "")
+    .toLowerCase()
+    .replace(/(\d+)d/u, (_, days: string) => `${24 * Number(days)}h`);
+  if (duration === "") return undefined;
+  try {
+    const ttlMs = parseGoDurationMs(duration);
+    return ttlMs >= 1 ? ttlMs : "bad";
+  } catch (error) {
+    if (error instanceof DecodeError) return "bad";
+    throw error;
+  }
+}
