@@ -25,12 +25,20 @@ const third: JobAttempt = { key: "a", value: "A", index: 9, number: 3, outcome: 
 const retried = (isCertain: boolean): Partial<JobRecord> => ({ retries: [{ key: "b", isCertain }] });
 
 test.each<[string, Partial<JobRecord>]>([
-  ["", {}],
-  ["", { attempts: failed(1, 2, 3).toReversed() }],
-  ["", { attempts: failed(1, 3), unansweredClaims: 1 }],
-  ["", { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(true) }],
-  ["", { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(false) }],
-  ["", retried(false)],
+  ["one acknowledged item and one dead letter", {}],
+  ["attempts that were recorded out of order", { attempts: failed(1, 2, 3).toReversed() }],
+  ["a missing attempt, if a claim got no response", { attempts: failed(1, 3), unansweredClaims: 1 }],
+  ["a second round of attempts after a retry", { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(true) }],
+  [
+    "a second round after a retry with an unknown outcome",
+    { attempts: failed(1, 2, 3, 1, 2, 3), ...retried(false) },
+  ],
+  ["no second round after a retry with an unknown outcome", retried(false)],
+])("the checker of jobs accepts %s", (_, change) => {
+  expect([...jobProblems({ ...good, ...change })]).toEqual([]);
+});
+
+test.each<[string, Partial<JobRecord>]>([
   ["repetition", { pushes: [{ value: "A", keys: ["a", "c"] }, pushOfB] }],
   ["stranger", { attempts: [...good.attempts, { ...third, key: "c" }] }],
   ["stranger", { deadLetters: [letter, { ...letter, key: "c" }] }],
