@@ -12,6 +12,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { coordinationApply, coordinationProgress } from "../../wire/locks/methods.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import {
+  applyAgain,
   ProgressRequest,
   type CoordinationReply,
   type CoordinationRequest,
@@ -48,7 +49,7 @@ export async function applyAndWait(
     const found = await awaitProgress(deps, request, { index: joined.StatusIndex, waitMs: leftMs() });
     if (found?.Status === "done" || found?.Status === "failed") return found;
     const WaitMs = Math.min(request.WaitMs, leftMs() + stayMs);
-    if (found?.Status === "paused" && WaitMs > stayMs)
+    if (found?.Status === applyAgain && WaitMs > stayMs)
       joined = await rpc.call(coordinationApply, { ...request, WaitMs });
   }
   if (joined.Status !== "waiting" || request.Op === "claim") return joined;

@@ -7,6 +7,7 @@
  * are a state that the source had. That holds for one generation of the mirror, and a core lives no longer.
  */
 import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
+import { assert } from "../../lib/assert.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
@@ -108,9 +109,10 @@ export class MirrorCore {
     const mirror = this.#mirror;
     const changes: Changes = new Map();
     for (const [sourceKey, entry] of entries) {
+      // A source may send any key.
+      if (!sourceKey.startsWith(mirror.Prefix)) continue;
       const key = targetKeyOf(mirror, sourceKey);
-      if (sourceKey.startsWith(mirror.Prefix) && key !== "" && coversKey(mirror, key))
-        changes.set(key, entry);
+      if (key !== "" && coversKey(mirror, key)) changes.set(key, entry);
     }
     if (kind === "state") this.#subtractKnown(changes, local);
     return { changes, index, position, isComparison: kind === "state", hidesKeys: false };
@@ -146,6 +148,7 @@ export class MirrorCore {
     }
     // A site without its first copy has nothing that a delay could protect.
     const dueMs = now.monotonicMs + (this.#hasCopy ? this.#mirror.Delay / millisecondNs : 0);
+    assert(last === undefined || last.dueMs <= dueMs, "steps become due in the order of the source (MR12)");
     this.#hasCopy = true;
     const isCrowded = this.#queue.length >= stepsMax || this.#queueBytes > mergeFromBytes;
     // The first step stays, or a stream of changes could postpone it for ever.
@@ -172,6 +175,10 @@ export class MirrorCore {
 
   /** Merges the due steps into one command. `stored` and `local` are of one index. O(their changes). */
   plan(stored: StoredMirror, local: LocalKeys, now: Now): Plan {
+    assert(
+      stored.Progress.Generation === this.#mirror.Progress.Generation,
+      "a core plans only for its own generation (MR2)",
+    );
     for (;;) {
       const steps = this.#dueSteps(stored, now);
       const last = steps.at(-1);
@@ -192,10 +199,14 @@ export class MirrorCore {
 
   /** Drops the steps of the last plan. `stored` is the mirror after its command. */
   settle(stored: StoredMirror): void {
-    for (const { bytes, index, receivedAt } of this.#queue.splice(0, this.#planned.stepCount)) {
+    const { stepCount } = this.#planned;
+    assert(stepCount > 0 && stepCount <= this.#queue.length, "the planned steps are settled once (MR13)");
+    for (const { bytes, index, receivedAt } of this.#queue.splice(0, stepCount)) {
       this.#queueBytes -= bytes;
       this.#applied = { index, receivedAt };
     }
+    assert(this.#queueBytes >= 0, "the queue frees only the bytes that it has counted (MR14)");
+    assert(this.#queueBytes === 0 || this.#queue.length > 0, "an empty queue has no bytes (MR14)");
     this.#counted = { advanceIndex: stored.Progress.AdvanceIndex, keyCount: this.#planned.keyCount };
     this.#planned = { stepCount: 0, keyCount: 0 };
   }

@@ -2,6 +2,7 @@
 import type { DeletionReason } from "../../domain/mirrors.ts";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
+import { assert } from "../../lib/assert.ts";
 import { bytesOf, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { MirrorProgress, StoredMirror } from "../../wire/mirrors/structs.ts";
 
@@ -34,6 +35,7 @@ export function stopReason(
   change: CountChange,
 ): DeletionReason | undefined {
   const { before, after, deleted } = change;
+  assert(before - after <= deleted, "only deletions lower the count of keys (MR15)");
   if (deleted === 0) return undefined;
   if (Progress.SyncedAt === 0) return "local";
   if (change.hidesKeys) return "unreadable";
@@ -49,6 +51,11 @@ export function stopReason(
 /** Identifies a set of keys, given in order. */
 export function deletionId(keys: readonly ByteString[]): string {
   const hash = sha256.create();
-  for (const key of keys) hash.update(bytesOf(`${key.length}:${key}` as ByteString));
+  let previous: ByteString | undefined;
+  for (const key of keys) {
+    assert(previous === undefined || previous < key, "one set of keys has one ID (MR15)");
+    hash.update(bytesOf(`${key.length}:${key}` as ByteString));
+    previous = key;
+  }
   return bytesToHex(hash.digest()).slice(0, 16);
 }

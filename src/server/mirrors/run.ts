@@ -6,6 +6,7 @@ import { mirrorAccessor } from "../../domain/mirrors.ts";
 import { namespaceText } from "../../domain/namespaces.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { propose } from "../../fsm/propose.ts";
+import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
@@ -16,7 +17,7 @@ import type { MetricLabel } from "../../lib/metrics.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { hidden } from "../../lib/text/secret-text.ts";
 import { sourceHeartbeatMsMax, type MirrorSource, type SourceEvent } from "../../ports/mirror-source.ts";
-import { mirrors, sourceKeyOf } from "../../state/mirrors/mirrors.ts";
+import { isRunning, mirrors, sourceKeyOf } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/mirrors/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -61,6 +62,7 @@ export class MirrorRun {
   #feedsCheckedMs = -Infinity;
 
   constructor(context: RootContext, log: Log, mirror: StoredMirror) {
+    assert(isRunning(mirror), "a paused or stopped mirror has no run (MR16)");
     this.mirror = mirror;
     this.#context = context;
     this.#log = log;
@@ -197,7 +199,12 @@ export class MirrorRun {
     const { Puts, Deletes, Deletion } = plan.command;
     const stamp = changeStamp(this.#context, { keysOf: store });
     const Stamp = stamp && { ...stamp, AccessorID: mirrorAccessor(Name) };
-    this.#core.settle(await this.#propose({ ...plan.command, Stamp }));
+    const applied = await this.#propose({ ...plan.command, Stamp });
+    assert(
+      isRunning(applied) === (Deletion === null),
+      "a hold stops the mirror, and an advance does not (MR16)",
+    );
+    this.#core.settle(applied);
     this.#failures.write = undefined;
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
     if (Deletion !== null)

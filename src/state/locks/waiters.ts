@@ -3,7 +3,12 @@ import * as codes from "../../domain/errors/codes.ts";
 import { lockSessionsMax, placeRetentionMs } from "../../domain/kv-limits.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
-import type { Contender, CoordinationReply, CoordinationRequest } from "../../wire/locks/structs.ts";
+import {
+  applyAgain,
+  type Contender,
+  type CoordinationReply,
+  type CoordinationRequest,
+} from "../../wire/locks/structs.ts";
 import { ownedValue } from "../kv/tables.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { Scope } from "../store/scope.ts";
@@ -26,7 +31,7 @@ export function contenderProgress(scope: Scope, id: ContenderId): CoordinationRe
   const row = getContender(scope, id);
   if (row === undefined || row.State === "delaying") return progress("failed", contenders.lastIndex(scope));
   if (isHolding(row)) return progress("done", row.ModifyIndex);
-  return progress(isWaiting(row) ? "waiting" : "paused", row.ModifyIndex);
+  return progress(isWaiting(row) ? "waiting" : applyAgain, row.ModifyIndex);
 }
 
 export function conflictingUse(key: ByteString, reason: string): Refusal {

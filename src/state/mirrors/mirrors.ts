@@ -1,4 +1,5 @@
 /** The table of mirrors, and the keys that each covers. docs/internals/mirrors.md has the invariants. */
+import { assert } from "../../lib/assert.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { StoredMirror } from "../../wire/mirrors/structs.ts";
@@ -26,10 +27,12 @@ export const mirrors = new Table<StoredMirror>({
 export type MirrorMapping = Pick<StoredMirror, "Prefix" | "TargetPrefix" | "Exclude">;
 
 export function targetKeyOf({ Prefix, TargetPrefix }: MirrorMapping, sourceKey: string): ByteString {
+  assert(sourceKey.startsWith(Prefix), "only a key below the prefix maps to the target (MR11)");
   return (Prefix === TargetPrefix ? sourceKey : TargetPrefix + sourceKey.slice(Prefix.length)) as ByteString;
 }
 
 export function sourceKeyOf({ Prefix, TargetPrefix }: MirrorMapping, targetKey: string): ByteString {
+  assert(targetKey.startsWith(TargetPrefix), "only a key below the target maps to the source (MR11)");
   return (Prefix + targetKey.slice(TargetPrefix.length)) as ByteString;
 }
 

@@ -1,4 +1,5 @@
 /** Counts the items of queues. No read depends on the length of a queue. */
+import { assert } from "../../lib/assert.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { QueueStatus } from "../../wire/queues/structs.ts";
 import { kvMaxIndex } from "../kv/kv.ts";
@@ -17,9 +18,11 @@ export function queueStatusOf(scope: Scope, Prefix: ByteString): QueueStatus {
   const escaped = escapeKey(Prefix);
   const groupOf = (state: ItemState): string => queueGroup(state, "") + escaped;
   const count = (state: ItemState): number => kvs.count(scope, groupOf(state));
-  const times = (["ready", "claimed"] as const).flatMap(
-    (state) => kvs.first(scope, ["byQueue", groupOf(state)])?.Item?.Since || [],
-  );
+  const times = (["ready", "claimed"] as const).flatMap((state) => {
+    const oldest = kvs.first(scope, ["byQueue", groupOf(state)]);
+    assert((oldest === undefined) === (count(state) === 0), "a queue's count agrees with its index (WQ9)");
+    return oldest?.Item?.Since || [];
+  });
   return {
     Prefix,
     Ready: count("ready"),

@@ -15,6 +15,11 @@ export function nextDueMs(scope: Scope): number | undefined {
   return item?.State === "delayed" ? item.DueAt : undefined;
 }
 
+/** Counts the delayed items and dead letters of all queues. O(1). */
+function withheldCount(scope: Scope): number {
+  return kvs.scanIndex(scope, "withheld").size;
+}
+
 interface Batch {
   readonly entries: readonly DirEntry[];
   /** It has reached a limit, so more items may follow. */
@@ -43,8 +48,10 @@ function* dueItems(scope: Scope, timeMs: number): Iterable<DirEntry> {
 /** Makes a batch of the items ready whose delay has ended at `timeMs`. Returns their number. */
 export function wakeItems(scope: Scope, index: number, timeMs: number): number {
   const { entries: due } = takeBatch(dueItems(scope, timeMs));
+  const countBefore = withheldCount(scope);
   for (const entry of due)
     kvSetItem(scope, index, { ...entry, Item: { ...(entry.Item ?? QueueItem.zero), State: "", DueAt: 0 } });
+  assert(withheldCount(scope) === countBefore - due.length, "each woken item ends its delay (WQ7)");
   return due.length;
 }
 
@@ -56,13 +63,16 @@ export function deadLetters(scope: Scope, prefix: string, after: string): Iterab
 /** Retries or deletes one dead letter, or a batch of those of a queue. */
 export function resolveDeadLetters(scope: Scope, index: number, request: QueueRequest): QueueReply {
   const { entries: letters, isFull } = selectDeadLetters(scope, request);
+  const countBefore = withheldCount(scope);
   for (const letter of letters) {
     assert(letter.Item?.State === "dead", "only a dead letter is retried or discarded");
     const Item = { ...letter.Item, State: "", Since: commandTimeMs(scope) } as const;
     if (request.Op === "retry") kvSetItem(scope, index, { ...letter, LockIndex: 0, Item });
     else kvDelete(scope, index, letter.Key);
   }
+  assert(withheldCount(scope) === countBefore - letters.length, "a resolved item is no dead letter (WQ7)");
   const last = isFull ? letters.at(-1) : undefined;
+  assert(last === undefined || last.Key > request.After, "the next batch begins at a later key (WQ8)");
   return QueueReply.make({ Count: letters.length, ...(last && { Next: last.Key }) });
 }
 

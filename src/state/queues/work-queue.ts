@@ -3,7 +3,7 @@
  * Its `LockIndex` counts its attempts. `src/state/queues` has the settings, delays and dead letters.
  */
 import * as codes from "../../domain/errors/codes.ts";
-import type { CoordinationReply, CoordinationRequest } from "../../wire/locks/structs.ts";
+import { applyAgain, type CoordinationReply, type CoordinationRequest } from "../../wire/locks/structs.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
 import { isSequenceKey } from "../../domain/sequence-keys.ts";
@@ -16,7 +16,7 @@ import { progress } from "../locks/waiters.ts";
 import { assert } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { released } from "./attempts.ts";
-import { queueGroup } from "./item-state.ts";
+import { queueGroup, stateOf } from "./item-state.ts";
 import { backoffMsOf, queueSettings, wholeMs } from "./settings.ts";
 
 /** Returns the session's item, or else the oldest ready one after `skipped` others. O(log n + skipped). */
@@ -42,12 +42,12 @@ export function watchWorker(scope: Scope, id: ContenderId): void {
   claimedItem(scope, id);
 }
 
-/** Is `waiting` while a claim would find nothing, and `paused` when the claim should be made again. */
+/** Returns `waiting` while a claim would find nothing, and `applyAgain` once it would get an item or a refusal. */
 export function claimProgress(scope: Scope, id: ContenderId): CoordinationReply {
   const isIdle =
     sessions.get(scope, id.Session.toLowerCase())?.Behavior === "release" &&
     nextItem(scope, id) === undefined;
-  return progress(isIdle ? "waiting" : "paused", Math.max(kvMaxIndex(scope), sessions.lastIndex(scope)));
+  return progress(isIdle ? "waiting" : applyAgain, Math.max(kvMaxIndex(scope), sessions.lastIndex(scope)));
 }
 
 /** Idempotent, since a session has at most one item of a queue. */
@@ -59,13 +59,14 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
     );
   const found = nextItem(scope, id);
   if (found === undefined) return progress("waiting", index);
+  assert(found.Session !== "" || stateOf(found) === "ready", "a claim locks only a ready item (WQ3)");
   const Item =
     found.Session === ""
       ? kvAssign(scope, index, { ...found, Session, LockIndex: found.LockIndex + 1 })
       : found;
   assert(
     Item === found || kvs.get(scope, Item.Key)?.Session === Session,
-    "a delivered item is locked by its consumer",
+    "a delivered item is locked by its consumer (WQ10)",
   );
   const settings = queueSettings.get(scope, id.Key);
   const Limits = settings && {
@@ -86,6 +87,6 @@ export function finishItem(
   const failure = { reason: Reason || released.reason, delayMs: Delay === null ? undefined : wholeMs(Delay) };
   if (Op === "ack") kvDelete(scope, index, Key);
   else kvUnlock(scope, index, item, failure);
-  assert(Op !== "ack" || !kvs.has(scope, Key), "an acknowledged item leaves its queue");
+  assert(Op !== "ack" || !kvs.has(scope, Key), "an acknowledged item leaves its queue (WQ10)");
   return progress("done", index);
 }

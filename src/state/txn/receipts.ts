@@ -2,7 +2,7 @@
  * Receipts of the writes that had an idempotency key.
  *
  * Only the leader reads them, before it proposes. They never decide the effect of a command, so a server that keeps
- * none applies the same log to the same data.
+ * none applies the same log to the same data. docs/internals/receipts.md has the invariants.
  */
 import {
   receiptLifetimeMs,
@@ -10,6 +10,7 @@ import {
   receiptsBytesMax,
   receiptsMax,
 } from "../../domain/kv-limits.ts";
+import { assert } from "../../lib/assert.ts";
 import type { Receipt, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
@@ -23,6 +24,8 @@ const indexDigits = 16;
 /** Keeps the first write after a quiet period short. */
 const expiriesPerWriteMax = 1024;
 
+const indexKeyOf = (index: number): string => String(index).padStart(indexDigits, "0");
+
 function resultsBytes(response: TxnResponse | null): number {
   return (response?.Results ?? []).reduce((sum, { KV }) => sum + overheadBytes + (KV?.Key.length ?? 0), 0);
 }
@@ -31,7 +34,7 @@ export const receipts = new Table<Receipt, never, "byIndex">({
   name: "receipts",
   level: "scope",
   key: ({ ID }) => ID,
-  unique: { byIndex: ({ Index }) => String(Index).padStart(indexDigits, "0") },
+  unique: { byIndex: ({ Index }) => indexKeyOf(Index) },
   hasNoLastIndex: true,
   bytesOf: ({ Response }) => overheadBytes + resultsBytes(Response),
 });
@@ -57,14 +60,27 @@ export function recordReceipt(
   const hasRows = (Ops ?? []).some(({ KV }) => KV === null || KV.Verb.startsWith("get"));
   const Response = hasRows || resultsBytes(response) > receiptResultsBytesMax ? null : response;
   receipts.put(scope, Index, { ...Idempotency, Index, Response });
+  assert(
+    receipts.find(scope, "byIndex", indexKeyOf(Index))?.ID === Idempotency.ID,
+    "a committed write has its receipt (RC3)",
+  );
   for (let evicted = 0; ; evicted += 1) {
     const rows = receipts.scanIndex(scope, "byIndex");
+    assert(rows.size === receipts.scan(scope).size, "each receipt has a log index of its own (RC4)");
     const oldest = rows.firstFrom("");
     if (oldest === undefined) return;
     const isSurplus = rows.size > receiptsMax || receipts.bytes(scope) > receiptsBytesMax;
     if (!isSurplus && (evicted >= expiriesPerWriteMax || !isExpired(oldest, Idempotency.TimeMs))) return;
-    receipts.delete(scope, Index, oldest.ID);
+    assert(!isSurplus || rows.size > 1, "a single receipt is within the limits (RC5)");
+    assert(isSurplus || oldest.ID !== Idempotency.ID, "a write does not expire its own receipt (RC3)");
+    evict(scope, Index, oldest);
   }
+}
+
+function evict(scope: Scope, index: number, receipt: Receipt): void {
+  const bytesBefore = receipts.bytes(scope);
+  receipts.delete(scope, index, receipt.ID);
+  assert(receipts.bytes(scope) <= bytesBefore - overheadBytes, "each eviction frees memory (RC6)");
 }
 
 /** Evicts the oldest receipts. */
@@ -72,7 +88,7 @@ export function shrinkReceipts(scope: Scope, index: number, bytesMax: number): v
   while (receipts.bytes(scope) > bytesMax) {
     const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
     if (oldest === undefined) return;
-    receipts.delete(scope, index, oldest.ID);
+    evict(scope, index, oldest);
   }
 }
 

@@ -63,9 +63,15 @@ export const CoordinationRequest = struct("CoordinationRequest", {
 });
 export type CoordinationRequest = Infer<typeof CoordinationRequest>;
 
+/**
+ * Status that tells the waiting agent to send its request again: a paused waiter then resumes, and a worker claims its
+ * item. Agents of all releases know it by this text.
+ */
+export const applyAgain = "paused";
+
 const progress = {
   /** `stale` asks the leader to propose the request again, and reaches no caller. */
-  Status: oneOf<"done" | "waiting" | "paused" | "failed" | "stale">(),
+  Status: oneOf<"done" | "waiting" | typeof applyAgain | "failed" | "stale">(),
   /** Index at which the status began. For an acquisition that is done, this is the fencing token. */
   StatusIndex: uint,
 } as const;
