@@ -10,6 +10,7 @@ import { pathToFileURL } from "node:url";
 import { startAgent, type TestAgent } from "../../src/sdk/testing.ts";
 import { buildClient, commitClient } from "../../tools/build/client.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
+import { clientManual } from "../support/manual/client-pages.ts";
 import { ownEnv } from "../support/npm-environment.ts";
 import { program } from "../../tools/harness/program.ts";
 
@@ -169,8 +170,8 @@ describe("a registered process deregisters and exits as it would otherwise", () 
   );
 });
 
-describe("the recipes of docs/build/client.md", () => {
-  const page = readFileSync(join(root, "docs/build/client.md"), "utf8");
+describe("the recipes of the client's manual", () => {
+  const page = clientManual();
   const recipe = (title: string): string =>
     new RegExp(`### ${title}\n[^]*?\`\`\`js\n([^]*?)\`\`\``, "u").exec(page)?.[1] ?? "";
 

@@ -18,6 +18,7 @@ import { buildSdk } from "../../tools/build/sdk.ts";
 import { writeLicenses } from "../../tools/packages/licenses.ts";
 import { filesBelow } from "../../tools/check/source-files.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { clientManual } from "../support/manual/client-pages.ts";
 import { builtApp } from "../support/builds.ts";
 import { deadLinks } from "../support/markdown-links.ts";
 import { ownEnv, withoutCompression } from "../support/npm-environment.ts";
@@ -203,12 +204,9 @@ test("older compilers, which do not know `exports`, find the same types", () => 
   }
 });
 
-describe("the examples of docs/build/client.md", () => {
+describe("the examples of the client's manual", () => {
   // Both packages have the same code.
-  const page = readFileSync(join(root, "docs/build/client.md"), "utf8").replaceAll(
-    "proconsul-client",
-    "proconsul/client",
-  );
+  const page = clientManual().replaceAll("proconsul-client", "proconsul/client");
   const examples = [...page.matchAll(/```ts\n([^]*?)```/gu)].map(([, code = ""]) => code);
 
   test(

@@ -32,7 +32,7 @@ const guides: Readonly<Record<string, string>> = {
   "operator recover": "[Outages](../operate/outages.md)",
   "operator security": "[Security checklist](../secure/checklist.md)",
   peering: "[Peering](../mesh/peering.md)",
-  queue: "[Work queues](../build/locks.md#work-queues)",
+  queue: "[Work queues](../build/queues.md)",
   snapshot: "[Backup and restore](../operate/backups.md)",
   tls: "[TLS](../secure/tls.md)",
   watch: "[Watches](../build/watches.md)",

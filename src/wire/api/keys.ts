@@ -54,7 +54,7 @@ const ranges = {
 
 const idempotencyRules =
   "Up to 128 characters, unique among all tokens of the namespace; " +
-  "see [Retries](../build/locks.md#retries). A repetition gets 422 if it differs, has `get` or " +
+  "see [Retries](../build/retries.md). A repetition gets 422 if it differs, has `get` or " +
   "catalog operations, or has over 64 KiB of results. An older agent or server on the request's path ignores the key.";
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);

@@ -22,7 +22,7 @@ const deadLetters = {
 
 export const queueApi = area(
   "Work queues",
-  "Proconsul extensions; see [Work queues](../build/locks.md#work-queues). `PUT /v1/kv/PREFIX?sequence` pushes an item. Claims and settings need `key:write` on the whole prefix.",
+  "Proconsul extensions; see [Work queues](../build/queues.md). `PUT /v1/kv/PREFIX?sequence` pushes an item. Claims and settings need `key:write` on the whole prefix.",
   {
     "/v1/queue/claim/{key}": {
       PUT: {
