@@ -178,7 +178,7 @@ export const operatorApi = area(
     "/v1/operator/verify": {
       PUT: rpc(operatorVerify, {
         summary:
-          "Compares the log and the state of every server with the leader's, at one index. Changes no data. See [Servers with different data](../operate/outages.md#servers-with-different-data). A Proconsul extension.",
+          "Compares the log and the state of every server with the leader's, at one index. Changes no data. See [Servers with different data](../operate/data-mismatch.md). A Proconsul extension.",
         query: datacenter,
         response: Verification,
       }),

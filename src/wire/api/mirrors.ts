@@ -24,7 +24,7 @@ const writing = {
 
 export const mirrorApi = area(
   "Mirrors",
-  "Proconsul extensions; see [Many sites](../operate/many-sites.md#mirror-a-prefix). The leader copies a KV prefix of another cluster, and refuses local writes to the copy with status 409. A change of a mirror needs `key:write` on its whole target.",
+  "Proconsul extensions; see [Mirrors](../operate/mirrors.md). The leader copies a KV prefix of another cluster, and refuses local writes to the copy with status 409. A change of a mirror needs `key:write` on its whole target.",
   {
     "/v1/mirrors": {
       GET: rpc(mirrorList, {
