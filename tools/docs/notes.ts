@@ -1,4 +1,8 @@
-/** Handwritten rules and edge cases that end a section of a generated reference: `notes/REFERENCE/SECTION.md`. */
+/**
+ * Pointers that end a section of a generated reference: `notes/REFERENCE/SECTION.md`.
+ *
+ * Their headings keep published links working. Explanations belong on the guide page of their subject.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
