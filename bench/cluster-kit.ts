@@ -1,10 +1,11 @@
 /** A cluster of three durable servers on loopback, and the measurements that its benchmarks share. */
-import { execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { putScript } from "./loads.ts";
 import { cpuSecondsOf } from "../tools/harness/process-usage.ts";
+import { LaunchedAgent } from "../tools/harness/launch.ts";
 
 export const serverCount = 3;
 const catchUpEntries = 100_000;
@@ -37,7 +38,7 @@ class Node {
   readonly name: string;
   readonly #program: string;
   readonly #args: readonly string[];
-  #child: ChildProcess | undefined;
+  #agent: LaunchedAgent | undefined;
 
   constructor(
     program: string,
@@ -54,19 +55,15 @@ class Node {
   }
 
   start(): void {
-    this.#child = spawn(this.#program, ["agent", ...this.#args], { stdio: "ignore" });
+    this.#agent = new LaunchedAgent([this.#program, "agent", ...this.#args], { output: "discard" });
   }
 
   async kill(): Promise<void> {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const gone = new Promise((resolve) => child.once("exit", resolve));
-    child.kill("SIGKILL");
-    await gone;
+    await this.#agent?.end("SIGKILL");
   }
 
   usage(): Usage {
-    const pid = this.#child?.pid ?? 0;
+    const pid = this.#agent?.pid ?? 0;
     const memory = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
     const mib = (name: string): number =>
       Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(memory)?.[1] ?? 0) / 1024;

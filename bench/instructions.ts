@@ -6,7 +6,7 @@
  * The JIT is off, so the counts compare builds and do not predict a rate. They exclude the kernel. Needs `valgrind` and
  * an executable from `npm run build`.
  */
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { randomInt, randomUUID } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,6 +15,7 @@ import { parseArgs, promisify } from "node:util";
 import { until } from "./cluster-kit.ts";
 import { forEachConcurrently, HttpClient } from "./support/http-client.ts";
 import { printHead, printRow } from "./support/table.ts";
+import { LaunchedAgent } from "../tools/harness/launch.ts";
 
 const warmUpCount = 128;
 const measuredCount = 320;
@@ -26,7 +27,7 @@ const program = resolve(options.program ?? join(import.meta.dirname, "../dist/pr
 const network = `127.${randomInt(10, 210)}.${randomInt(250)}`;
 const [root, token] = [randomUUID(), randomUUID()];
 
-using stack = new DisposableStack();
+await using stack = new AsyncDisposableStack();
 const folder = stack.adopt(mkdtempSync(join(tmpdir(), "proconsul-bench-")), (path) =>
   rmSync(path, { recursive: true, force: true, maxRetries: 5 }),
 );
@@ -38,11 +39,9 @@ function startAgent(host: number, flags: readonly string[]): number {
     data_dir = "n${host}", retry_interval = "1s", http_config { threads = 0 }, gossip_lan { probe_interval = "10m" }
     acl { enabled = true, default_policy = "deny", tokens { agent = "${root}", initial_management = "${root}" } }`;
   // The interpreter's counts do not depend on how far the compiler threads have come.
-  const env = { ...process.env, BUN_JSC_useBaselineJIT: "0", BUN_JSC_useDFGJIT: "0" };
-  const args = [...callgrind, program, "agent", `-hcl=${settings}`, ...flags];
-  const agent = spawn("valgrind", args, { cwd: folder, env, stdio: "ignore" });
-  stack.defer(() => void agent.kill("SIGKILL"));
-  return agent.pid ?? 0;
+  const env = { BUN_JSC_useBaselineJIT: "0", BUN_JSC_useDFGJIT: "0" };
+  const argv = ["valgrind", ...callgrind, program, "agent", `-hcl=${settings}`, ...flags];
+  return stack.use(new LaunchedAgent(argv, { cwd: folder, env, output: "discard" })).pid;
 }
 
 const pids = [startAgent(2, [`-retry-join=${network}.1`]), startAgent(1, ["-server", "-bootstrap"])];

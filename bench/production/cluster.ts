@@ -1,13 +1,13 @@
 /** Three servers and a client agent on loopback, with ACLs that deny by default, TLS and encrypted gossip. */
-import { execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { randomBytes, randomInt, randomUUID } from "node:crypto";
-import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../cluster-kit.ts";
 import { forEachConcurrently, HttpClient } from "../support/http-client.ts";
 import { cpuSecondsOf } from "../../tools/harness/process-usage.ts";
+import { LaunchedAgent } from "../../tools/harness/launch.ts";
 
 export const keyCount = 1_000;
 export const coldKeyCount = 100_000;
@@ -35,7 +35,7 @@ export class ProductionCluster implements AsyncDisposable {
   #coldTokens: Promise<readonly string[]> | undefined;
   readonly #failing = new Set<number>();
   /** The servers, then the client agent. */
-  readonly #agents: readonly ChildProcess[];
+  readonly #agents: readonly LaunchedAgent[];
 
   /** `agent` is the command that runs in place of `program agent`. */
   constructor(program: string, serviceCount: number, { hasHttps = false, agent = [program, "agent"] } = {}) {
@@ -48,7 +48,7 @@ export class ProductionCluster implements AsyncDisposable {
         file,
         JSON.stringify({ ...this.#config(host), ...(hasHttps && { ports: { https: 8501 } }) }),
       );
-      return spawn(agent[0] ?? program, [...agent.slice(1), "-config-file", file], { stdio: "ignore" });
+      return new LaunchedAgent([...agent, "-config-file", file], { output: "discard" });
     });
   }
 
@@ -65,7 +65,7 @@ export class ProductionCluster implements AsyncDisposable {
   }
 
   get serverPids(): readonly number[] {
-    return this.#agents.slice(0, 3).map(({ pid = 0 }) => pid);
+    return this.#agents.slice(0, 3).map(({ pid }) => pid);
   }
 
   get clientPid(): number {
@@ -74,7 +74,7 @@ export class ProductionCluster implements AsyncDisposable {
 
   /** Returns the CPU time of all four agents. */
   cpuSeconds(): number {
-    return this.#agents.reduce((sum, { pid = 0 }) => sum + cpuSecondsOf(pid), 0);
+    return this.#agents.reduce((sum, { pid }) => sum + cpuSecondsOf(pid), 0);
   }
 
   /** Resolves once the application can write through the client agent. */
@@ -137,9 +137,7 @@ export class ProductionCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.application[Symbol.dispose]();
     this.#operator[Symbol.dispose]();
-    await Promise.all(
-      this.#agents.filter((agent) => agent.kill("SIGKILL")).map((agent) => once(agent, "exit")),
-    );
+    await Promise.all(this.#agents.map((agent) => agent.end("SIGKILL")));
     rmSync(this.folder, { recursive: true, force: true });
   }
 

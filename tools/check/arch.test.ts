@@ -116,6 +116,23 @@ describe("imports between folders", () => {
   });
 });
 
+test.each([
+  ["test/a.test.ts", "tools/b.ts", true],
+  ["bench/a.ts", "tools/b.ts", true],
+  ["tools/a.ts", "sim/b.ts", true],
+  ["tools/a.test.ts", "test/support/seed.ts", true],
+  ["tools/a.ts", "test/support/seed.ts", false],
+  ["tools/a.test.ts", "test/support/b.ts", false],
+  ["tools/a.ts", "bench/b.ts", false],
+  ["bench/a.ts", "test/support/b.ts", false],
+  ["test/a.test.ts", "bench/b.ts", false],
+  ["sim/a.ts", "tools/b.ts", false],
+])("%s may import %s: %p", (from, target, isAllowed) => {
+  expect(oneImport(from, `import type { x } from "../${target}";`, target)).toEqual(
+    isAllowed ? [] : [expect.stringContaining("may not import")],
+  );
+});
+
 describe("external modules", () => {
   test.each([
     { from: "src/state/a.ts", line: `import BTree from "sorted-btree";` },

@@ -1,5 +1,5 @@
 /**
- * Architecture check: validates every import in `src` against the table in `layers.ts`.
+ * Architecture check: validates every import against the tables in `layers.ts`.
  *
  * Reports imports that violate the layers, forbidden modules, files in unknown directories, and cycles. Fails if it
  * finds no files, since an empty check would always pass. `// arch-ignore: REASON` on the same or the previous line
@@ -10,7 +10,16 @@ import { isBuiltin } from "node:module";
 import { join, posix } from "node:path";
 import { cyclesOf } from "./cycles.ts";
 import { type ImportSite, importsOf } from "./imports.ts";
-import { areaOf, mayImport, pureAreas, purePackages, runtimeModules, forbiddenWithinArea } from "./layers.ts";
+import {
+  areaOf,
+  mayImport,
+  pureAreas,
+  purePackages,
+  runtimeModules,
+  forbiddenWithinArea,
+  outerMayImport,
+  seedModule,
+} from "./layers.ts";
 import { codeFolders, filesBelow, isTestFile, isTypeScript } from "./source-files.ts";
 
 /** Result of the check. Each problem is `path:line: message`. */
@@ -24,7 +33,7 @@ export interface ArchReport {
 /** Source texts by path relative to the repository, `/`-separated. */
 export type Sources = ReadonlyMap<string, string>;
 
-/** Checks layers in `src`, and cycles everywhere. Throws `SyntaxError` for a file that does not parse. */
+/** Checks layers and cycles. Throws `SyntaxError` for a file that does not parse. */
 export function checkArchitecture(sources: Sources): ArchReport {
   const problems: string[] = [];
   const graph = new Map<string, readonly string[]>();
@@ -34,6 +43,7 @@ export function checkArchitecture(sources: Sources): ArchReport {
     const sites = importsOf(path, source);
     importCount += sites.length;
     graph.set(path, targetsOf(path, sites));
+    problems.push(...outerProblems(path, sites));
     if (isTestFile(path) || !path.startsWith("src/")) continue;
     if (areaOf(path) === undefined) problems.push(`${path}:1: this folder is not in tools/check/layers.ts`);
     const excuses = parseSuppressions(source);
@@ -49,6 +59,21 @@ export function checkArchitecture(sources: Sources): ArchReport {
     problems.push(`${cycle[0] ?? ""}:1: import cycle: ${cycle.join(" → ")}`);
   if (sources.size === 0) problems.push("src:1: no file seen: the check looks in the wrong place");
   return { fileCount: sources.size, importCount, excusedCount, problems };
+}
+
+/** Checks the direction of imports between `sim`, `tools`, `bench` and `test`. */
+function outerProblems(path: string, sites: readonly ImportSite[]): readonly string[] {
+  const [from = ""] = path.split("/");
+  const allowed = outerMayImport[from];
+  if (allowed === undefined) return [];
+  return sites.flatMap(({ specifier, line }) => {
+    if (!specifier?.startsWith(".")) return [];
+    const target = resolved(path, specifier);
+    const [to = ""] = target.split("/");
+    if (to === from || outerMayImport[to] === undefined || allowed.includes(to)) return [];
+    if (target === seedModule && isTestFile(path)) return [];
+    return [`${path}:${line}: ${from} may not import ${to} (${specifier})`];
+  });
 }
 
 /** Lifts each import in the web UI to the two sibling folders that it connects, at any depth. */

@@ -143,6 +143,17 @@ export const mayImport: Readonly<Record<Area, Row>> = {
   main: everything,
 };
 
+/** For each top-level directory beside `src`, the others that it may import. */
+export const outerMayImport: Readonly<Record<string, readonly string[]>> = {
+  sim: [],
+  tools: ["sim"],
+  bench: ["sim", "tools"],
+  test: ["sim", "tools"],
+};
+
+/** Any test file may import this module, which `bunfig.toml` preloads into every test process. */
+export const seedModule = "test/support/seed.ts";
+
 /** Forbidden imports within an area: `[from, to]` directories with a trailing slash. */
 export const forbiddenWithinArea: readonly (readonly [from: string, to: string])[] = [
   // Endpoints call leader code, never the reverse.

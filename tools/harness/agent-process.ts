@@ -1,10 +1,6 @@
-import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { freePortRun } from "./free-ports.ts";
 import { openHttp2Proxy, httpsSettings } from "./http2-proxy.ts";
 import { program as ours } from "./program.ts";
+import { LoopbackHost } from "./launch.ts";
 
 /** An agent in a child process. Disposing kills it and removes its directory. */
 export interface AgentProcess extends AsyncDisposable {
@@ -38,10 +34,6 @@ export interface StartOptions {
 export const productionWanGossip =
   '-hcl=gossip_wan { probe_interval = "5s" probe_timeout = "3s" suspicion_mult = 6 }';
 
-const readyDeadlineMs = 90_000;
-const pollMs = 25;
-const portCount = 8;
-
 /**
  * Starts `command agent -dev` (Proconsul by default) on free ports in an empty directory and waits for a leader.
  *
@@ -51,77 +43,40 @@ export async function startAgent(
   command: readonly [string, ...string[]] = [ours],
   options: StartOptions = {},
 ): Promise<AgentProcess> {
-  const folder = mkdtempSync(join(tmpdir(), "agent-"));
-  const first = options.httpPort ?? (await freePortRun(portCount));
-  const httpsPort = first + 7;
-  const [program, ...before] = command;
+  const { dataDir, extra = [], nodeName = "n1" } = options;
+  const host = await LoopbackHost.reserve(options.httpPort);
+  const { folder, httpsPort } = host;
+  const mode = dataDir === undefined ? ["-dev"] : ["-server", "-bootstrap-expect=1", `-data-dir=${dataDir}`];
   const https = options.https === undefined ? [] : [`-hcl=${httpsSettings(folder, httpsPort)}`];
-  const args = [...before, ...agentArguments(options, first), ...https];
   const proxy =
     options.https === "proxy" ? await openHttp2Proxy(`https://127.0.0.1:${httpsPort}`) : undefined;
-  const child = spawn(program, args, { cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (piece: string) => (output += piece));
-  }
-  let ended = false;
-  const { promise: exit, resolve } = Promise.withResolvers<void>();
-  const end = (): void => {
-    ended = true;
-    resolve();
-  };
-  child.on("error", (error) => {
-    output += error.message;
-    end();
-  });
-  child.on("exit", end);
+  const launched = host.launch(
+    [...command, "agent", ...mode, ...extra, `-node=${nodeName}`, ...host.flags, ...https],
+    { cwd: folder },
+  );
   const agent: AgentProcess = {
-    httpUrl: proxy?.url ?? `http://127.0.0.1:${first}`,
+    httpUrl: proxy?.url ?? host.url,
     httpsPort,
-    dnsPort: first + 1,
-    grpcPort: first + 5,
-    pid: child.pid ?? 0,
-    output: () => output,
-    end: async (signal) => {
-      child.kill(signal);
-      await exit;
-      return child.exitCode;
-    },
+    dnsPort: host.port("dns"),
+    grpcPort: host.port("grpc"),
+    pid: launched.pid,
+    output: () => launched.output,
+    end: (signal) => launched.end(signal),
     [Symbol.asyncDispose]: async () => {
-      child.kill("SIGKILL");
       proxy?.close();
-      await exit;
-      rmSync(folder, { recursive: true, force: true });
+      await host[Symbol.asyncDispose]();
     },
   };
-  const deadline = performance.now() + readyDeadlineMs;
-  while (!(await knowsLeader(agent.httpUrl))) {
-    if (ended || performance.now() > deadline) {
-      await agent[Symbol.asyncDispose]();
-      throw new Error(`the agent ${ended ? "ended early" : "was not ready in time"}:\n${output}`);
-    }
-    await new Promise((tick) => setTimeout(tick, pollMs));
+  try {
+    await launched.until("a leader", () => knowsLeader(agent.httpUrl));
+  } catch (error) {
+    await agent[Symbol.asyncDispose]();
+    throw error;
   }
   return agent;
 }
 
-function agentArguments(
-  { dataDir, extra = [], nodeName = "n1" }: StartOptions,
-  firstPort: number,
-): readonly string[] {
-  const names = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"];
-  const ports = names.map((name, index) => `-${name}-port=${firstPort + index}`);
-  const mode = dataDir === undefined ? ["-dev"] : ["-server", "-bootstrap-expect=1", `-data-dir=${dataDir}`];
-  return ["agent", ...mode, ...extra, "-bind=127.0.0.1", "-client=127.0.0.1", `-node=${nodeName}`, ...ports];
-}
-
 async function knowsLeader(httpUrl: string): Promise<boolean> {
-  try {
-    const response = await fetch(`${httpUrl}/v1/status/leader`, { signal: AbortSignal.timeout(10_000) });
-    return response.ok && /\d/.test(await response.text());
-  } catch (error) {
-    // Not listening yet, or not answering yet.
-    if (error instanceof Error) return false;
-    throw error;
-  }
+  const response = await fetch(`${httpUrl}/v1/status/leader`, { signal: AbortSignal.timeout(10_000) });
+  return response.ok && /\d/u.test(await response.text());
 }

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { program as ours } from "./program.ts";
 import type { TestNetwork } from "./test-network.ts";
+import { LaunchedAgent } from "./launch.ts";
 
 /** Output and exit code of a command. */
 export interface CommandResult {
@@ -57,7 +58,7 @@ export class Cluster implements AsyncDisposable {
   readonly network: TestNetwork;
   /** Removed on disposal, with every data directory in it. */
   readonly folder = mkdtempSync(join(tmpdir(), "cluster-"));
-  readonly #children = new Set<ChildProcess>();
+  readonly #agents = new Set<LaunchedAgent>();
 
   constructor(network: TestNetwork) {
     this.network = network;
@@ -76,21 +77,10 @@ export class Cluster implements AsyncDisposable {
       `-data-dir=${dataDir}`,
       ...args,
     ]);
-    const [command, ...rest] = argv;
-    const child = spawn(command, rest, {
-      cwd: this.folder,
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, ...env },
-    });
-    this.#children.add(child);
-    let output = "";
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding("utf8").on("data", (piece: string) => (output += piece));
-    }
-    const gone = new Promise<void>((resolve) => {
-      child.once("error", () => resolve());
-      child.once("exit", () => resolve());
-    }).then(() => this.#children.delete(child));
+    const agent = new LaunchedAgent(argv, { cwd: this.folder, env });
+    // Releases the output of ended agents, since a long run restarts them many times.
+    for (const earlier of this.#agents) if (!earlier.isRunning) this.#agents.delete(earlier);
+    this.#agents.add(agent);
     const url = `http://${address}:8500`;
     const send: ClusterAgent["send"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
       const response = await fetch(`${url}${path}`, { ...init, signal: AbortSignal.timeout(timeoutMs) });
@@ -102,15 +92,11 @@ export class Cluster implements AsyncDisposable {
       address,
       url,
       dataDir,
-      process: child,
-      isRunning: () => this.#children.has(child),
-      output: () => output,
-      signal: (signal) => void child.kill(signal),
-      end: async (signal) => {
-        child.kill(signal);
-        await gone;
-        return child.exitCode;
-      },
+      process: agent.process,
+      isRunning: () => agent.isRunning,
+      output: () => agent.output,
+      signal: (signal) => void agent.process.kill(signal),
+      end: (signal) => agent.end(signal),
       send,
       json: async <T>(path: string) => {
         const { status, text } = await send(path);
@@ -122,18 +108,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const all = [...this.#children];
-    await Promise.all(
-      all.map(
-        (child) =>
-          new Promise<void>((resolve) => {
-            child.once("exit", () => resolve());
-            // SIGKILL also ends a process stopped by SIGSTOP.
-            child.kill("SIGKILL");
-            if (child.exitCode !== null || child.signalCode !== null) resolve();
-          }),
-      ),
-    );
+    await Promise.all([...this.#agents].map((agent) => agent.end("SIGKILL")));
     this.network[Symbol.dispose]();
     rmSync(this.folder, { recursive: true, force: true });
   }

@@ -1,10 +1,7 @@
 /** Starts an agent for a benchmark, waits until it is ready and stops it by pid. */
-import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { freePortRun } from "./free-ports.ts";
+import { readFileSync } from "node:fs";
 import { cpuSecondsOf, memoryMibOf } from "./process-usage.ts";
+import { LoopbackHost, noUpdateCheck, type LaunchedAgent } from "./launch.ts";
 
 /** A running agent under measurement. */
 export interface Target {
@@ -16,6 +13,7 @@ export interface Target {
   readonly dnsPort: number;
   readonly grpcPort: number;
   readonly rpcPort: number;
+  readonly lanPort: number;
   readonly wanPort: number;
   /** From exec to the first acknowledged write, in milliseconds. */
   readonly firstWriteMs: number;
@@ -30,14 +28,8 @@ export interface Target {
   stop(): Promise<void>;
 }
 
-const portNames = ["http", "dns", "server", "lan", "wan", "grpc", "grpcTls", "https"] as const;
-/** Arguments for one durable server on free ports. */
-export const serverArguments =
-  "agent -server -bootstrap-expect=1 -node=bench -bind=127.0.0.1 -client=127.0.0.1 -data-dir={dir} " +
-  "-http-port={http} -dns-port={dns} -server-port={server} -serf-lan-port={lan} -serf-wan-port={wan} " +
-  "-grpc-port={grpc} -grpc-tls-port={grpcTls} " +
-  // Disables Consul's update check.
-  '-hcl={"disable_update_check":true}';
+/** Polls often, since the wait is part of a measurement. */
+const readyWait = { timeoutMs: 60_000, pollMs: 5 };
 
 export interface TargetOptions {
   readonly extra?: readonly string[];
@@ -54,105 +46,66 @@ export interface Startup {
   readonly cpuMs: number;
 }
 
-/** Starts `program` with `serverArguments`, waits for its first response and stops it. */
+/** Starts `program` as one durable server, waits for its first response and stops it. */
 export async function measureStartup(program: string, extra: readonly string[]): Promise<Startup> {
-  const { child, url, startedMs, stop } = await launch(program, { extra });
-  try {
-    await poll(child, async () => (await fetch(`${url}/v1/status/leader`)).ok);
-    return { wallMs: performance.now() - startedMs, cpuMs: cpuSecondsOf(child.pid ?? 0) * 1_000 };
-  } finally {
-    await stop();
-  }
+  await using host = await LoopbackHost.reserve();
+  const agent = launchServer(host, program, { extra });
+  await agent.until("a response", async () => (await fetch(`${host.url}/v1/status/leader`)).ok, readyWait);
+  return { wallMs: performance.now() - agent.startedMs, cpuMs: cpuSecondsOf(agent.pid) * 1_000 };
 }
 
-/** Starts `program` with `serverArguments`. Rejects if it accepts no write within a minute. */
+/** Starts `program` as one durable server. Rejects if it accepts no write within a minute. */
 export async function startTarget(
   name: string,
   program: string,
   options: TargetOptions = {},
 ): Promise<Target> {
-  const { child, url, values, dir, startedMs, stop } = await launch(program, options);
+  const host = await LoopbackHost.reserve();
+  const stop = (): Promise<void> => host[Symbol.asyncDispose]();
+  const agent = launchServer(host, program, options);
+  const acceptsWrite = async (): Promise<boolean> => {
+    const response = await fetch(`${host.url}/v1/kv/bench/first`, { method: "PUT", body: "x" });
+    return response.ok && (await response.text()).startsWith("true");
+  };
   try {
-    await poll(child, async () => {
-      const response = await fetch(`${url}/v1/kv/bench/first`, { method: "PUT", body: "x" });
-      return response.ok && (await response.text()).startsWith("true");
-    });
+    await agent.until("a write", acceptsWrite, readyWait);
   } catch (error) {
     await stop();
     throw error;
   }
+  const { pid } = agent;
   return {
     name,
-    url,
-    httpsUrl: `https://127.0.0.1:${values["https"]}`,
-    dnsPort: Number(values["dns"]),
-    grpcPort: Number(values["grpc"]),
-    rpcPort: Number(values["server"]),
-    wanPort: Number(values["wan"]),
-    firstWriteMs: performance.now() - startedMs,
-    pid: child.pid ?? 0,
-    dataDir: dir,
-    memoryMib: () => memoryMibOf(child.pid ?? 0, "resident"),
-    cpuSeconds: () => cpuSecondsOf(child.pid ?? 0),
-    mainThreadSeconds: () => Number(proc(child, `task/${child.pid}/schedstat`).split(" ")[0]) / 1e9,
+    url: host.url,
+    httpsUrl: `https://127.0.0.1:${host.httpsPort}`,
+    dnsPort: host.port("dns"),
+    grpcPort: host.port("grpc"),
+    rpcPort: host.port("server"),
+    lanPort: host.port("serf-lan"),
+    wanPort: host.port("serf-wan"),
+    firstWriteMs: performance.now() - agent.startedMs,
+    pid,
+    dataDir: host.folder,
+    memoryMib: () => memoryMibOf(pid, "resident"),
+    cpuSeconds: () => cpuSecondsOf(pid),
+    mainThreadSeconds: () =>
+      Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8").split(" ")[0]) / 1e9,
     stop,
   };
 }
 
-interface Launched {
-  readonly child: ChildProcess;
-  readonly url: string;
-  /** Values of the placeholders in `serverArguments`. */
-  readonly values: Readonly<Record<string, string>>;
-  readonly dir: string;
-  readonly startedMs: number;
-  readonly stop: () => Promise<void>;
-}
-
-async function launch(program: string, { extra = [], env = {}, https }: TargetOptions): Promise<Launched> {
-  const dir = mkdtempSync(join(tmpdir(), "proconsul-bench-"));
-  const firstPort = await freePortRun(portNames.length);
-  const values: Record<string, string> = { dir };
-  portNames.forEach((port, i) => (values[port] = String(firstPort + i)));
-  // A development agent takes the same ports, but keeps no data.
-  const template = extra.includes("-dev")
-    ? serverArguments.replaceAll(/ -(data-dir|bootstrap-expect)=\S+/gu, "")
-    : serverArguments;
-  const line = `${program} ${template}`.replace(/\{(\w+)\}/g, (_, key: string) => values[key] ?? "");
-  const [command = "", ...args] = line.split(" ");
+/** `program` may have arguments, separated by spaces. */
+function launchServer(
+  host: LoopbackHost,
+  program: string,
+  { extra = [], env = {}, https }: TargetOptions,
+): LaunchedAgent {
+  const argv = [...program.split(" "), "agent", "-server", "-node=bench", ...host.flags, noUpdateCheck];
+  // A development agent keeps no data.
+  if (!extra.includes("-dev")) argv.push("-bootstrap-expect=1", `-data-dir=${host.folder}`);
   if (https !== undefined) {
     const stanza = `tls { https { cert_file = "${https.certFile}", key_file = "${https.keyFile}" } }`;
-    args.push(`-https-port=${values["https"]}`, "-hcl", stanza);
+    argv.push(`-https-port=${host.httpsPort}`, "-hcl", stanza);
   }
-  const startedMs = performance.now();
-  const child = spawn(command, [...args, ...extra], { stdio: "ignore", env: { ...process.env, ...env } });
-  const url = `http://127.0.0.1:${values["http"]}`;
-  const stop = async (): Promise<void> => {
-    if (child.exitCode === null && child.signalCode === null) {
-      const gone = new Promise((resolve) => child.once("exit", resolve));
-      child.kill("SIGKILL");
-      await gone;
-    }
-    rmSync(dir, { recursive: true, force: true });
-  };
-  return { child, url, values, dir, startedMs, stop };
-}
-
-function proc(child: ChildProcess, file: string): string {
-  return readFileSync(`/proc/${child.pid}/${file}`, "utf8");
-}
-
-/** Repeats a request until it succeeds. Rejects after a minute, or if the agent exits. */
-async function poll(child: ChildProcess, succeeds: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + 60_000;
-  while (performance.now() < deadlineMs) {
-    if (child.exitCode !== null) throw new Error(`the agent ended with code ${child.exitCode}`);
-    try {
-      if (await succeeds()) return;
-    } catch {
-      // Not listening yet.
-    }
-    await Bun.sleep(5);
-  }
-  throw new Error("the agent was not ready within a minute");
+  return host.launch([...argv, ...extra], { env, output: "discard" });
 }

@@ -1,11 +1,9 @@
 /** Starts Proconsul and Consul agents with identical settings for the DNS comparison. */
 import { createSocket } from "node:dgram";
-import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../harness/free-ports.ts";
+import { LoopbackHost, noUpdateCheck } from "../../harness/launch.ts";
 
 export type Transport = "udp" | "tcp";
 
@@ -21,9 +19,7 @@ export interface DnsAgent extends AsyncDisposable {
   ask(question: Uint8Array, way: Transport): Promise<Uint8Array | undefined>;
 }
 
-const readyDeadlineMs = 60_000;
 const answerDeadlineMs = 3_000;
-const portNames = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"];
 
 /** An executable and its DNS settings. */
 export interface AgentProgram {
@@ -41,7 +37,7 @@ export async function startDnsAgent(program: AgentProgram, role: Role): Promise<
     { node: "srv1", more: ["-server", "-bootstrap-expect=1"] },
   );
   try {
-    const join = `-retry-join=127.0.0.1:${first.port + portNames.indexOf("serf-lan")}`;
+    const join = `-retry-join=127.0.0.1:${first.port("serf-lan")}`;
     const more = role === "client" ? [join] : ["-server", join];
     const second = await startProcess(program, { node: `${role}1`, more });
     return agentOf(program, second, [first]);
@@ -51,63 +47,40 @@ export async function startDnsAgent(program: AgentProgram, role: Role): Promise<
   }
 }
 
-interface Process extends AsyncDisposable {
-  /** The first of its ports, in the order of `portNames`. */
-  readonly port: number;
-}
-
 async function startProcess(
   { name, path, settings }: AgentProgram,
   { node, more }: { readonly node: string; readonly more: readonly string[] },
-): Promise<Process> {
-  const folder = mkdtempSync(join(tmpdir(), "dns-differential-"));
-  const file = join(folder, "settings.json");
+): Promise<LoopbackHost> {
+  const host = await LoopbackHost.reserve();
+  const file = join(host.folder, "settings.json");
   writeFileSync(file, JSON.stringify(settings));
-  const port = await freePortRun(portNames.length);
-  const child = spawn(
-    path,
+  const agent = host.launch(
     [
+      path,
       "agent",
       ...more,
       `-node=${node}`,
-      "-bind=127.0.0.1",
-      "-client=127.0.0.1",
       `-config-file=${file}`,
-      // Disables Consul's update check.
-      '-hcl={"disable_update_check":true}',
+      noUpdateCheck,
       // Even a dev agent would load services persisted by an earlier one.
-      `-data-dir=${join(folder, "data")}`,
-      ...portNames.map((one, index) => `-${one}-port=${port + index}`),
+      `-data-dir=${join(host.folder, "data")}`,
+      ...host.flags,
     ],
-    { cwd: folder, stdio: "ignore" },
+    { cwd: host.folder, output: "discard" },
   );
-  const running: Process = {
-    port,
-    [Symbol.asyncDispose]: async () => {
-      await ended(child);
-      rmSync(folder, { recursive: true, force: true });
-    },
-  };
-  const deadlineMs = performance.now() + readyDeadlineMs;
-  for (;;) {
-    try {
-      const answer = await fetch(`http://127.0.0.1:${port}/v1/catalog/node/${node}`);
-      if (answer.ok && (await answer.text()).includes(node)) return running;
-    } catch {
-      // Not listening yet.
-    }
-    if (child.exitCode !== null || performance.now() > deadlineMs) {
-      await running[Symbol.asyncDispose]();
-      throw new Error(`${name} did not start`);
-    }
-    await Bun.sleep(50);
+  try {
+    await agent.until(`the start of ${name}`, () => host.listsNode(node));
+  } catch (error) {
+    await host[Symbol.asyncDispose]();
+    throw error;
   }
+  return host;
 }
 
-function agentOf({ name }: AgentProgram, running: Process, others: readonly Process[]): DnsAgent {
-  const { port } = running;
+function agentOf({ name }: AgentProgram, running: LoopbackHost, others: readonly LoopbackHost[]): DnsAgent {
+  const port = running.port("dns");
   const send = async (method: string, path: string, body: unknown): Promise<void> => {
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, { method, body: JSON.stringify(body) });
+    const answer = await fetch(`${running.url}${path}`, { method, body: JSON.stringify(body) });
     if (!answer.ok) throw new Error(`${name}: ${path}: ${await answer.text()}`);
   };
   return {
@@ -116,21 +89,12 @@ function agentOf({ name }: AgentProgram, running: Process, others: readonly Proc
     post: (path, body) => send("POST", path, body),
     // Retries once: a busy host can drop a datagram.
     ask: async (question, way) =>
-      way === "udp"
-        ? ((await askUdp(port + 1, question)) ?? askUdp(port + 1, question))
-        : askTcp(port + 1, question),
+      way === "udp" ? ((await askUdp(port, question)) ?? askUdp(port, question)) : askTcp(port, question),
     [Symbol.asyncDispose]: async () => {
       await running[Symbol.asyncDispose]();
       for (const other of others) await other[Symbol.asyncDispose]();
     },
   };
-}
-
-async function ended(child: ChildProcess): Promise<void> {
-  if (child.exitCode !== null) return;
-  const gone = new Promise((resolve) => child.once("exit", resolve));
-  child.kill("SIGKILL");
-  await gone;
 }
 
 function askUdp(port: number, question: Uint8Array): Promise<Uint8Array | undefined> {

@@ -1,12 +1,7 @@
 /** Proconsul and Consul servers in one cluster, on free local ports. */
-import { spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePortRun } from "../../harness/free-ports.ts";
-
-const portNames = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"];
-const readyDeadlineMs = 90_000;
+import { must } from "../../../src/lib/assert.ts";
+import { LoopbackHost, type LaunchedAgent } from "../../harness/launch.ts";
 
 export interface Answer {
   readonly status: number;
@@ -19,7 +14,7 @@ export interface ServerProgram {
   readonly path: string;
   /** Extra flags. */
   readonly flags?: readonly string[];
-  /** First of its seven ports; free ones by default. */
+  /** First of its ports; free ones by default. */
   readonly port?: number | undefined;
 }
 
@@ -29,67 +24,63 @@ export class MixedServer implements AsyncDisposable {
   readonly name: string;
   readonly port: number;
   readonly #flags: readonly string[];
-  readonly #folder: string;
-  #child: ChildProcess | undefined;
+  readonly #host: LoopbackHost;
+  #agent: LaunchedAgent | undefined;
 
-  private constructor({ name, path, flags = [] }: ServerProgram, port: number) {
+  private constructor({ name, path, flags = [] }: ServerProgram, host: LoopbackHost) {
     this.name = name;
     this.path = path;
-    this.port = port;
+    this.port = host.port("http");
     this.#flags = flags;
-    this.#folder = mkdtempSync(join(tmpdir(), `mixed-${name}-`));
+    this.#host = host;
   }
 
   static async start(program: ServerProgram): Promise<MixedServer> {
-    return new MixedServer(program, program.port ?? (await freePortRun(portNames.length)));
+    return new MixedServer(program, await LoopbackHost.reserve(program.port));
   }
 
   get rpcPort(): number {
-    return this.port + portNames.indexOf("server");
+    return this.#host.port("server");
   }
 
   get dnsPort(): number {
-    return this.port + portNames.indexOf("dns");
+    return this.#host.port("dns");
   }
 
   get url(): string {
-    return `http://127.0.0.1:${this.port}`;
+    return this.#host.url;
   }
 
   /** Starts the server, bootstrapping or joining `leader`, and waits for a leader. */
   async run(leader?: MixedServer): Promise<void> {
-    const log = openSync(join(this.#folder, "log"), "a");
     const args = [
       "agent",
       "-server",
       `-node=${this.name}`,
-      "-bind=127.0.0.1",
-      "-client=127.0.0.1",
-      `-data-dir=${join(this.#folder, "data")}`,
-      ...portNames.map((one, at) => `-${one}-port=${this.port + at}`),
-      leader === undefined ? "-bootstrap" : `-retry-join=127.0.0.1:${leader.port + 3}`,
+      `-data-dir=${join(this.#host.folder, "data")}`,
+      ...this.#host.flags,
+      leader === undefined ? "-bootstrap" : `-retry-join=127.0.0.1:${leader.#host.port("serf-lan")}`,
       "-hcl=disable_update_check = true, leave_on_terminate = false, performance { raft_multiplier = 10 }",
       ...this.#flags,
     ];
-    this.#child = spawn(this.path, args, { stdio: ["ignore", log, log] });
+    this.#agent = this.#host.launch([this.path, ...args]);
     await this.until("a leader", async () => /:\d/u.test((await this.send("GET", "/v1/status/leader")).text));
   }
 
   /** Waits for a condition. Throws with the log's tail if the server exits or after 90 s. */
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {
-    const deadlineMs = performance.now() + readyDeadlineMs;
-    while (!(await holds().catch(() => false))) {
-      if (this.#child?.exitCode === null && performance.now() < deadlineMs) {
-        await Bun.sleep(100);
-        continue;
-      }
+    const agent = must(this.#agent, "the server has been started");
+    try {
+      await agent.until(what, holds, { pollMs: 100 });
+    } catch {
+      // The launcher's error has the whole output.
       throw new Error(`${this.name} waited in vain for ${what}:\n${this.logEnd()}`);
     }
   }
 
   /** Returns the end of the server's output, or the beginning of its panic. */
   logEnd(): string {
-    const log = readFileSync(join(this.#folder, "log"), "utf8");
+    const log = this.#agent?.output ?? "";
     const panic = log.lastIndexOf("\npanic: ");
     return panic < 0 ? log.slice(-3000) : log.slice(panic, panic + 3000);
   }
@@ -109,15 +100,10 @@ export class MixedServer implements AsyncDisposable {
   }
 
   async stop(): Promise<void> {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const gone = new Promise((resolve) => child.once("exit", resolve));
-    child.kill("SIGKILL");
-    await gone;
+    await this.#agent?.end("SIGKILL");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
-    rmSync(this.#folder, { recursive: true, force: true });
+    await this.#host[Symbol.asyncDispose]();
   }
 }
