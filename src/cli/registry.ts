@@ -12,7 +12,8 @@ import { sitesCommands } from "./commands/sites/registry.ts";
 import { groupSynopses } from "./help/group-synopses.ts";
 import { kvCommands } from "./commands/kv/registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
-import { coordinationCommands } from "./coordination-registry.ts";
+import { queueCommands } from "./commands/queues/registry.ts";
+import { lockCommands } from "./commands/locks/registry.ts";
 
 const commands: readonly RegistryEntry[] = [
   ...aclCommands,
@@ -185,7 +186,8 @@ const commands: readonly RegistryEntry[] = [
     synopsis: "Leaves the cluster gracefully and stops the agent",
     load: async () => (await import("./commands/leave.ts")).leaveCommand,
   },
-  ...coordinationCommands,
+  ...lockCommands,
+  ...queueCommands,
   {
     name: "maint",
     synopsis: "Puts a node or service into maintenance mode",

@@ -16,7 +16,10 @@ export type {
 } from "./held.ts";
 export type { Kv } from "./kv/kv.ts";
 export type { Mirrors, MirrorSettings } from "./mirrors/mirrors.ts";
-export type * from "./coordination-types.ts";
+export type * from "./kv/counter-types.ts";
+export type * from "./locks/types.ts";
+export type * from "./queues/types.ts";
+export type * from "./txn/types.ts";
 export type * from "./kv/types.ts";
 export type * from "./service-types.ts";
 export type {

@@ -37,14 +37,10 @@ import { streamRows } from "./stream.ts";
 import { openCounter } from "./kv/counter.ts";
 import { openQueue } from "./queues/queue.ts";
 import { runTxn } from "./txn/txn.ts";
-import type {
-  BarrierOptions,
-  Counter,
-  Queue,
-  TxnBranches,
-  TxnOperation,
-  TxnOutcome,
-} from "./coordination-types.ts";
+import type { BarrierOptions } from "./locks/types.ts";
+import type { Counter } from "./kv/counter-types.ts";
+import type { Queue } from "./queues/types.ts";
+import type { TxnBranches, TxnOperation, TxnOutcome } from "./txn/types.ts";
 import { toKey } from "./keys.ts";
 import type { Parser } from "./kv/types.ts";
 

@@ -1,61 +1,10 @@
 /** Counters, sequences and TTL renewals. Without an idempotency key, a repeated addition or sequence applies twice. */
 import { DecodeError } from "../../lib/errors.ts";
 import { call } from "../http/api.ts";
-import { StatusError, UnsupportedError } from "../http/errors.ts";
-import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
+import type { HttpClient } from "../http/http-client.ts";
 import { flag, text } from "../json/reader.ts";
 import { apiRoute } from "../http/route.ts";
-
-const noFeatureText = "this feature requires the agent and all servers to run a current Proconsul";
-
-/** Reports whether the agent and all servers have the coordination API. */
-export async function hasCoordination(
-  client: HttpClient,
-  options: Pick<ReadOptions, "signal"> = {},
-): Promise<boolean> {
-  const reply = await client.request({
-    ...apiRoute("GET /v1/status/coordination"),
-    // A proxy or `block_endpoints` may refuse the route.
-    accept: [200, 403, 404, 501],
-    ...readRequest(options),
-  });
-  return (await readText(reply.body)).trim() === "true";
-}
-
-/** Must precede the writes of this file, because an older agent would overwrite the key instead. */
-export async function requireCoordination(
-  client: HttpClient,
-  options: Pick<ReadOptions, "signal"> = {},
-): Promise<void> {
-  if (!(await hasCoordination(client, options))) throw new UnsupportedError(noFeatureText);
-}
-
-/** Explains the 404 of an agent that lacks a route of queues. These routes have no 404 of their own. */
-export async function requiringQueues<Value>(request: Promise<Value>): Promise<Value> {
-  try {
-    return await request;
-  } catch (error) {
-    if (!(error instanceof StatusError) || error.status !== 404) throw error;
-    throw new UnsupportedError(noFeatureText, { cause: error });
-  }
-}
-
-export const noDelaysText = "a delay requires the agent and all servers to run Proconsul 0.3 or newer";
-
-/** Must precede a delayed push, because an older agent would ignore the delay. */
-export async function requireDelays(client: HttpClient, prefix: string): Promise<void> {
-  const reply = await client.request({
-    ...apiRoute("GET /v1/queue/status/{key}", { key: prefix }),
-    accept: [200, 404, 501],
-  });
-  await readText(reply.body);
-  if (reply.status !== 200) throw new UnsupportedError(noDelaysText);
-}
-
-/** Renders a duration in whole milliseconds. */
-export function durationParameter(ms: number | undefined): string | undefined {
-  return ms === undefined ? undefined : `${Math.max(0, Math.ceil(ms))}ms`;
-}
+import { durationParameter } from "../http/duration-parameter.ts";
 
 interface Target {
   readonly key: string;

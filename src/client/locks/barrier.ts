@@ -1,6 +1,6 @@
 import { call } from "../http/api.ts";
 import { flag } from "../json/reader.ts";
-import { durationParameter } from "../kv/counters.ts";
+import { durationParameter } from "../http/duration-parameter.ts";
 import { SessionLock } from "./session-lock.ts";
 import type { LockOptions, LockProtocol, SharedLock } from "./shared-lock.ts";
 

@@ -2,7 +2,8 @@
 import { queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { readText, type ReadOptions } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
-import { durationParameter, hasCoordination, requireCoordination } from "../kv/counters.ts";
+import { durationParameter } from "../http/duration-parameter.ts";
+import { hasCoordination, requireCoordination } from "./support.ts";
 import { keyLockFlags, KeyProtocol } from "./key-lock.ts";
 import { readLocks } from "./lock-list.ts";
 import { SessionLock } from "./session-lock.ts";

@@ -8,7 +8,8 @@ import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import { flag, instant, listOf, maybe, number, text, type Read, type Reader } from "../json/reader.ts";
-import { durationParameter, requiringQueues } from "../kv/counters.ts";
+import { durationParameter } from "../http/duration-parameter.ts";
+import { requiringQueues } from "./support.ts";
 import { toBytes, toFlags } from "../kv/kv.ts";
 
 const toMs: Reader<number> = (value, where) => (parseDuration(text(value, where)) ?? 0) / millisecondNs;

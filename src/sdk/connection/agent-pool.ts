@@ -11,7 +11,7 @@ import { UnsupportedError } from "../../client/http/errors.ts";
 import { readAll, readText } from "../../client/http/http-client.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
-import { noDelaysText } from "../../client/kv/counters.ts";
+import { noDelaysText } from "../../client/queues/support.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";

@@ -3,7 +3,7 @@ import { kvGet } from "../../client/kv/kv.ts";
 import { parseCounter } from "../../domain/counter-value.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
-import type { Counter } from "../coordination-types.ts";
+import type { Counter } from "./counter-types.ts";
 
 export function openCounter(exchange: Exchange, key: string): Counter {
   const toNumber = (value: bigint | undefined): number => {

@@ -12,7 +12,7 @@ import { acquire, checkedOnRead } from "./acquire.ts";
 import { describeHolder } from "./lock-holder.ts";
 import { barrierWait } from "../../client/locks/barrier.ts";
 import { joinKey, lockKeyName } from "../../client/locks/shared-lock.ts";
-import type { BarrierOptions } from "../coordination-types.ts";
+import type { BarrierOptions } from "./types.ts";
 
 const electionRetryMs = 1_000;
 

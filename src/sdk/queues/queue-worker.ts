@@ -3,7 +3,7 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { ClaimedItem } from "../../client/queues/queue-claim.ts";
 import { runWorker, type Job } from "../../client/queues/queue-worker.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { QueueAttempt, QueueHandler, QueueWorker, WorkOptions } from "../coordination-types.ts";
+import type { QueueAttempt, QueueHandler, QueueWorker, WorkOptions } from "./types.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toConsulError } from "../failures.ts";

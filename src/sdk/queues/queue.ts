@@ -10,14 +10,7 @@ import { acquire } from "../locks/acquire.ts";
 import type { KvCodec } from "../kv/types.ts";
 import { clock } from "../runtime.ts";
 import type { CallOptions } from "../options.ts";
-import type {
-  ClaimOptions,
-  QueueDeadLetter,
-  Queue,
-  QueueItem,
-  QueueConfig,
-  QueueStats,
-} from "../coordination-types.ts";
+import type { ClaimOptions, QueueDeadLetter, Queue, QueueItem, QueueConfig, QueueStats } from "./types.ts";
 import { describeAttempt, startWorker, type QueueDeps } from "./queue-worker.ts";
 
 export function openQueue<T>(exchange: Exchange, name: string, codec: KvCodec<T>): Queue<T> {

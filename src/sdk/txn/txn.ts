@@ -1,6 +1,6 @@
 import { isDenial } from "../../domain/errors/match.ts";
 import { anyObject, listOf } from "../../client/json/reader.ts";
-import { durationParameter } from "../../client/kv/counters.ts";
+import { durationParameter } from "../../client/http/duration-parameter.ts";
 import { toPair } from "../../client/kv/kv.ts";
 import { sendTxn } from "../../client/txn/txn.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
@@ -8,7 +8,7 @@ import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toKey } from "../keys.ts";
 import type { CallOptions } from "../options.ts";
-import type { TxnBranches, TxnOperation, TxnOutcome } from "../coordination-types.ts";
+import type { TxnBranches, TxnOperation, TxnOutcome } from "./types.ts";
 
 export async function runTxn(
   exchange: Exchange,

@@ -20,7 +20,13 @@ import { DirEntry, KeyState } from "../kv/structs.ts";
 import { Session } from "../sessions/structs.ts";
 import { ApiTxnOp, ConditionalTxn, KVBatchResponse } from "../txn/structs.ts";
 import { TxnHttpResponse } from "./responses.ts";
-import { batchDetails, keyHistoryLimitsDetails, keyReadDetails, keyWriteDetails } from "./details/kv.ts";
+import {
+  coordinationWriteDetails,
+  batchDetails,
+  keyHistoryLimitsDetails,
+  keyReadDetails,
+  keyWriteDetails,
+} from "./details/kv.ts";
 import {
   area,
   bytesOf,
@@ -34,7 +40,7 @@ import {
 } from "./operation.ts";
 import { consistency, datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
-import { coordinationWriteDetails, txnDetails } from "./details/coordination.ts";
+import { txnDetails } from "./details/txn.ts";
 
 const searchesPage = "see [Search](../build/kv.md#search)";
 const found = list(KeyState);

@@ -1,6 +1,6 @@
 /** Flags and options that the coordination commands share. */
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { requireCoordination } from "../../../client/kv/counters.ts";
+import { requireCoordination } from "../../../client/locks/support.ts";
 import type { LockOptions, OutagePolicy } from "../../../client/locks/shared-lock.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { durationFlag } from "../../../lib/go/flag-table.ts";

@@ -1,5 +1,6 @@
 /** Appends to a work queue, and runs a child process for its items. */
-import { kvSequence, requireDelays } from "../../../client/kv/counters.ts";
+import { kvSequence } from "../../../client/kv/counters.ts";
+import { requireDelays } from "../../../client/queues/support.ts";
 import { configureQueue } from "../../../client/queues/queues.ts";
 import { lostReason, QueueClaim, queuePrefix } from "../../../client/queues/queue-claim.ts";
 import { SessionLock } from "../../../client/locks/session-lock.ts";

@@ -12,7 +12,7 @@ import {
 import { kvSearch } from "../../../client/kv/search.ts";
 import { parentOfSequenceKey, sequencePrefix } from "../../../domain/sequence-keys.ts";
 import type { AgentApi, Source } from "../live.ts";
-import type { Listing } from "./coordination.ts";
+import type { Listing } from "./listing.ts";
 
 export interface Queue {
   readonly prefix: string;

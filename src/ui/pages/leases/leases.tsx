@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { ListedLease } from "../../../client/leases/lease-list.ts";
 import { apiHref } from "../../../client/http/route.ts";
-import { leasesOf } from "../../data/sources/coordination.ts";
+import { leasesOf } from "../../data/sources/leases.ts";
 import { curlCommand } from "../../model/commands.ts";
 import { Age } from "../../parts/age.tsx";
 import { EmptyHint } from "../../parts/empty-hint.tsx";
@@ -11,8 +11,8 @@ import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useSearch } from "../../parts/search-field.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
-import { text } from "../locks/text.ts";
-import { ListingTable } from "../locks/listing.tsx";
+import { text } from "./text.ts";
+import { ListingTable } from "../../parts/listing.tsx";
 
 const example = { Node: "worker-1", TTL: "30s", Service: { Name: "web", Port: 8080 } };
 

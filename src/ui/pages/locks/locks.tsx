@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { ListedLock } from "../../../client/locks/lock-list.ts";
 import { parentOfSequenceKey } from "../../../domain/sequence-keys.ts";
-import { locksOf } from "../../data/sources/coordination.ts";
+import { locksOf } from "../../data/sources/lock-parties.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { compareNames } from "../../model/names.ts";
 import type { SearchFields } from "../../model/search-words.ts";
@@ -12,7 +12,7 @@ import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useSearch } from "../../parts/search-field.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./text.ts";
-import { ListingTable } from "./listing.tsx";
+import { ListingTable } from "../../parts/listing.tsx";
 import { Parties } from "./parties.tsx";
 
 const partiesOf = ({ Holders, Waiters }: ListedLock): ListedLock["Holders"] => [...Holders, ...Waiters];

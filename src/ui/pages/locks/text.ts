@@ -2,8 +2,6 @@ import { messages } from "../../text/language.ts";
 
 export const text = messages({
   en: {
-    unsupported: "This agent does not support this list.",
-    cutOff: "Only the start of this list is shown. Search to narrow it.",
     locks: "Locks",
     lockHint: "key, session, node, prefix:jobs/",
     noLocks: "No locks that you can see are held or awaited. This command takes one:",
@@ -16,19 +14,8 @@ export const text = messages({
     slots: (held: number, limit: number) => `${held} of ${limit} slots`,
     barrier: (arrived: number, size: number) => `barrier: ${arrived} of ${size} arrived`,
     delayed: (delay: string) => `session ended, lock delay ${delay}`,
-    leases: "Leases",
-    leaseHint: "service, instance or node",
-    noLeases: "No leases that you can see. A service without an agent registers with one:",
-    instance: "Instance",
-    node: "Node",
-    status: "Status",
-    ttl: "TTL",
-    renewed: "Last renewal",
-    unknown: "unknown",
   },
   zh: {
-    unsupported: "此 Agent 不支持该列表。",
-    cutOff: "仅显示列表的开头部分。请通过搜索缩小范围。",
     locks: "锁",
     lockHint: "键、会话、节点、prefix:jobs/",
     noLocks: "没有您可见的被持有或等待的锁。此命令会获取一个锁：",
@@ -41,14 +28,5 @@ export const text = messages({
     slots: (held: number, limit: number) => `已占用 ${held}/${limit}`,
     barrier: (arrived: number, size: number) => `屏障：已到达 ${arrived}/${size}`,
     delayed: (delay: string) => `会话已结束，锁延迟 ${delay}`,
-    leases: "租约",
-    leaseHint: "服务、实例或节点",
-    noLeases: "没有您可见的租约。没有 Agent 的服务可以这样注册：",
-    instance: "实例",
-    node: "节点",
-    status: "状态",
-    ttl: "TTL",
-    renewed: "上次续约",
-    unknown: "未知",
   },
 });

@@ -19,7 +19,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/locks.css" with { type: "text" };
 import { messages } from "../../text/language.ts";
 import { useReadOnlyReason } from "../../parts/hooks/use-read-only-reason.ts";
-import { withLabels } from "../locks/listing.tsx";
+import { withLabels } from "../../parts/listing.tsx";
 
 const letters = (count: number): string => `${count} dead ${count === 1 ? "letter" : "letters"}`;
 

@@ -4,7 +4,7 @@ import { apiHref } from "../../../client/http/route.ts";
 import type { QueueSettings } from "../../../client/queues/queues.ts";
 import { sequencePrefix } from "../../../domain/sequence-keys.ts";
 import { millisecondNs, renderDuration } from "../../../lib/duration.ts";
-import { locksOf } from "../../data/sources/coordination.ts";
+import { locksOf } from "../../data/sources/lock-parties.ts";
 import { queuesOf, type Queue } from "../../data/sources/queues.ts";
 import { curlCommand } from "../../model/commands.ts";
 import { Age } from "../../parts/age.tsx";
@@ -18,7 +18,7 @@ import { useSearch } from "../../parts/search-field.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import { renderCount } from "../../text/language.ts";
-import { ListingTable } from "../locks/listing.tsx";
+import { ListingTable } from "../../parts/listing.tsx";
 import { Parties } from "../locks/parties.tsx";
 import { text } from "./text.ts";
 

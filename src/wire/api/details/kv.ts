@@ -1,4 +1,4 @@
-/** Rules of key searches, TTLs and the key history, for the API reference. */
+/** Rules of key searches, lock queues, counters, TTLs and the key history, for the API reference. */
 
 export const keyReadDetails = `A search with \`match\`, \`summary\` or \`locked\` never blocks, even with \`index\`.
 
@@ -69,3 +69,14 @@ one operation must write. Each needs its permission, as in a transaction. The re
 The agent reads the body only if the token may write some key. An empty body checks just that, and that the servers
 support batches: otherwise the status is 501. Status 429 means that other batches are in progress. To turn batches off,
 list the path in \`http_config.block_endpoints\`.`;
+
+export const coordinationWriteDetails = `A write or deletion that succeeds has its log index in \`X-Proconsul-Index\`. For an
+acquisition, that is the fencing token.
+
+| Status | Cause |
+|---|---|
+| 409 | \`add\`: the value or the sum is not a 64-bit integer. \`queue\`: others use another \`limit\`, the session already uses the other mode, or the key is a barrier. |
+| 429 | 1,024 sessions already hold or await the key. |
+| 501 | A server does not support \`queue\`, \`add\`, \`sequence\` or \`renew\`. |
+
+An agent that lacks these parameters ignores them and writes the body. \`GET /v1/status/coordination\` detects it.`;

@@ -1,14 +1,25 @@
 /** Parts shared by the lists of locks, queues and leases. */
 import type { JSX } from "preact";
-import type { Live } from "../../data/live.ts";
-import type { Listing } from "../../data/sources/coordination.ts";
-import { DataTable, type Column, type DataTableProps } from "../../parts/data-table.tsx";
-import { Loaded } from "../../parts/loaded.tsx";
-import { usePageStyle } from "../../parts/page-style.ts";
-import { NothingFound, SearchField, type Search } from "../../parts/search-field.tsx";
-import { useText } from "../../parts/ui.ts";
-import style from "../../style/locks.css" with { type: "text" };
-import { text } from "./text.ts";
+import type { Live } from "../data/live.ts";
+import type { Listing } from "../data/sources/listing.ts";
+import { DataTable, type Column, type DataTableProps } from "./data-table.tsx";
+import { Loaded } from "./loaded.tsx";
+import { usePageStyle } from "./page-style.ts";
+import { NothingFound, SearchField, type Search } from "./search-field.tsx";
+import { useText } from "./ui.ts";
+import style from "../style/locks.css" with { type: "text" };
+import { messages } from "../text/language.ts";
+
+const text = messages({
+  en: {
+    unsupported: "This agent does not support this list.",
+    cutOff: "Only the start of this list is shown. Search to narrow it.",
+  },
+  zh: {
+    unsupported: "此 Agent 不支持该列表。",
+    cutOff: "仅显示列表的开头部分。请通过搜索缩小范围。",
+  },
+});
 
 interface Props<Row> extends Omit<DataTableProps<Row>, "rows"> {
   readonly live: Live<Listing<Row>>;

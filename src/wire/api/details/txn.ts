@@ -1,15 +1,4 @@
-/** Rules of lock queues, counters and extended transactions, for the API reference. */
-
-export const coordinationWriteDetails = `A write or deletion that succeeds has its log index in \`X-Proconsul-Index\`. For an
-acquisition, that is the fencing token.
-
-| Status | Cause |
-|---|---|
-| 409 | \`add\`: the value or the sum is not a 64-bit integer. \`queue\`: others use another \`limit\`, the session already uses the other mode, or the key is a barrier. |
-| 429 | 1,024 sessions already hold or await the key. |
-| 501 | A server does not support \`queue\`, \`add\`, \`sequence\` or \`renew\`. |
-
-An agent that lacks these parameters ignores them and writes the body. \`GET /v1/status/coordination\` detects it.`;
+/** Rules of extended transactions, for the API reference. */
 
 export const txnDetails = `Proconsul adds these KV verbs. \`set\`, \`cas\`, \`lock\`, \`unlock\`, \`add\` and \`sequence\` also take
 a \`TTL\`, such as \`"30s"\`.
