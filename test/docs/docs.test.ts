@@ -93,6 +93,18 @@ test("the index lists every page of the manual", () => {
   expect(new Set(listed)).toEqual(new Set(manual));
 });
 
+/** Pages for look-up, which nobody reads from top to bottom. */
+const isLookUp = (page: string): boolean =>
+  page.startsWith("docs/reference/") || page === "docs/from-consul/differences.md";
+
+test("a guide page has about 2,000 words at most: split a longer one by subject", () => {
+  const wordsMax = 2_300;
+  const guides = manual.filter((page) => !isLookUp(page));
+  const sizes = guides.map((page) => ({ page, words: read(page).match(/\S*\w\S*/gu)?.length ?? 0 }));
+  expect(guides.length).toBeGreaterThan(30);
+  expect(sizes.filter(({ words }) => words > wordsMax)).toEqual([]);
+});
+
 test("the checks detect missing files and dead links", () => {
   expect(pages.length).toBeGreaterThan(20);
   expect(isKnown("dns/settings.ts")).toBe(true);
