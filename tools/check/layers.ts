@@ -156,7 +156,7 @@ export const seedModule = "test/support/seed.ts";
 
 /** Forbidden imports within an area: `[from, to]` directories with a trailing slash. */
 export const forbiddenWithinArea: readonly (readonly [from: string, to: string])[] = [
-  // Endpoints call leader code, never the reverse.
+  // The cluster's endpoints call leader code, never the reverse.
   ["src/server/leader/", "src/server/endpoints/"],
   // Web UI layers from the bottom: text, model, data, parts, pages.
   ["src/ui/model/", "src/ui/data/"],
