@@ -85,6 +85,19 @@ test.each(filesBelow(root, "docs/zh").filter((path) => !path.endsWith("/README.m
   },
 );
 
+/** Returns the pages that a page links to, sorted. A translation counts as its original. */
+function linkedPages(page: string): readonly string[] {
+  const links = read(page).matchAll(/\]\(([\w./-]+\.md)[#)]/gu);
+  const targets = Array.from(links, ([, link = ""]) => posix.join(posix.dirname(page), link));
+  return [...new Set(targets.map((target) => target.replace("/zh/", "/")))].toSorted();
+}
+
+test.each(filesBelow(root, "docs/zh"))("%s links to the same guide pages as the English page", (page) => {
+  const guidePages = (path: string): readonly string[] =>
+    linkedPages(path).filter((one) => manual.includes(one));
+  expect(guidePages(page)).toEqual(guidePages(page.replace("/zh/", "/")));
+});
+
 test("the index lists every page of the manual", () => {
   const listed = Array.from(
     read("docs/README.md").matchAll(/\]\(([a-z-]+\/[a-z-]+\.md)\)/gu),
