@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -77,7 +77,9 @@ test("from a tarball, it brings no other package and imports nothing", () => {
     "proconsul-client",
   ]);
   const installed = join(project, "node_modules/proconsul-client");
-  const files = readdirSync(installed).filter((name) => !/\.d\.c?ts$/u.test(name));
+  const files = readdirSync(installed, { recursive: true, encoding: "utf8" }).filter(
+    (name) => statSync(join(installed, name)).isFile() && !/\.d\.c?ts$/u.test(name),
+  );
   expect(files.sort()).toEqual(["LICENSE", "NOTICE", "README.md", "all.cjs", "client.js", "package.json"]);
   for (const name of ["all.cjs", "client.js"])
     expect(new Bun.Transpiler().scanImports(readFileSync(join(installed, name), "utf8"))).toEqual([]);

@@ -2,7 +2,7 @@
  * Builds `proconsul/client` and `proconsul/testing`, with their types:
  *
  *     dist/sdk/client.js, testing.js    for every runtime, without dependencies
- *     dist/sdk/*.d.ts                   declarations reachable from the two entries
+ *     dist/sdk/*.d.ts                   declarations reachable from the two entries, also in subfolders
  *     dist/sdk/all.cjs, *.d.cts         both entries for `require`, with the same types
  */
 import { execFileSync } from "node:child_process";
@@ -15,7 +15,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { assert } from "../../src/lib/assert.ts";
 import { writeClientTypes } from "../docs/api/client-types.ts";
 import { readerPlugin } from "./reader-plugin.ts";
@@ -24,6 +24,7 @@ type Entries = readonly ("client" | "testing")[];
 
 const root = join(import.meta.dirname, "../..");
 const sources = join(root, "src/sdk");
+const relativeImport = /((?:from |import\()")(\.[\w./-]+)\.ts"/gu;
 
 /** Builds into `folder`, replacing it. Throws `AggregateError` with the bundler's errors. */
 export async function buildSdk(folder: string, entries: Entries = ["client", "testing"]): Promise<void> {
@@ -95,7 +96,7 @@ function writeTypes(folder: string, entries: Entries): void {
         outDir: all,
       },
       include: [],
-      files: readdirSync(sources)
+      files: readdirSync(sources, { recursive: true, encoding: "utf8" })
         .filter((name) => name.endsWith(".ts") && !name.endsWith(".test.ts"))
         .map((name) => join(sources, name)),
     };
@@ -108,18 +109,21 @@ function writeTypes(folder: string, entries: Entries): void {
       if (seen.has(name)) continue;
       seen.add(name);
       const text = readFileSync(join(all, name), "utf8");
-      assert(!text.includes('from "../'), `${name} shows users a type of the layers below`);
+      for (const [, , path = ""] of text.matchAll(relativeImport)) {
+        const other = posix.join(posix.dirname(name), `${path}.d.ts`);
+        assert(!other.startsWith("../"), `${name} shows users a type of the layers below`);
+        left.push(other);
+      }
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
       for (const kind of ["", "c"]) {
         // Rewrites `.ts` specifiers to the published script names.
         const types = text
-          .replaceAll(/((?:from |import\()"\.\/[\w.-]+)\.ts"/gu, `$1.${kind}js"`)
+          .replaceAll(relativeImport, `$1$2.${kind}js"`)
           // Side-effect imports have no types.
           .replaceAll(/^import "[^"]+";\n/gmu, "");
         const file = join(folder, name.replace(/ts$/u, `${kind}ts`));
         writeFileSync(file, `/// <reference lib="esnext.disposable" />\n${types}`);
       }
-      for (const [, other = ""] of text.matchAll(/(?:from |import\()"\.\/([\w.-]+)\.ts"/gu))
-        left.push(`${other}.d.ts`);
     }
   } finally {
     rmSync(all, { recursive: true, force: true });
