@@ -18,14 +18,6 @@ export const batchBodyBytesMax = 80 * 1024 * 1024;
 export const batchesAtOnceMax = 2;
 /** Errors in the response to a batch. */
 export const batchErrorsMax = 100;
-export const batchVerbs: readonly string[] = [
-  "set",
-  "cas",
-  "delete",
-  "delete-cas",
-  "check-index",
-  "check-not-exists",
-];
 
 export function batchSizeProblem({
   count,

@@ -56,13 +56,15 @@ export const ignoreUnknownTypeFlag = 0x80;
 /** Definition of a command type: its body codec, its effect and the result returned to the proposer. */
 export interface Command<Body, Result> {
   readonly type: number;
-  readonly codec: Codec<Body>;
+  readonly codec: Pick<Codec<Body>, "encode" | "decode">;
   /** Servers that do not know the command may skip it. */
   readonly isOptional?: boolean;
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
   /** `propose` refuses the command while a server lacks this. */
   readonly feature?: (body: Body) => CommandFeature | undefined;
+  /** Only a `KeyCommand` has this, so `propose` does not accept one. */
+  readonly keys?: never;
   /** Tests if the command may exceed its namespace's quota of checks. */
   readonly isMaintenance?: (body: Body) => boolean;
   /** Mutates the store at `index` and returns its result or a `Refusal`. Does not fire watches. */

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { StateStore } from "../state/store/store.ts";
 import { RegisterRequest, DeregisterRequest } from "../wire/structs/catalog.ts";
-import { DirEntry, KVSRequest, kvWriteVerbs } from "../wire/kv/structs.ts";
+import { DirEntry, KVSRequest } from "../wire/kv/structs.ts";
 import { Session, SessionRequest } from "../wire/sessions/structs.ts";
 import { NodeService } from "../wire/definitions/service.ts";
 import { registerCommand, deregisterCommand } from "./catalog-commands.ts";
@@ -12,6 +12,7 @@ import type { Fsm } from "./fsm.ts";
 import { kvsCommand } from "./kv/commands.ts";
 import { sessionCommand } from "./sessions/commands.ts";
 import { stateMachine } from "./state-machine.ts";
+import { listKvVerbs } from "../domain/kv-verbs.ts";
 
 function machine(): Fsm {
   return stateMachine(new StateStore());
@@ -22,7 +23,7 @@ const sessionId = (n: number): string => `00000000-0000-4000-8000-00000000000${n
 
 const kv = fc
   .record({
-    verb: fc.constantFrom(...kvWriteVerbs),
+    verb: fc.constantFrom(...listKvVerbs(({ writes }) => writes).split(", ")),
     key: fc.constantFrom("a", "a/b", "a/c", "d", "ü"),
     value: fc.string(),
     session: fc.nat(2),

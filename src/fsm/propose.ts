@@ -24,6 +24,7 @@ export interface Proposer extends Pick<Consensus, "propose"> {
 }
 
 type Encodable<Body> = Omit<Command<Body, unknown>, "apply">;
+type Format<Body> = Pick<Command<Body, unknown>, "type" | "codec" | "isOptional" | "isSparse">;
 
 /**
  * Proposes a command and resolves to the FSM's result once it is committed. Rejects with the errors of
@@ -85,7 +86,7 @@ function encodeAdmitted<Body>(
 
 /** Encodes a command's type and body. Throws `RpcError` if the bytes could not be decoded again. */
 export function encodeCommand<Body>(
-  command: Encodable<Body>,
+  command: Format<Body>,
   body: Body,
   origin: CommandOrigin = "input",
 ): Uint8Array {
@@ -98,20 +99,20 @@ interface Encoded<Body> {
   readonly addedField: AddedField | undefined;
 }
 
-function encodeChecked<Body>(command: Encodable<Body>, body: Body, origin: CommandOrigin): Encoded<Body> {
+function encodeChecked<Body>(command: Format<Body>, body: Body, origin: CommandOrigin): Encoded<Body> {
   const writer = new MsgpackWriter();
   writeCommand(writer, command, body);
   return readBack(command, writer, origin);
 }
 
-function writeCommand<Body>(writer: MsgpackWriter, command: Encodable<Body>, body: Body): void {
+function writeCommand<Body>(writer: MsgpackWriter, command: Format<Body>, body: Body): void {
   writer.isSparse = command.isSparse === true;
   writer.byte(command.isOptional === true ? command.type | ignoreUnknownTypeFlag : command.type);
   command.codec.encode(writer, body);
 }
 
 /** Writes the command without the elements of its lists, and then inserts them one by one. */
-function* writeSliced<Body>(writer: MsgpackWriter, command: Encodable<Body>, body: Body): SlicedWork<void> {
+function* writeSliced<Body>(writer: MsgpackWriter, command: Format<Body>, body: Body): SlicedWork<void> {
   const lists: OmittedList[] = [];
   const frame = Object.assign(new MsgpackWriter(), { omittedLists: lists, omittedLengthMin: 1 });
   writeCommand(frame, command, body);
@@ -130,11 +131,7 @@ function* writeSliced<Body>(writer: MsgpackWriter, command: Encodable<Body>, bod
   writer.raw(bytes.subarray(from));
 }
 
-function readBack<Body>(
-  command: Encodable<Body>,
-  writer: MsgpackWriter,
-  origin: CommandOrigin,
-): Encoded<Body> {
+function readBack<Body>(command: Format<Body>, writer: MsgpackWriter, origin: CommandOrigin): Encoded<Body> {
   const bytes = writer.take();
   try {
     const decoded = command.codec.decode(new MsgpackReader(bytes, 1, origin));

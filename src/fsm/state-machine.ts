@@ -108,6 +108,11 @@ const namespaceParts: readonly SnapshotPart[] = [
   historyPart,
 ];
 
+/** The commands that may write keys. */
+export const keyCommands: readonly AnyCommand[] = [...commands, crossNamespaceTxnCommand].filter(
+  (command) => "keys" in command,
+);
+
 export function stateMachine(store: StateStore): Fsm {
   return new Fsm(
     store,

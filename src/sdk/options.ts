@@ -95,8 +95,9 @@ export interface ConnectionEvents {
 /** Options for one call. */
 export interface CallOptions extends CallDefaults {
   /**
-   * For `add`, `push`, `sequence`, `txn`, and `put` with `cas`: a later call with this key returns the first result,
-   * and writes nothing. A later `update` rejects. Defaults to a random key, which covers the retries of a proxy.
+   * For `put`, `delete`, `deletePrefix`, `add`, `push`, `sequence` and `txn`: a later call with this key returns the
+   * first result, and writes nothing. A later `update` rejects. Writes that depend on the stored value default to a
+   * random key, which covers the retries of a proxy.
    */
   readonly idempotencyKey?: string | undefined;
   /** Cancels the call, which rejects with the signal's reason. */

@@ -24,36 +24,15 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
   return true;
 }
 
-interface Change {
-  /** Without an authorizer, the leader itself is the author. */
-  readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined };
-  readonly cause?: "expire" | "revert";
-}
-
-/**
- * Stamps a command. One that may write keys names their scope in `keysOf`, and gets `null` while a server keeps no key
- * history. Any other is always stamped, since older servers ignore the stamp.
- */
-export function changeStamp(
-  server: ServerContext,
-  change: Change & { readonly keysOf: Scope },
-): ChangeStamp | null;
+/** Without an authorizer, the leader itself is the author. Older servers ignore the stamp of a catalog command. */
 export function changeStamp(
   server: Pick<ServerContext, "clock" | "expiryClock">,
-  change?: Change & { readonly keysOf?: never },
-): ChangeStamp;
-export function changeStamp(
-  server: Pick<ServerContext, "clock" | "expiryClock">,
-  { caller, cause, keysOf }: Change & { readonly keysOf?: Scope } = {},
-): ChangeStamp | null {
-  if (keysOf !== undefined && !allServersKeepHistory(server as ServerContext)) {
-    announceDiscard(server as ServerContext, keysOf);
-    return null;
-  }
+  { caller }: { readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined } } = {},
+): ChangeStamp {
   const accessor = caller?.authorizer?.accessor ?? "";
   return {
     Time: server.expiryClock.nowMs(server.clock),
     AccessorID: accessor === serverTokenKey ? "" : accessor,
-    Cause: cause ?? "",
+    Cause: "",
   };
 }

@@ -6,11 +6,13 @@ import { StateStore } from "../state/store/store.ts";
 import type { JsonValue } from "../wire/schema/codec.ts";
 import { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
 import { TxnRequest } from "../wire/txn/structs.ts";
-import { proposeDeregistration, proposeTxn, storeUncompared } from "./exact-writes.ts";
+import { proposeDeregistration, storeUncompared, withExactWrites } from "./exact-writes.ts";
 import { InstantConsensus } from "./testing/kit.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";
 import { kvs } from "../state/kv/tables.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
+import { proposeRaw } from "../fsm/testing/propose-raw.ts";
+import { txnCommand } from "../fsm/txn/commands.ts";
 
 async function leader() {
   const store = new StateStore();
@@ -30,9 +32,10 @@ async function leader() {
   };
   await register("/old", "1s");
   const txn = (...ops: JsonValue[]) =>
-    proposeTxn(
-      { server, scope: server.store },
+    withExactWrites(
+      store,
       TxnRequest.make({ Ops: txnOps(ops, { datacenter: "dc1", kvValueBytesMax: 9 }) }),
+      (steps) => proposeRaw(server.consensus, txnCommand, steps),
     );
   return { server, store, register, txn };
 }

@@ -8,42 +8,43 @@
  */
 import { deregisterCommand } from "../fsm/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
-import { extendedTxnCommand, txnCommand } from "../fsm/txn/commands.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
 import {
-  isExtendedTxn,
-  namesNamespaces,
   TxnOp,
-  TxnRequest,
   type TxnError,
   type TxnResponse,
   type TxnResult,
+  type TxnOperations,
 } from "../wire/txn/structs.ts";
 import type { ServerContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import type { Stamped } from "../wire/structs/activity/records.ts";
 import { namedScope } from "../state/txn/txn.ts";
-import { proposeAcrossNamespaces } from "./namespaces/propose-txn.ts";
+import { catalogTxn, catalogTxnCommand } from "../fsm/txn/commands.ts";
 
 interface Leader {
-  readonly server: Pick<ServerContext, "consensus" | "unbound">;
+  readonly server: Pick<ServerContext, "consensus">;
   readonly scope: Scope;
 }
 
-/** Proposes a transaction and maps results and errors back to the given operations. Rejects if the proposal fails. */
-export async function proposeTxn(leader: Leader, request: TxnRequest): Promise<TxnResponse> {
+/** Proposes a transaction with the compensating operations, and maps results and errors back to the given ones. */
+export async function withExactWrites<Txn extends TxnOperations>(
+  scope: Scope,
+  request: Txn,
+  log: (request: Txn) => Promise<TxnResponse>,
+): Promise<TxnResponse> {
   const given = request.Ops ?? [];
-  if (given.every(({ KV }) => KV !== null)) return proposeSteps(leader, request);
-  const steps = given.map((op) => stepsOf(namedScope(leader.scope, op), op));
+  if (given.every(({ KV }) => KV !== null)) return log(request);
+  const steps = given.map((op) => stepsOf(namedScope(scope, op), op));
   const origins = steps.flatMap((ops, at) => ops.map(() => at));
   const { Then = 0, Else = steps.length } = request.Branches ?? {};
   const Branches = request.Branches && { Then, Else: steps.slice(0, Else).flat().length };
-  const response = await proposeSteps(leader, { ...request, Ops: steps.flat(), Branches });
+  const response = await log({ ...request, Ops: steps.flat(), Branches });
   const { Results, Errors, Succeeded } = response;
   const taken = Succeeded === false ? steps.slice(Else) : steps.slice(Then, Else);
   if (Errors === null) return { ...response, Results: Results && resultsOfLastSteps(Results, taken) };
@@ -53,12 +54,6 @@ export async function proposeTxn(leader: Leader, request: TxnRequest): Promise<T
     if (!first.has(OpIndex)) first.set(OpIndex, { OpIndex, What });
   }
   return { ...response, Errors: [...first.values()] };
-}
-
-function proposeSteps({ server, scope }: Leader, request: TxnRequest): Promise<TxnResponse> {
-  if (namesNamespaces(request))
-    return proposeAcrossNamespaces((server.unbound ?? server).consensus, scope, request);
-  return propose(server.consensus, isExtendedTxn(request) ? extendedTxnCommand : txnCommand, request);
 }
 
 /**
@@ -103,7 +98,10 @@ export async function storeUncompared(leader: Leader, request: RegisterRequest):
     if (Check) Ops.push(TxnOp.make({ Check: { Verb: "cas", Check } }));
   }
   // A stale index means that a later write has replaced the row.
-  if (Ops.length > 0) await proposeTxn(leader, TxnRequest.make({ Ops }));
+  if (Ops.length === 0) return;
+  await withExactWrites(leader.scope, catalogTxn(Ops), (txn) =>
+    propose(leader.server.consensus, catalogTxnCommand, txn),
+  );
 }
 
 /** Returns the stored row with the listed fields copied from `given`; `undefined` if that changes nothing. */

@@ -23,12 +23,12 @@ import { listServices, meshServices } from "./catalog/reads.ts";
 import { allChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
 import {
-  advanceHistory,
   asSessionEnd,
   noStamp,
   readKeyHistory,
   shrinkKeyHistory,
   undatedChangesTopic,
+  recordingKeys,
 } from "./kv/history.ts";
 import { addTombstone, tombstoneAddedTopic } from "./kv/tombstones.ts";
 import { gatewaysFor } from "./mesh/gateway-links.ts";
@@ -126,7 +126,8 @@ const cases: Readonly<Record<string, Case>> = {
     write: (scope) => shrinkKeyHistory(scope, 2, 0),
   },
   "an undated change wakes the leader's trim": {
-    prepare: (scope) => advanceHistory(scope, 1, { ...noStamp, Time: 1 }),
+    prepare: (scope) =>
+      recordingKeys(scope, { index: 1, stamp: { ...noStamp, Time: 1 }, keysOf: [scope] }, () => undefined),
     read: (scope) => scope.dependOn(undatedChangesTopic),
     write: (scope) => asSessionEnd(scope, () => undefined),
   },

@@ -28,11 +28,11 @@ import { KVBatchOp } from "../../src/wire/txn/structs.ts";
 import { Session } from "../../src/wire/sessions/structs.ts";
 import { World } from "../wake-ups/world.ts";
 import { mirrorCommand } from "../../src/fsm/mirrors/command.ts";
-import { propose } from "../../src/fsm/propose.ts";
 import { must } from "../../src/lib/assert.ts";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
 import { MirrorCommand, MirrorDefinition, MirrorDeletion } from "../../src/wire/mirrors/structs.ts";
+import { proposeRaw } from "../../src/fsm/testing/propose-raw.ts";
 
 const world = new World();
 const { clock } = world.context;
@@ -97,7 +97,7 @@ async function fillMirror(): Promise<void> {
   const { consensus, store } = world.context;
   const { Name, ModifyIndex, Progress } = must(mirrors.get(store, "web"), "the mirror is stored");
   const Deletion = MirrorDeletion.make({ Keys: [utf8ByteString("copy/a")] });
-  await propose(
+  await proposeRaw(
     consensus,
     mirrorCommand,
     MirrorCommand.make({ Op: "hold", Name, ModifyIndex, Progress, Deletion }),

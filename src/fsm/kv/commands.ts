@@ -1,25 +1,16 @@
 /** Raft commands 2 (KV) and 5 (tombstones), and their snapshot records. Source: protocol reference, FSM section 3. */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { kvDelete, kvDeleteCas, kvDeleteTree, kvLock, kvSet, kvSetCas, kvUnlock } from "../../state/kv/kv.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
 import { kvReap, tombstoneRestore, tombstones } from "../../state/kv/tombstones.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { DirEntry, KVSRequest, TombstoneRequest } from "../../wire/kv/structs.ts";
-import { recordReceipt } from "../../state/txn/receipts.ts";
 import { TxnResponse } from "../../wire/txn/structs.ts";
 import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "../command.ts";
 import { kvs } from "../../state/kv/tables.ts";
-
-function applyStamped(store: StateStore, index: number, request: KVSRequest): number | false | Refusal {
-  const outcome = recordingKeys(store, { index, stamp: request.Stamp }, () => applyKv(store, index, request));
-  if (outcome !== true) return outcome;
-  const { Idempotency } = request;
-  if (Idempotency !== null)
-    recordReceipt(store, { Idempotency, Ops: null }, TxnResponse.make({ Index: index }));
-  return index;
-}
+import { keyCommand } from "./key-command.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 function applyKv(store: StateStore, index: number, { Op, DirEnt, Stamp }: KVSRequest): boolean | Refusal {
   switch (Op) {
@@ -62,12 +53,32 @@ function applyTombstone(store: StateStore, _index: number, request: TombstoneReq
 }
 
 /** Returns the index if the operation was applied, false if its condition failed, or a refusal. */
-export const kvsCommand: Command<KVSRequest, number | false | Refusal> = {
+export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   type: commandType.kvs,
   codec: KVSRequest,
   isSparse: true,
-  apply: applyStamped,
-};
+  touches: ({ Op, DirEnt }) => [{ key: DirEnt.Key, extent: kvVerb(Op).extent }],
+  withExpiries: withExpiry,
+  receipt: {
+    responseOf: (Index) => (typeof Index === "number" ? TxnResponse.make({ Index }) : undefined),
+    resultOf: ({ Index }) => Index,
+  },
+  apply: (store, index, request) => {
+    const outcome = applyKv(store, index, request);
+    return outcome === true ? index : outcome;
+  },
+});
+
+/** Converts the TTL of an operation. Clears an expiry of the caller's, which would come from another clock. */
+export function withExpiry<Op extends Pick<KVSRequest, "TTL" | "DirEnt">>(
+  op: Op,
+  expiryOf: (ttlNs: number) => number,
+): Op {
+  const { TTL, DirEnt } = op;
+  if (TTL === 0 && DirEnt.ExpiresAt === 0) return op;
+  return { ...op, TTL: 0, DirEnt: { ...DirEnt, ExpiresAt: TTL > 0 ? expiryOf(TTL) : 0 } };
+}
+
 /** Reaps old tombstones. */
 export const tombstoneCommand: Command<TombstoneRequest, true | Refusal> = {
   type: commandType.tombstone,

@@ -3,7 +3,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { applyClockStep } from "../../state/kv/clock-step.ts";
 import { defaultHistoryLimits, HistoryLimits } from "../../state/kv/history-limits.ts";
-import { advanceHistory, purgeHistory, trimHistory } from "../../state/kv/history.ts";
+import { purgeHistory, trimHistory, discardHistory } from "../../state/kv/history.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
@@ -27,7 +27,7 @@ function apply(
       recordLogUse(store, index, "history-allowance");
       return shrinkHistories(store, index);
     case "discard":
-      return advanceHistory(store, index, null);
+      return discardHistory(store, index);
     case "clock-step":
       recordLogUse(store, index, "clock-step");
       return applyClockStep(store, index, { fromMs: TimeBefore, toMs: Time });

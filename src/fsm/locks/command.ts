@@ -1,15 +1,15 @@
 /** Log command 63: lock queues, barriers and work queues. */
 import { acquireLock } from "../../state/locks/acquire.ts";
 import { arriveAtBarrier, barrierProgress } from "../../state/locks/barrier.ts";
-import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { contenderProgress, expireContender, pauseWaiter, progress } from "../../state/locks/waiters.ts";
 import { claimItem, finishItem } from "../../state/queues/work-queue.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
 import { refuseUnknownSession } from "../../state/kv/kv.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { CoordinationRequest, type CoordinationReply } from "../../wire/locks/structs.ts";
-import { commandType, type Command } from "../command.ts";
+import { commandType } from "../command.ts";
+import { coordinationFeature } from "../features.ts";
+import { keyCommand } from "../kv/key-command.ts";
 
 function apply(scope: Scope, index: number, request: CoordinationRequest): CoordinationReply | Refusal {
   const { Op, Session, Mode } = request;
@@ -34,12 +34,11 @@ function apply(scope: Scope, index: number, request: CoordinationRequest): Coord
   }
 }
 
-export const coordinationCommand: Command<CoordinationRequest, CoordinationReply | Refusal> = {
+export const coordinationCommand = keyCommand<CoordinationRequest, CoordinationReply | Refusal>({
   type: commandType.coordination,
   codec: CoordinationRequest,
   isSparse: true,
-  apply: (scope, index, request) => {
-    recordLogUse(scope, index, "coordination");
-    return recordingKeys(scope, { index, stamp: request.Stamp }, () => apply(scope, index, request));
-  },
-};
+  feature: () => coordinationFeature,
+  touches: ({ Op, Key }) => (Op === "pause" ? [] : [{ key: Key, extent: Op === "claim" ? "tree" : "key" }]),
+  apply,
+});

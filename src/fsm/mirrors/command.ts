@@ -3,8 +3,6 @@ import * as codes from "../../domain/errors/codes.ts";
 import { mirrorsMax } from "../../domain/mirrors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
-import { recordLogUse } from "../../state/cluster/log-use.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
 import { kvDelete, kvSet } from "../../state/kv/kv.ts";
 import { isRunning, mirrors, restarted } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
@@ -13,16 +11,22 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mirrorsFeature } from "../../wire/mirrors/methods.ts";
 import { MirrorCommand, MirrorProgress, type StoredMirror } from "../../wire/mirrors/structs.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
-import { commandType, type Command } from "../command.ts";
+import { commandType } from "../command.ts";
+import { keyCommand } from "../kv/key-command.ts";
 
 /** Returns the stored mirror, or the deleted one. */
-export const mirrorCommand: Command<MirrorCommand, StoredMirror | Refusal> = {
+export const mirrorCommand = keyCommand<MirrorCommand, StoredMirror | Refusal>({
   type: commandType.mirror,
   codec: MirrorCommand,
   isSparse: true,
   feature: () => ({ ...mirrorsFeature, loggedAs: "mirror" }),
+  touches: ({ Puts, Deletes }) =>
+    [...(Deletes ?? []), ...(Puts ?? []).map(({ Key }) => Key)].map((key) => ({ key, extent: "key" })),
+  isKeyless: ({ Op }) => Op !== "advance",
+  // An outdated step leaves the clock of the history alone.
+  enter: (scope, command, write) =>
+    isNextStep(mirrors.get(scope, command.Name), command) ? write([scope]) : write([]),
   apply: (scope, index, command) => {
-    recordLogUse(scope, index, "mirror");
     const { Op, Name, ModifyIndex, Mirror } = command;
     const existing = mirrors.get(scope, Name);
     if ((existing?.ModifyIndex ?? 0) !== ModifyIndex) return changedMeanwhile(Name);
@@ -36,7 +40,16 @@ export const mirrorCommand: Command<MirrorCommand, StoredMirror | Refusal> = {
     if (Op === "advance") writeKeys(scope, index, command);
     return changed;
   },
-};
+});
+
+/** Tests if a step continues from the mirror's stored definition and progress. */
+function isNextStep(mirror: StoredMirror | undefined, { ModifyIndex, Progress }: MirrorCommand): boolean {
+  return (
+    mirror?.ModifyIndex === ModifyIndex &&
+    Progress?.Generation === mirror.Progress.Generation &&
+    Progress.AdvanceIndex === mirror.Progress.AdvanceIndex
+  );
+}
 
 function conflict(text: string): Refusal {
   return new Refusal(`${codes.mirrorConflict.text}: ${text}`);
@@ -103,8 +116,7 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
       return { ...mirror, Feeds: command.Feeds };
     case "hold":
     case "advance":
-      if (Progress?.Generation !== mirror.Progress.Generation) return changedMeanwhile(mirror.Name);
-      if (Progress.AdvanceIndex !== mirror.Progress.AdvanceIndex) return changedMeanwhile(mirror.Name);
+      if (Progress === null || !isNextStep(mirror, command)) return changedMeanwhile(mirror.Name);
       return Op === "hold"
         ? restarted({ ...mirror, Deletion: command.Deletion, Confirmed: "" }, index)
         : { ...mirror, Confirmed: "", Progress: { ...Progress, AdvanceIndex: index } };
@@ -116,16 +128,10 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
 }
 
 /** A lock that was taken while the mirror was paused lasts until its session ends. */
-function writeKeys(scope: Scope, index: number, { Puts, Deletes, Stamp }: MirrorCommand): void {
-  recordingKeys(scope, { index, stamp: Stamp }, () => {
-    for (const key of Deletes ?? []) kvDelete(scope, index, key);
-    for (const { Key, Flags, Value } of Puts ?? []) {
-      const LockIndex = kvs.get(scope, Key)?.LockIndex ?? 0;
-      kvSet(
-        scope,
-        index,
-        DirEntry.make({ Key, Flags, Value: Value?.length === 0 ? null : Value, LockIndex }),
-      );
-    }
-  });
+function writeKeys(scope: Scope, index: number, { Puts, Deletes }: MirrorCommand): void {
+  for (const key of Deletes ?? []) kvDelete(scope, index, key);
+  for (const { Key, Flags, Value } of Puts ?? []) {
+    const LockIndex = kvs.get(scope, Key)?.LockIndex ?? 0;
+    kvSet(scope, index, DirEntry.make({ Key, Flags, Value: Value?.length === 0 ? null : Value, LockIndex }));
+  }
 }

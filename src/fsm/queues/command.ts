@@ -1,13 +1,12 @@
 /** Log command 55: the settings of work queues, the end of delays, and dead letters. */
-import { recordLogUse } from "../../state/cluster/log-use.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
 import { configureQueue, queueSettings } from "../../state/queues/settings.ts";
 import { resolveDeadLetters, wakeItems } from "../../state/queues/withheld.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { queuesFeature } from "../../wire/queues/methods.ts";
 import { QueueReply, QueueRequest } from "../../wire/queues/structs.ts";
-import { commandType, type Command } from "../command.ts";
+import { commandType } from "../command.ts";
+import { keyCommand } from "../kv/key-command.ts";
 
 function apply(scope: Scope, index: number, request: QueueRequest): QueueReply | Refusal {
   const { Op, Key, Time } = request;
@@ -26,13 +25,12 @@ function apply(scope: Scope, index: number, request: QueueRequest): QueueReply |
   }
 }
 
-export const queueCommand: Command<QueueRequest, QueueReply | Refusal> = {
+export const queueCommand = keyCommand<QueueRequest, QueueReply | Refusal>({
   type: commandType.queue,
   codec: QueueRequest,
   isSparse: true,
   feature: () => ({ ...queuesFeature, loggedAs: "queue" }),
-  apply: (scope, index, request) => {
-    recordLogUse(scope, index, "queue");
-    return recordingKeys(scope, { index, stamp: request.Stamp }, () => apply(scope, index, request));
-  },
-};
+  touches: ({ Op, Key, IsPrefix }) =>
+    Op === "retry" || Op === "discard" ? [{ key: Key, extent: IsPrefix ? "tree" : "key" }] : [],
+  apply,
+});

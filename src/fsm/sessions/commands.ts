@@ -1,10 +1,10 @@
 /** Log command 3. Source: protocol reference, FSM section 3. */
-import { recordingKeys } from "../../state/kv/history.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { sessionCreate, sessionDestroy } from "../../state/sessions/session.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { SessionRequest } from "../../wire/sessions/structs.ts";
-import { commandType, type Command } from "../command.ts";
+import { commandType } from "../command.ts";
+import { keyCommand } from "../kv/key-command.ts";
 
 function apply(store: StateStore, index: number, request: SessionRequest): string | Refusal | undefined {
   switch (request.Op) {
@@ -13,9 +13,7 @@ function apply(store: StateStore, index: number, request: SessionRequest): strin
       return made instanceof Refusal ? made : made.ID;
     }
     case "destroy":
-      recordingKeys(store, { index, stamp: request.Stamp }, () =>
-        sessionDestroy(store, index, request.Session.ID),
-      );
+      sessionDestroy(store, index, request.Session.ID);
       return undefined;
     default:
       return new Refusal(`Invalid Session operation '${request.Op}'`);
@@ -23,8 +21,10 @@ function apply(store: StateStore, index: number, request: SessionRequest): strin
 }
 
 /** Returns the id of a created session, `undefined` after a destroy, or a refusal. */
-export const sessionCommand: Command<SessionRequest, string | Refusal | undefined> = {
+export const sessionCommand = keyCommand<SessionRequest, string | Refusal | undefined>({
   type: commandType.session,
   codec: SessionRequest,
+  touches: () => [],
+  isKeyless: ({ Op }) => Op !== "destroy",
   apply,
-};
+});

@@ -184,7 +184,7 @@ function transactAcross(draw: Draw): Uint8Array {
     const name = draw.pick("", "a", "b");
     return { ...randomOperation({ ...draw, scope: draw.scope.in(name) }), Namespace: name || "default" };
   });
-  return encodeCommand(crossNamespaceTxnCommand, { Txn, ReceiptNamespace: draw.scope.namespace });
+  return encodeCommand(crossNamespaceTxnCommand, { ...Txn, ReceiptNamespace: draw.scope.namespace });
 }
 
 function changeSession(draw: Draw): Uint8Array {

@@ -1,16 +1,22 @@
 /** Log commands 8 and 60: transactions. */
-import { recordReceipt } from "../../state/txn/receipts.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
-import { runBranch, txnApply, txnApplyExtended } from "../../state/txn/txn.ts";
-import { TxnRequest, TxnResponse, type TxnOp } from "../../wire/txn/structs.ts";
+import { runBranch, txnApply, txnApplyExtended, type Scopes } from "../../state/txn/txn.ts";
+import { TxnRequest, TxnResponse, type TxnOp, type TxnOperations } from "../../wire/txn/structs.ts";
 import { commandType, type Command } from "../command.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { encodeMsgpack, type Codec } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
 import { IntentionRequest } from "../../wire/structs/intention.ts";
 import { applyIntention, isIntentionFormatSet } from "../config-commands.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { handOverLocks } from "../../state/locks/handover.ts";
+import type { Brand } from "../../lib/brand.ts";
+import { type CommandFeature, coordinationFeature } from "../features.ts";
+import { type KeyCommand, type Touch, keyCommand } from "../kv/key-command.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { assert } from "../../lib/assert.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
+import { withExpiry } from "../kv/commands.ts";
 
 /** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
 function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
@@ -20,35 +26,92 @@ function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[])
   return TxnResponse.make({ Index: index });
 }
 
-/** The response's errors identify the rejected operations. */
-function txnCommandOf(type: number, apply: typeof txnApply): Command<TxnRequest, TxnResponse> {
-  return {
+/** The rules that all transactions share. */
+export const txnRules = {
+  touches: ({ Ops }: TxnOperations): readonly Touch[] =>
+    (Ops ?? []).flatMap(({ KV, Namespace }, opIndex) => {
+      if (KV === null) return [];
+      const { writes, extent } = kvVerb(KV.Verb);
+      return writes ? { key: KV.DirEnt.Key, extent, Namespace, opIndex } : [];
+    }),
+  withExpiries: <Txn extends TxnOperations>(txn: Txn, expiryOf: (ttlNs: number) => number): Txn => {
+    const convert = (op: TxnOp): TxnOp => {
+      const KV = op.KV && withExpiry(op.KV, expiryOf);
+      return KV === op.KV ? op : { ...op, KV };
+    };
+    return { ...txn, Ops: txn.Ops && txn.Ops.map(convert) };
+  },
+  receipt: {
+    responseOf: (result: TxnResponse | Refusal): TxnResponse | undefined =>
+      result instanceof Refusal || result.Errors !== null ? undefined : result,
+    resultOf: (response: TxnResponse): TxnResponse => response,
+  },
+};
+
+/** Runs the branch that the conditions select. The response's errors identify the rejected operations. */
+export function applyTxn(
+  store: StateStore,
+  index: number,
+  {
+    txn,
+    scopes,
+    run,
+  }: { readonly txn: TxnOperations; readonly scopes: Scopes; readonly run: typeof txnApply },
+): TxnResponse {
+  const { Results, Errors, Succeeded } = runBranch(scopes, txn, (branch) => run(store, index, branch));
+  // A waiter recreates a deleted key, and the check of the quota must see that.
+  handOverLocks(store, index);
+  return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
+}
+
+function txnCommandOf(
+  type: number,
+  run: typeof txnApply,
+  feature?: CommandFeature,
+): KeyCommand<TxnRequest, TxnResponse> {
+  return keyCommand<TxnRequest, TxnResponse>({
     type,
     codec: TxnRequest,
     isSparse: true,
-    apply: (store, index, request) => {
-      const { Ops, Stamp } = request;
-      if (Ops?.[0]?.Intention && !isIntentionFormatSet(store)) return replicateIntentions(store, index, Ops);
-      // The leader's own catalog transactions have no stamp.
-      const keysOf = Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : [];
-      const { Results, Errors, Succeeded } = recordingKeys(store, { index, stamp: Stamp, keysOf }, () => {
-        const applied = runBranch(store, request, (branch) => apply(store, index, branch));
-        // A waiter recreates a deleted key, and the check of the quota must see that.
-        handOverLocks(store, index);
-        return applied;
-      });
-      const response = { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
-      recordReceipt(store, request, response);
-      return response;
-    },
-  };
+    ...txnRules,
+    feature: () => feature,
+    // A `catalogTxn` has no stamp, and must not discard the history.
+    enter: (store, { Ops, Stamp }, write) =>
+      write(Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : []),
+    apply: (store, index, txn) =>
+      txn.Ops?.[0]?.Intention && !isIntentionFormatSet(store)
+        ? replicateIntentions(store, index, txn.Ops)
+        : applyTxn(store, index, { txn, scopes: store, run }),
+  });
 }
 
 export const txnCommand = txnCommandOf(commandType.txn, txnApply);
 
 /** Has a type of its own, because an older server would apply both branches of command 8. */
-export const extendedTxnCommand = txnCommandOf(commandType.extendedTxn, (store, index, ops) => {
-  recordLogUse(store, index, "coordination");
-  if (ops.some(({ KV }) => KV !== null && KV.IndexOffset > 0)) recordLogUse(store, index, "imported-queue");
-  return txnApplyExtended(store, index, ops);
-});
+export const extendedTxnCommand = txnCommandOf(
+  commandType.extendedTxn,
+  (store, index, ops) => {
+    if (ops.some(({ KV }) => KV !== null && KV.IndexOffset > 0)) recordLogUse(store, index, "imported-queue");
+    return txnApplyExtended(store, index, ops);
+  },
+  coordinationFeature,
+);
+
+/** A transaction of the leader that changes only the catalog. */
+export type CatalogTxn = Brand<TxnRequest, "CatalogTxn">;
+
+export function catalogTxn(Ops: readonly TxnOp[], Datacenter = ""): CatalogTxn {
+  assert(
+    Ops.every(({ KV, Session }) => KV === null && Session === null),
+    "a catalog transaction names no key and no session",
+  );
+  return TxnRequest.make({ Datacenter, Ops }) as CatalogTxn;
+}
+
+/** Command 8 without a stamp, which `propose` accepts. */
+export const catalogTxnCommand: Command<CatalogTxn, TxnResponse> = {
+  type: txnCommand.type,
+  codec: TxnRequest as Codec<TxnRequest> as Codec<CatalogTxn>,
+  isSparse: true,
+  apply: txnCommand.apply,
+};

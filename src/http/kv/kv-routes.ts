@@ -133,29 +133,31 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   };
   if (request.search !== "" && isCoordinationWrite(query))
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });
-  const IdempotencyKey = op === "cas" ? parseIdempotencyKey(request) : "";
-  const reply = context.rpc.call(kvsApply, {
+  return await applyWrite(request, context, { Op: op, DirEnt, TTL: ttl });
+}
+
+async function applyWrite(
+  request: RoutedRequest,
+  context: HttpContext,
+  { Op, DirEnt, TTL }: { readonly Op: KvOp; readonly DirEnt: DirEntry; readonly TTL: number },
+): Promise<HttpResponse> {
+  const isLockOperation = Op === "lock" || Op === "unlock";
+  const IdempotencyKey = isLockOperation ? "" : parseIdempotencyKey(request);
+  const pending = context.rpc.call(kvsApply, {
     Datacenter: datacenterOf(request, context),
-    Op: op,
+    Op,
     DirEnt,
     Token: tokenOf(request),
-    TTL: ttl,
+    TTL,
     ReturnsIndex: true,
     Stamp: null,
     IdempotencyKey,
     Idempotency: null,
   });
-  const applied = await (IdempotencyKey === "" ? reply : reply.catch(rethrowRefusal));
-  return writeResponse(request, applied, op !== "set");
-}
-
-/** Consul's servers reply `false` to an unconditional write. */
-function writeResponse(
-  request: RoutedRequest,
-  reply: boolean | number,
-  isConditional: boolean,
-): HttpResponse {
+  const reply = await (IdempotencyKey === "" ? pending : pending.catch(rethrowRefusal));
   if (typeof reply === "number") return jsonResponse(request, "true", indexHeader(reply));
+  // Consul's servers reply `false` to an unconditional write.
+  const isConditional = isLockOperation || Op === "cas" || Op === "delete-cas";
   return jsonResponse(request, String(reply || !isConditional));
 }
 
@@ -167,18 +169,11 @@ async function remove(request: RoutedRequest, context: HttpContext): Promise<Htt
   if (!recurse && key === "") throw missingKey();
   const cas = query.has("cas") ? parseUint(query.get("cas")) : undefined;
   const op: KvOp = recurse ? "delete-tree" : cas === undefined ? "delete" : "delete-cas";
-  const applied = await context.rpc.call(kvsApply, {
-    Datacenter: datacenterOf(request, context),
+  return applyWrite(request, context, {
     Op: op,
     DirEnt: DirEntry.make({ Key: key, ModifyIndex: cas ?? 0 }),
-    Token: tokenOf(request),
     TTL: 0,
-    ReturnsIndex: true,
-    Stamp: null,
-    IdempotencyKey: "",
-    Idempotency: null,
   });
-  return writeResponse(request, applied, op === "delete-cas");
 }
 
 export const kvRoutes: readonly Route[] = routesOf(kvApi, {

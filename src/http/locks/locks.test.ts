@@ -17,6 +17,7 @@ import type { Rpc } from "../../wire/rpc/method.ts";
 import { applyAndWait } from "./wait.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
+import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
 
 const acquire = (world: World, id: string, query = "queue=60s"): Promise<Pending> =>
   world.start(`PUT kv/k?acquire=${id}&${query}`, id);
@@ -238,7 +239,7 @@ describe("the lock delay", () => {
       const Index = indexOf(await world.send("PUT kv/k?acquire=a"));
       await world.text("PUT session/destroy/a");
       expect(
-        await propose(world.context.consensus, coordinationCommand, { ...requestOf("b"), Index }),
+        await proposeRaw(world.context.consensus, coordinationCommand, { ...requestOf("b"), Index }),
       ).toMatchObject({ Status: "stale" });
     },
   );

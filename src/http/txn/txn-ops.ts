@@ -28,8 +28,8 @@ import { assertKnownFields, type KnownFields } from "../known-fields.ts";
 import { checkKeyName } from "../kv/kv-params.ts";
 import { HttpError } from "../types.ts";
 import { encodeCounter } from "../../domain/counter-value.ts";
-import { kvStoringVerbs } from "../../wire/kv/structs.ts";
 import { extractNamespace } from "../namespaces/tenancy.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 /** Agent settings that the conversion needs. */
 export interface TxnSettings {
@@ -148,7 +148,7 @@ export function checkKvOp(
   settings: TxnSettings,
 ): void {
   const { kvValueBytesMax } = settings;
-  if (kvStoringVerbs.has(Verb)) checkKeyName(Key, settings);
+  if (kvVerb(Verb).effect === "store") checkKeyName(Key, settings);
   const size = Value?.length ?? 0;
   if (size > kvValueBytesMax) {
     const text = `${codes.valueTooLarge.text} ${quoteGoBytes(Key)} is too large (${size} > ${kvValueBytesMax} bytes)`;

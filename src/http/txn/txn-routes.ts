@@ -2,7 +2,6 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
-import { kvWriteVerbs } from "../../wire/kv/structs.ts";
 import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import {
   isExtendedTxn,
@@ -23,6 +22,7 @@ import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/reque
 import { callTxn } from "../namespaces/txn-namespaces.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
 import { isJsonObject } from "../../wire/schema/codec.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 
@@ -75,7 +75,7 @@ async function givenOps(request: RoutedRequest, context: HttpContext): Promise<A
 }
 
 function isWrite({ KV, Node, Service, Check }: TxnOp): boolean {
-  if (KV !== null) return kvWriteVerbs.has(KV.Verb);
+  if (KV !== null) return kvVerb(KV.Verb).writes;
   return (Node ?? Service ?? Check)?.Verb !== "get";
 }
 

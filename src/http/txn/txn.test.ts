@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { propose } from "../../fsm/propose.ts";
 import { txnCommand } from "../../fsm/txn/commands.ts";
 import { must } from "../../lib/assert.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
@@ -9,6 +8,7 @@ import { txnApply } from "../../wire/rpc/methods.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { CoordinationWorld as World, indexOf } from "../testing/coordination-world.ts";
+import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
 
 const op = (Verb: string, Key: string, fields: object = {}): object => ({ KV: { Verb, Key, ...fields } });
 const run = async (world: World, body: unknown): Promise<unknown> =>
@@ -163,7 +163,7 @@ test("an expiry that arrives over RPC is dropped", async () => {
 
 test("Consul's log command keeps refusing the new verbs", async () => {
   const { context } = await World.open();
-  expect((await propose(context.consensus, txnCommand, rawTxn("add", 0))).Errors).toEqual([
+  expect((await proposeRaw(context.consensus, txnCommand, rawTxn("add", 0))).Errors).toEqual([
     { OpIndex: 0, What: 'unknown KV verb "add"' },
   ]);
 });

@@ -5,15 +5,15 @@ const unrepeatableVerb = /"verb"\s*:\s*"(?:add|sequence|cas|delete-cas|unlock|ch
 const unrepeatableTarget = /^\/v1\/(?:queue\/ack\/|kv\/[^?]*\?(?:.*&)?(?:add|sequence|cas)=)/u;
 
 /**
- * Returns the target with an idempotency key if a proxy's repetition would write again, or fail on the effect of the
- * first delivery. Unlike a header, the parameter needs no CORS setting.
+ * Returns the target with an idempotency key if the caller gave one for a write of keys, or if a proxy's repetition
+ * would write again or fail on the effect of the first delivery. Unlike a header, the parameter needs no CORS setting.
  */
 export function withIdempotencyKey({ method, target, body }: HttpRequest, given: string | undefined): string {
-  if (method !== "PUT" || /\?(?:.*&)?idempotency-key=/u.test(target)) return target;
+  if ((method !== "PUT" && method !== "DELETE") || /\?(?:.*&)?idempotency-key=/u.test(target)) return target;
   const needsKey = /^\/v1\/txn(?:\?|$)/u.test(target)
     ? given !== undefined ||
       (body instanceof Uint8Array && unrepeatableVerb.test(new TextDecoder().decode(body)))
-    : unrepeatableTarget.test(target);
+    : unrepeatableTarget.test(target) || (given !== undefined && target.startsWith("/v1/kv/"));
   if (!needsKey) return target;
   // Browsers offer `randomUUID` only to HTTPS pages.
   const key = given ?? crypto.getRandomValues(new Uint32Array(4)).join("-");

@@ -1,7 +1,6 @@
 /** `KVS.ApplyBatch`: logs many KV operations as one ordinary transaction, which the consensus engine splits. */
 import * as codes from "../../domain/errors/codes.ts";
-import { batchErrorsMax, batchesAtOnceMax, batchSizeProblem, batchVerbs } from "../../domain/kv-limits.ts";
-import { proposeLarge } from "../../fsm/propose.ts";
+import { batchErrorsMax, batchesAtOnceMax, batchSizeProblem } from "../../domain/kv-limits.ts";
 import { txnCommand } from "../../fsm/txn/commands.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import { mapChunks } from "../../lib/async/time-slicer.ts";
@@ -11,7 +10,6 @@ import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { kvsApplyBatch } from "../../wire/locks/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { kvStoringVerbs, kvWriteVerbs } from "../../wire/kv/structs.ts";
 import {
   TxnRequest,
   type KVBatchOp,
@@ -20,11 +18,13 @@ import {
   type TxnError,
   type TxnOp,
 } from "../../wire/txn/structs.ts";
-import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Tenant } from "../context.ts";
 import { quotaOf } from "../namespaces/row-limits.ts";
 import { txnPreApply } from "../txn/txn-pre-apply.ts";
 import { bindTxn } from "../txn/txn-tenants.ts";
+import { kvVerb, listKvVerbs } from "../../domain/kv-verbs.ts";
+import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
+import { proposeKeyWrite } from "./key-write.ts";
 
 /** Upper bound of an operation's encoding beyond its key and value. */
 const opBytesMax = 160;
@@ -58,11 +58,15 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
   const { Ops, errors } = await preApply(tenant, ops);
   if (errors.length > 0) return { Index: 0, Errors: errors.slice(0, batchErrorsMax) };
   refuseOverQuota(caller.scope, ops);
-  const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
-  const logged = TxnRequest.make({ Datacenter, Ops, Stamp });
-  const capacity = ops.reduce((sum, op) => sum + opBytesMax + sizeOf(op), opBytesMax);
-  const { consensus, clock } = server;
-  const { Index, Errors } = await proposeLarge(consensus, txnCommand, { body: logged, capacity, clock });
+  const { Index, Errors } = await proposeKeyWrite(
+    { server, scope: caller.scope },
+    {
+      command: txnCommand,
+      body: TxnRequest.make({ Datacenter, Ops }),
+      author: { kind: "caller", caller },
+      largeBytes: ops.reduce((sum, op) => sum + opBytesMax + sizeOf(op), opBytesMax),
+    },
+  ).catch(mirroredKeysResponse);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return { Index, Errors: Errors && Errors.slice(0, batchErrorsMax) };
 }
@@ -73,16 +77,16 @@ function validate(ops: readonly KVBatchOp[]): void {
   if (problem !== undefined) throw new RpcError(problem);
   const keys = new Set<string>();
   for (const { Verb, Key } of ops) {
-    if (!batchVerbs.includes(Verb))
+    if (!kvVerb(Verb).fitsBatch)
       throw new RpcError(
-        `${codes.invalidRequest.text}: the verb ${quoteGo(Verb)} is not one of ${batchVerbs.join(", ")}`,
+        `${codes.invalidRequest.text}: the verb ${quoteGo(Verb)} is not one of ${listKvVerbs(({ fitsBatch }) => fitsBatch)}`,
       );
     if (keys.has(Key))
       throw new RpcError(`${codes.invalidRequest.text}: the key ${quoteGoBytes(Key)} has two operations`);
     keys.add(Key);
   }
   // Checks alone would let a reader of the keys fill the log.
-  if (!ops.some(({ Verb }) => kvWriteVerbs.has(Verb)))
+  if (!ops.some(({ Verb }) => kvVerb(Verb).writes))
     throw new RpcError(`${codes.invalidRequest.text}: a batch must have an operation that writes`);
 }
 
@@ -107,7 +111,7 @@ function toTxnOp({ Verb, Key, Value, Flags, Index }: KVBatchOp): TxnOp {
     LockIndex: 0,
     Key,
     Flags,
-    Value: kvStoringVerbs.has(Verb) ? Value : null,
+    Value: kvVerb(Verb).effect === "store" ? Value : null,
     Session: "",
     CreateIndex: 0,
     ModifyIndex: Index,
@@ -123,9 +127,9 @@ function refuseOverQuota(scope: Scope, ops: readonly KVBatchOp[]): void {
   if (quota === undefined) return;
   const before = usageOf(scope);
   const after = { ...before };
-  for (const op of ops.filter(({ Verb }) => kvWriteVerbs.has(Verb))) {
+  for (const op of ops.filter(({ Verb }) => kvVerb(Verb).writes)) {
     const stored = kvs.get(scope, op.Key);
-    const isStoring = kvStoringVerbs.has(op.Verb);
+    const isStoring = kvVerb(op.Verb).effect === "store";
     after.Keys += Number(isStoring) - Number(stored !== undefined);
     after.Bytes += (isStoring ? sizeOf(op) : 0) - (stored === undefined ? 0 : sizeOf(stored));
   }

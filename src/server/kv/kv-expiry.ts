@@ -8,7 +8,6 @@
  * it had left before, and a grace period. Entries store no TTL, so the outage is counted from the last KV write.
  */
 import { kvsCommand } from "../../fsm/kv/commands.ts";
-import { propose } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Log } from "../../lib/log.ts";
@@ -16,11 +15,11 @@ import { kvScanExpiries } from "../../state/kv/kv.ts";
 import { keySeparator } from "../../state/store/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
-import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { expiryOf, kvs, kvHistoryLog } from "../../state/kv/tables.ts";
+import { leaderAuthor, proposeKeyWrite } from "./key-write.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
@@ -49,14 +48,11 @@ export async function removeExpired(
   { Key, ModifyIndex, ExpiresAt }: DirEntry,
 ): Promise<void> {
   const DirEnt = DirEntry.make({ Key, ModifyIndex, ExpiresAt });
-  const Stamp = changeStamp(server, { keysOf: server.store, cause: "expire" });
-  const request = KVSRequest.make({
-    Datacenter: server.settings.datacenter,
-    Op: "delete-cas",
-    DirEnt,
-    Stamp,
-  });
-  await propose(server.consensus, kvsCommand, request);
+  const body = KVSRequest.make({ Datacenter: server.settings.datacenter, Op: "delete-cas", DirEnt });
+  await proposeKeyWrite(
+    { server, scope: server.store },
+    { command: kvsCommand, body, author: leaderAuthor, cause: "expire" },
+  );
 }
 
 /** A period without a working leader, by the expiry clock. */

@@ -30,7 +30,7 @@ import { DirEntry, KVSRequest, type KvOp } from "../../wire/kv/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
-import { allServersKeepHistory, changeStamp } from "../change-stamp.ts";
+import { allServersKeepHistory } from "../change-stamp.ts";
 import {
   endpoint,
   type AnyEndpoint,
@@ -39,11 +39,12 @@ import {
   type ScopedContext,
 } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
-import { authorizeKvOperation, kvPreApply } from "./kv-pre-apply.ts";
+import { authorizeKvOperation } from "./kv-pre-apply.ts";
 import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
+import { proposeKeyWrite } from "./key-write.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
@@ -107,7 +108,7 @@ async function deleted(
 /** Writes a version's value and flags as a new version, or repeats its deletion. A lock on the key stays. */
 async function revert(server: ServerContext, request: KeyRevertRequest, caller: Caller): Promise<boolean> {
   const { Key, Version, CAS, ModifyIndex } = request;
-  kvPreApply(server, caller, { verb: "set", entry: DirEntry.make({ Key }) });
+  authorizeKvOperation(caller, { verb: "set", entry: DirEntry.make({ Key }) });
   const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
@@ -115,12 +116,16 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
-  const logged = KVSRequest.make({
-    Op,
-    DirEnt,
-    Stamp: changeStamp(server, { caller, keysOf: caller.scope, cause: "revert" }),
-  });
-  return unlessRefused(await propose(server.consensus, kvsCommand, logged), "raft apply failed: ") !== false;
+  const result = await proposeKeyWrite(
+    { server, scope: caller.scope },
+    {
+      command: kvsCommand,
+      body: KVSRequest.make({ Op, DirEnt }),
+      author: { kind: "caller", caller },
+      cause: "revert",
+    },
+  );
+  return unlessRefused(result, "raft apply failed: ") !== false;
 }
 
 async function purge(

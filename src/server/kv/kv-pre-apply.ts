@@ -7,11 +7,11 @@
 import { requirePermission } from "../../acl/authorizer.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { kvWriteVerbs, type DirEntry } from "../../wire/kv/structs.ts";
+import { type DirEntry } from "../../wire/kv/structs.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { enforce } from "../../acl/declared-checks.ts";
 import { keyRead, keyWrite, treeWrite } from "../../wire/acl/row-checks.ts";
-import { refuseMirrored } from "../mirrors/local-writes.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 /** A KV operation from KVS.Apply or a transaction. */
 export interface KvOperation {
@@ -22,8 +22,6 @@ export interface KvOperation {
 /** Returns false while a lock delay applies. Throws `RpcError` or `PermissionDeniedError`. */
 export function kvPreApply(server: ServerContext, caller: Caller, { verb, entry }: KvOperation): boolean {
   authorizeKvOperation(caller, { verb, entry });
-  if (kvWriteVerbs.has(verb))
-    refuseMirrored(caller.scope, entry.Key, verb === "delete-tree" ? "tree" : "key");
   if (verb !== "lock") return true;
   const leftMs = server.lockDelays.remainingMs(entry.Key);
   if (leftMs <= 0) return true;
@@ -34,24 +32,20 @@ export function kvPreApply(server: ServerContext, caller: Caller, { verb, entry 
   return false;
 }
 
-/** Transaction reads are filtered afterwards. Checks need `key:read`, because their outcome reveals data. */
+/** Throws `RpcError` or `PermissionDeniedError`. */
 export function authorizeKvOperation({ authorizer }: Caller, { verb, entry: { Key } }: KvOperation): void {
-  if (Key === "" && verb !== "delete-tree") throw new RpcError("Must provide key");
-  switch (verb) {
-    case "delete-tree":
-    case "sequence":
+  const { permission, writes, extent } = kvVerb(verb);
+  if (Key === "" && !(writes && extent === "tree")) throw new RpcError("Must provide key");
+  switch (permission) {
+    case "write":
+      return enforce(authorizer, keyWrite, Key);
+    case "write-tree":
       return enforce(authorizer, treeWrite, Key);
-    case "get-tree":
-      return requirePermission(authorizer, "key:list", Key);
-    case "get":
-    case "get-or-empty":
-      return;
-    case "check-session":
-    case "check-index":
-    case "check-value":
-    case "check-exists":
+    case "read":
       return enforce(authorizer, keyRead, Key);
-    default:
-      enforce(authorizer, keyWrite, Key);
+    case "list":
+      return requirePermission(authorizer, "key:list", Key);
+    case "none":
+      return;
   }
 }

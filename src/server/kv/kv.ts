@@ -3,9 +3,7 @@ import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
-import { millisecondNs } from "../../lib/duration.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
-import { propose } from "../../fsm/propose.ts";
 import { kvGet, kvMaxIndex } from "../../state/kv/kv.ts";
 import { deletionFloor } from "../../state/kv/tombstones.ts";
 import { kvWalk } from "../../state/kv/walk.ts";
@@ -13,9 +11,7 @@ import { foreignServerText, featureLevels } from "../../wire/gossip/agent-tags.t
 import { RpcError } from "../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
 import { KVSRequest, type DirEntry, type KeyListRequest } from "../../wire/kv/structs.ts";
-import { TxnKVOp, TxnOp, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import { blockingRead, type Read } from "../blocking.ts";
-import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
@@ -27,11 +23,12 @@ import { isHeldWithDelay } from "../locks/held-locks.ts";
 import { shrinkTree } from "../namespaces/tree-deletion.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
+import { type KeyWrite, admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { kvIdempotency } from "../txn/idempotency-gate.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
-  if (request.Op === "delete-tree" && caller.scope.namespace !== "")
-    return shrinkTree({ server, caller }, request).then(() => write(server, request, caller));
   if (request.Op !== "lock") return write(server, request, caller);
   return server.acquisitionGate.apply([{ scope: caller.scope, entry: request.DirEnt }], () =>
     write(server, request, caller),
@@ -40,68 +37,36 @@ function apply(server: ServerContext, request: KVSRequest, caller: Caller): Prom
 
 async function write(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
   const startMs = server.clock.monotonicMs();
-  if (!kvPreApply(server, caller, { verb: request.Op, entry: request.DirEnt })) return false;
-  if (request.Op === "lock" && isHeldWithDelay(caller.scope, request.DirEnt)) {
+  const { Op, DirEnt, ReturnsIndex } = request;
+  const isPossible = kvPreApply(server, caller, { verb: Op, entry: DirEnt });
+  const leader = { server, scope: caller.scope };
+  const keyWrite: KeyWrite<KVSRequest, number | false | Refusal> = {
+    command: kvsCommand,
+    body: ReturnsIndex ? { ...request, ReturnsIndex: false } : request,
+    author: { kind: "caller", caller },
+    idempotency: kvIdempotency(request),
+    around:
+      Op === "delete-tree" && caller.scope.namespace !== ""
+        ? (body, log) => shrinkTree({ server, caller }, request).then(() => log(body))
+        : undefined,
+  };
+  if (!isPossible || (Op === "lock" && isHeldWithDelay(caller.scope, DirEnt))) {
+    admitKeyWrite(leader, keyWrite);
     // A deposed leader may have missed the release.
-    await server.consensus.verifyLeader();
+    if (isPossible) await server.consensus.verifyLeader();
     return false;
   }
-  // Tokens must not be written to the Raft log.
-  const expiring = request.TTL > 0 ? expiresLater(server, request) : neverExpires(request);
-  const logged = {
-    ...expiring,
-    Token: "",
-    ReturnsIndex: false,
-    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
-    IdempotencyKey: "",
-    Idempotency: null,
-  };
-  const result = await (request.IdempotencyKey === ""
-    ? propose(server.consensus, kvsCommand, logged)
-    : proposeOnce({ server, scope: caller.scope }, request, logged));
+  if (request.TTL > 0) requireKeyTtls(server);
+  const result = await proposeKeyWrite(leader, keyWrite);
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
   const index = unlessRefused(result, "raft apply failed: ");
-  return request.ReturnsIndex ? index : index !== false;
+  return ReturnsIndex ? index : index !== false;
 }
 
-/** Returns the index of the first write with the request's idempotency key, or false if the condition fails. */
-async function proposeOnce(
-  leader: { readonly server: ServerContext; readonly scope: Scope },
-  { IdempotencyKey, Op, DirEnt, TTL }: KVSRequest,
-  logged: KVSRequest,
-): Promise<number | false> {
-  const { idempotencyGate, consensus } = leader.server;
-  // The prefix keeps a transaction from matching this receipt, which has no results.
-  const Ops = [TxnOp.make({ KV: TxnKVOp.make({ Verb: `kvs-${Op}`, DirEnt, TTL }) })];
-  const { Index } = await idempotencyGate.apply(
-    leader,
-    TxnRequest.make({ IdempotencyKey, Ops }),
-    async (Idempotency) => {
-      const result = await propose(consensus, kvsCommand, { ...logged, Idempotency });
-      return TxnResponse.make({ Index: unlessRefused(result, "raft apply failed: ") || 0 });
-    },
-  );
-  return Index > 0 && Index;
-}
-
-/**
- * Converts the TTL to an expiration on the leader's expiry clock. Throws `RpcError` if a server does not support key
- * TTLs.
- */
-function expiresLater(
-  { clock, expiryClock, pool, settings }: ServerContext,
-  request: KVSRequest,
-): KVSRequest {
-  const foreign = clusterLevel({ pool, settings }).findBelow(featureLevels.keyTtl);
+/** Throws `RpcError` if a server does not support key TTLs. */
+function requireKeyTtls(server: ServerContext): void {
+  const foreign = clusterLevel(server).findBelow(featureLevels.keyTtl);
   if (foreign !== undefined) throw new RpcError(foreignServerText(foreign));
-  const ExpiresAt = expiryClock.expiryAfter(clock, request.TTL / millisecondNs);
-  return { ...request, TTL: 0, DirEnt: { ...request.DirEnt, ExpiresAt } };
-}
-
-/** Clears a client-supplied expiration, which would come from another clock. */
-function neverExpires(request: KVSRequest): KVSRequest {
-  const { DirEnt } = request;
-  return DirEnt.ExpiresAt === 0 ? request : { ...request, DirEnt: { ...DirEnt, ExpiresAt: 0 } };
 }
 
 /** The result of a prefix read. `index` is `undefined` if the table index applies. */

@@ -47,6 +47,7 @@ import { ExpiryClock } from "../expiry-clock.ts";
 import { RollbackRequests } from "../rollback/requests.ts";
 import { runLogCleaner } from "../rollback/log-cleaner.ts";
 import { compactionProblem, quietMs, refusedServers, rollbackObstacles } from "../rollback/obstacles.ts";
+import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
 
 const updateIntervalMs = 2_000;
 
@@ -525,7 +526,7 @@ test("clients join, fail, recover and leave; a node unknown to gossip turns crit
 
 describe("going back to an older server", () => {
   const coordinate = ({ consensus }: TestServer): Promise<unknown> =>
-    settled(cluster.clock, propose(consensus, extendedTxnCommand, TxnRequest.make({})));
+    settled(cluster.clock, proposeRaw(consensus, extendedTxnCommand, TxnRequest.make({})));
   const viewOf = (server: TestServer) => ({ ...server, pool: cluster.gossip.poolOf(server.name) });
 
   function writeMetadata({ consensus }: TestServer, entry: MetadataWrite): Promise<unknown> {

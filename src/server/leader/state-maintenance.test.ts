@@ -15,6 +15,7 @@ import { StateMaintenance } from "./state-maintenance.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
+import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
 
 /** Builds a leader whose pool has servers with these tags. */
 function leader(tags: readonly Readonly<Record<string, string>>[] = []) {
@@ -64,9 +65,9 @@ test("keys deleted with a node's session are reported to the tombstone GC", asyn
   const ID = "11111111-0000-4000-8000-000000000001";
   await propose(consensus, registerCommand, RegisterRequest.make({ Node: "n", Address: "10.0.0.1" }));
   const session = Session.make({ ID, Node: "n", Behavior: "delete" });
-  await propose(consensus, sessionCommand, SessionRequest.make({ Op: "create", Session: session }));
+  await proposeRaw(consensus, sessionCommand, SessionRequest.make({ Op: "create", Session: session }));
   const DirEnt = DirEntry.make({ Key: "k" as ByteString, Session: ID });
-  await propose(consensus, kvsCommand, KVSRequest.make({ Op: "lock", DirEnt }));
+  await proposeRaw(consensus, kvsCommand, KVSRequest.make({ Op: "lock", DirEnt }));
   expect(hints).toEqual([0]);
   await propose(consensus, deregisterCommand, DeregisterRequest.make({ Node: "n" }));
   expect(hints.length).toBe(2);

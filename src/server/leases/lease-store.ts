@@ -15,7 +15,6 @@ import type { LeaseHealth } from "../../wire/leases/structs.ts";
 import { TxnRequest, type TxnOp } from "../../wire/txn/structs.ts";
 import { CatalogAuthorizer } from "../catalog-authorization.ts";
 import type { RootContext } from "../context.ts";
-import { proposeTxn } from "../exact-writes.ts";
 import { contextIn } from "../namespaces/binding.ts";
 import {
   agentNodeText,
@@ -29,7 +28,7 @@ import {
 } from "./catalog-ops.ts";
 import type { LeaseRows } from "./definition.ts";
 import { Renewals } from "./renewals.ts";
-import { changeStamp } from "../change-stamp.ts";
+import { proposeTxn } from "../txn/propose-txn.ts";
 
 const leasesMax = 50_000;
 /** A transaction is planned again if another writer changed one of its rows. */
@@ -168,11 +167,9 @@ export class LeaseStore {
     for (let attempt = 1; ; attempt += 1) {
       const Ops = plan().map((op) => stamped(op, clock.wallMs()));
       if (Ops.length === 0) return;
-      const Stamp = changeStamp(this.#server, { caller: { authorizer }, keysOf: scope });
-      const { Errors } = await proposeTxn(
-        { server, scope },
-        TxnRequest.make({ Datacenter: settings.datacenter, Ops, Stamp }),
-      );
+      const body = TxnRequest.make({ Datacenter: settings.datacenter, Ops });
+      const author = { kind: "caller", caller: { authorizer } } as const;
+      const { Errors } = await proposeTxn({ server, scope }, { body, author });
       const [error] = Errors ?? [];
       if (error === undefined) return;
       if (attempt === attemptsMax) throw new RpcError(error.What);

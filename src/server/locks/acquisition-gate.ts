@@ -7,6 +7,7 @@
 import { sessionGet } from "../../state/sessions/session.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 
 interface Acquisition {
   readonly scope: Scope;
@@ -32,7 +33,7 @@ export class AcquisitionGate {
 }
 
 function nameOf({ scope, entry }: Acquisition): string {
-  return `${scope.namespace}/${entry.Key}`;
+  return qualifiedId(scope.namespace, entry.Key);
 }
 
 function mayStartDelay({ scope, entry: { Session } }: Acquisition): boolean {

@@ -3,7 +3,6 @@ import { coordinationFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { coordinationCommand } from "../../fsm/locks/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { barrierProgress } from "../../state/locks/barrier.ts";
 import { contenderProgress } from "../../state/locks/waiters.ts";
@@ -15,14 +14,13 @@ import * as methods from "../../wire/locks/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { CoordinationReply, CoordinationRequest, ProgressRequest } from "../../wire/locks/structs.ts";
 import { blockingRead } from "../blocking.ts";
-import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { listLocks } from "./lock-list.ts";
-import { refuseMirrored } from "../mirrors/local-writes.ts";
 import { delayProblem, limitReason } from "../../domain/queues.ts";
+import { admitKeyWrite, proposeKeyWrite } from "../kv/key-write.ts";
 
-/** Proposals of one acquisition that race with the release of a plain lock and a change of the sessions. */
+/** Limits the retries of an acquisition. It is retried if a key or a session changed after its lock delay was read. */
 const attemptsMax = 16;
 
 async function apply(
@@ -33,10 +31,13 @@ async function apply(
   const { scope } = caller;
   const problem = requestProblem(request) ?? delayProblem("delay", request.Delay);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
-  if (request.Op !== "pause") refuseMirrored(scope, request.Key, request.Op === "claim" ? "tree" : "key");
-  server.consensus.admit?.(coordinationFeature);
   const write = (): Promise<CoordinationReply> => proposeRequest(server, request, caller);
   if (request.Op !== "claim") return write();
+  // The gate answers a claim of an empty queue without a proposal.
+  admitKeyWrite(
+    { server, scope },
+    { command: coordinationCommand, body: request, author: { kind: "caller", caller } },
+  );
   return server.claimGate
     .claim(scope, request, write)
     .finally(() => server.idleWorkers.endOffer(scope, request));
@@ -49,17 +50,17 @@ async function proposeRequest(
 ): Promise<CoordinationReply> {
   const { scope } = caller;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const logged = {
-      ...request,
-      Token: "",
-      Reason: request.Reason && limitReason(request.Reason),
-      Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
-    };
+    const body = { ...request, Reason: request.Reason && limitReason(request.Reason) };
     if (request.Op === "acquire") {
-      logged.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
-      logged.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));
+      body.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
+      body.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));
     }
-    const reply = unlessRefused(await propose(server.consensus, coordinationCommand, logged));
+    const reply = unlessRefused(
+      await proposeKeyWrite(
+        { server, scope },
+        { command: coordinationCommand, body, author: { kind: "caller", caller } },
+      ),
+    );
     if (reply.Status !== "stale") return reply;
   }
   throw new RpcError("The key changes too often to check its lock delay, try again later");

@@ -9,7 +9,7 @@ import { sessionGet } from "../../state/sessions/session.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { lockHeldText } from "../../state/txn/kv.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
-import type { TxnOp, TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
+import type { TxnOp, TxnResponse, TxnOperations } from "../../wire/txn/structs.ts";
 import { namedScope } from "../../state/txn/txn.ts";
 
 /** Tests whether another session with a lock delay holds the key. An unknown session is left to the state machine. */
@@ -20,10 +20,10 @@ export function isHeldWithDelay(scope: Scope, { Key, Session }: DirEntry): boole
 }
 
 /** Replaces each such acquisition with a check that always fails, so that it counts only if its branch runs. */
-export async function refuseHeldLocks(
+export async function refuseHeldLocks<Txn extends TxnOperations>(
   scope: Scope,
-  request: TxnRequest,
-  propose: (request: TxnRequest) => Promise<TxnResponse>,
+  request: Txn,
+  propose: (request: Txn) => Promise<TxnResponse>,
 ): Promise<TxnResponse> {
   const refusals = new Map<number, string>();
   const elseAt = request.Branches?.Else ?? 0;
@@ -33,7 +33,8 @@ export async function refuseHeldLocks(
     const earlier = all.slice(at < elseAt ? 0 : elseAt, at);
     if (earlier.some((one) => one.Namespace === op.Namespace && frees(one, Key))) return op;
     refusals.set(at, lockHeldText(Key));
-    return { ...op, KV: { ...op.KV, Verb: "check-index", DirEnt: DirEntry.make({ Key, ModifyIndex: 0 }) } };
+    const DirEnt = DirEntry.make({ Key, ModifyIndex: 0 });
+    return { ...op, KV: { ...op.KV, Verb: "check-index", DirEnt, TTL: 0 } };
   });
   if (refusals.size === 0) return propose(request);
   const result = await propose({ ...request, Ops });

@@ -5,7 +5,6 @@
  * election, but never early.
  */
 import { coordinationCommand } from "../../fsm/locks/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -13,10 +12,10 @@ import { contenders } from "../../state/locks/contenders.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { CoordinationRequest, type Contender } from "../../wire/locks/structs.ts";
-import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { revokedWaiters } from "./revoked.ts";
+import { leaderAuthor, proposeKeyWrite } from "../kv/key-write.ts";
 
 /** Waiters change with every handover, so they are polled while there are any. */
 const pollMs = 1000;
@@ -66,10 +65,9 @@ function expire(
   scope: Scope,
   { Key, Session, ModifyIndex: Index }: Contender,
 ): Promise<unknown> {
-  const Stamp = changeStamp(context, { keysOf: scope });
-  return propose(
-    context.consensus,
-    coordinationCommand,
-    CoordinationRequest.make({ Op: "expire", Key, Session, Index, Stamp }),
+  const body = CoordinationRequest.make({ Op: "expire", Key, Session, Index });
+  return proposeKeyWrite(
+    { server: context, scope },
+    { command: coordinationCommand, body, author: leaderAuthor },
   );
 }

@@ -7,17 +7,17 @@
  */
 import { type QualifiedName, localName } from "../../domain/qualified-name.ts";
 import { propose } from "../../fsm/propose.ts";
-import { txnCommand } from "../../fsm/txn/commands.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { connectRows, getService, nodes } from "../../state/catalog/tables.ts";
 import { unusedVirtualIps, virtualIpOf } from "../../state/mesh/virtual-ips.ts";
 import { NodeService, ServiceConnect } from "../../wire/definitions/service.ts";
-import { TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { TxnOp } from "../../wire/txn/structs.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
 
 const placeholderId = "virtual-ip-release";
 /** Names in one log entry. */
@@ -30,7 +30,7 @@ export function virtualIpRelease(
   const { store, consensus } = context;
   const run = async (Ops: readonly TxnOp[]): Promise<void> => {
     if (Ops.length === 0) return;
-    const { Errors } = await propose(consensus, txnCommand, TxnRequest.make({ Ops }));
+    const { Errors } = await propose(consensus, catalogTxnCommand, catalogTxn(Ops));
     if (Errors !== null) throw new Error(Errors.map(({ What }) => What).join("; "));
   };
   return leaderController(context, {

@@ -2,7 +2,6 @@
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { SourceFeed } from "../../ports/mirror-source.ts";
@@ -23,6 +22,7 @@ import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { sourceSettings, toStoredMirror } from "./definition.ts";
 import { copiedFeeds, feedsOf, loopProblem } from "./feeds.ts";
+import { proposeKeyWrite } from "../kv/key-write.ts";
 
 /** Longest wait of a write for the source. The running mirror checks again. */
 const loopCheckMs = 2_000;
@@ -74,7 +74,7 @@ async function write(server: ServerContext, request: MirrorWriteRequest, caller:
   const problem = loopProblem(caller.scope, Mirror, copiedFeeds(Mirror, await askFeeds(server, Mirror)));
   if (problem !== undefined) throw conflict(problem);
   const command = MirrorCommand.make({ Op: "put", Name, ModifyIndex, Mirror });
-  return show({ server, caller }, unlessRefused(await propose(server.consensus, mirrorCommand, command)));
+  return proposeChange({ server, caller }, command);
 }
 
 /** Returns the first reply of any address, or no feeds if none replies in time. */
@@ -111,7 +111,15 @@ async function control(
   enforce(caller.authorizer, treeWrite, existing.TargetPrefix);
   const { ModifyIndex } = existing;
   const command = MirrorCommand.make({ Op, Name, ModifyIndex, Confirm, Time: server.clock.wallMs() });
-  return show({ server, caller }, unlessRefused(await propose(server.consensus, mirrorCommand, command)));
+  return proposeChange({ server, caller }, command);
+}
+
+async function proposeChange({ server, caller }: Tenant, body: MirrorCommand): Promise<Mirror> {
+  const stored = await proposeKeyWrite(
+    { server, scope: caller.scope },
+    { command: mirrorCommand, body, author: { kind: "caller", caller } },
+  );
+  return show({ server, caller }, unlessRefused(stored));
 }
 
 export const mirrorEndpoints: readonly AnyEndpoint[] = [

@@ -2,7 +2,6 @@
  * Drives the core for one generation of a mirror. One loop reads the source and another proposes, so the commits that
  * arrive during a proposal merge into the next.
  */
-import { mirrorAccessor } from "../../domain/mirrors.ts";
 import { namespaceText } from "../../domain/namespaces.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -21,12 +20,12 @@ import { isRunning, mirrors, sourceKeyOf } from "../../state/mirrors/mirrors.ts"
 import { kvs } from "../../state/kv/tables.ts";
 import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/mirrors/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { MirrorCore, type Now } from "./core.ts";
 import { sourceSettings } from "./definition.ts";
 import { boundedFeeds, copiedFeeds, loopProblem } from "./feeds.ts";
+import { proposeKeyWrite } from "../kv/key-write.ts";
 
 const retryPolicy = { firstMs: 100, maxMs: 10_000 };
 /** A connection that lasted this long resets the backoff. A source may also fail after each first event. */
@@ -197,14 +196,7 @@ export class MirrorRun {
       return pauseOrChange(watch, { clock, delayMs, signal });
     }
     const { Puts, Deletes, Deletion } = plan.command;
-    const stamp = changeStamp(this.#context, { keysOf: store });
-    const Stamp = stamp && { ...stamp, AccessorID: mirrorAccessor(Name) };
-    const applied = await this.#propose({ ...plan.command, Stamp });
-    assert(
-      isRunning(applied) === (Deletion === null),
-      "a hold stops the mirror, and an advance does not (MR16)",
-    );
-    this.#core.settle(applied);
+    this.#core.settle(await this.#propose(plan.command));
     this.#failures.write = undefined;
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
     if (Deletion !== null)
@@ -216,8 +208,12 @@ export class MirrorRun {
       });
   }
 
-  async #propose(command: MirrorCommand): Promise<StoredMirror> {
-    return unlessRefused(await propose(this.#context.consensus, mirrorCommand, command));
+  async #propose(body: MirrorCommand): Promise<StoredMirror> {
+    const server = this.#context;
+    const author = { kind: "mirror", name: this.mirror.Name } as const;
+    return unlessRefused(
+      await proposeKeyWrite({ server, scope: server.store }, { command: mirrorCommand, body, author }),
+    );
   }
 
   /** A source chooses the text, and may repeat the token in it. Logs only the first failure in a row. */

@@ -4,11 +4,12 @@ import { kvs } from "../../state/kv/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { DirEntry, type KVSRequest } from "../../wire/kv/structs.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
-import { changeStamp } from "../change-stamp.ts";
 import type { Caller, Tenant } from "../context.ts";
-import { kvPreApply } from "../kv/kv-pre-apply.ts";
-import { proposeTxn } from "../exact-writes.ts";
 import { quotaOf } from "./row-limits.ts";
+import { admitKeyWrite } from "../kv/key-write.ts";
+import { authorizeKvOperation } from "../kv/kv-pre-apply.ts";
+import { kvsCommand } from "../../fsm/kv/commands.ts";
+import { proposeTxn } from "../txn/propose-txn.ts";
 
 export const atomicKeysMax = 5000;
 /** About 1,000 short keys. */
@@ -24,19 +25,21 @@ export function limitedEntries(caller: Caller, prefix: string): readonly DirEntr
 }
 
 /** Deletes the first keys of a tree in batches, until one log entry may delete the rest. */
-export async function shrinkTree(
-  { server, caller }: Tenant,
-  { Op, DirEnt, Datacenter }: KVSRequest,
-): Promise<void> {
+export async function shrinkTree({ server, caller }: Tenant, request: KVSRequest): Promise<void> {
+  const { Op, DirEnt, Datacenter } = request;
   const { scope } = caller;
   let keysLeft = 2 * kvs.scan(scope).size;
   while (keysLeft >= 0) {
-    kvPreApply(server, caller, { verb: Op, entry: DirEnt });
+    authorizeKvOperation(caller, { verb: Op, entry: DirEnt });
+    admitKeyWrite(
+      { server, scope },
+      { command: kvsCommand, body: request, author: { kind: "caller", caller } },
+    );
     const entries = limitedEntries(caller, DirEnt.Key);
     if (entries.length <= atomicKeysMax) return;
     const Ops = firstBatch(entries);
-    const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
-    await proposeTxn({ server, scope }, TxnRequest.make({ Datacenter, Ops, Stamp }));
+    const body = TxnRequest.make({ Datacenter, Ops });
+    await proposeTxn({ server, scope }, { body, author: { kind: "caller", caller } });
     keysLeft -= Ops.length;
     await pause(server.clock, 0);
     await caller.refresh?.();

@@ -6,7 +6,6 @@
  */
 import { peeringDelete, trustBundleDelete } from "../../fsm/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
-import { txnCommand } from "../../fsm/txn/commands.ts";
 import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -15,10 +14,11 @@ import { getPeeringById, getTrustBundle, listPeerings } from "../../state/mesh/p
 import { PeeringNameRequest, type Peering } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { Node } from "../../wire/structs/catalog.ts";
-import { TxnNodeOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { TxnNodeOp, TxnOp } from "../../wire/txn/structs.ts";
 import type { PeeringWorkDeps } from "./peering-dialing.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
+import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
 
 /** Nodes per log entry; deleting one also deletes its services. */
 const batchMax = 256;
@@ -57,7 +57,7 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
       const gone = TxnNodeOp.make({ Verb: "delete", Node: Node.make({ Node: name, PeerName }) });
       return TxnOp.make({ Node: gone });
     });
-    await propose(consensus, txnCommand, TxnRequest.make({ Datacenter: settings.datacenter, Ops }));
+    await propose(consensus, catalogTxnCommand, catalogTxn(Ops, settings.datacenter));
     await pause(clock, betweenMs, signal);
   }
   if (isOver()) return;

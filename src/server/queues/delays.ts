@@ -4,23 +4,22 @@
  * The due times are replicated, so a new leader simply continues. They follow the `ExpiryClock`.
  */
 import { queueCommand } from "../../fsm/queues/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { nextDueMs } from "../../state/queues/withheld.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { QueueRequest } from "../../wire/queues/structs.ts";
-import { changeStamp } from "../change-stamp.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
+import { leaderAuthor, proposeKeyWrite } from "../kv/key-write.ts";
 
 /** Longest timer, since a timer cannot last for months. */
 const recheckMs = 60_000;
 const retryMs = 1000;
 
 export function itemDelays(context: RootContext, log: Log): LeaderRoutine {
-  const { clock, consensus, expiryClock, store } = context;
+  const { clock, expiryClock, store } = context;
   return new LeaderRoutine(async (signal) => {
     while (!signal.aborted) {
       const watch = new WatchSet();
@@ -32,9 +31,11 @@ export function itemDelays(context: RootContext, log: Log): LeaderRoutine {
         continue;
       }
       try {
-        const Stamp = changeStamp(context, { keysOf: store });
-        const request = QueueRequest.make({ Op: "wake", Time: expiryClock.nowMs(clock), Stamp });
-        await propose(consensus, queueCommand, request);
+        const body = QueueRequest.make({ Op: "wake", Time: expiryClock.nowMs(clock) });
+        await proposeKeyWrite(
+          { server: context, scope: store },
+          { command: queueCommand, body, author: leaderAuthor },
+        );
       } catch (error) {
         if (!signal.aborted) log.warn("failed to end the delays of queue items", { error: messageOf(error) });
         await pause(clock, retryMs, signal);

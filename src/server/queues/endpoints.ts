@@ -4,7 +4,6 @@ import * as codes from "../../domain/errors/codes.ts";
 import { rangeBytesMax } from "../../domain/kv-limits.ts";
 import { attemptsCeiling, delayProblem, queueRowsMax } from "../../domain/queues.ts";
 import { queueCommand } from "../../fsm/queues/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { queuePrefixes, queuesIndex, queueStatusOf } from "../../state/queues/status.ts";
 import { deadLetters } from "../../state/queues/withheld.ts";
@@ -22,13 +21,12 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
-import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
-import { refuseMirrored } from "../mirrors/local-writes.ts";
 import { unlessRefused } from "../refused.ts";
 import { SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { Checks } from "../../wire/acl/access.ts";
+import { proposeKeyWrite } from "../kv/key-write.ts";
 
 const noKey = "" as ByteString;
 
@@ -41,15 +39,13 @@ function requestProblem({ Op, Key, MaxAttempts, Backoff, MaxBackoff }: QueueRequ
 
 /** Handles the dead letters of a queue in batches. Each follows the keys of the one before, and is authorized anew. */
 async function apply(server: ServerContext, request: QueueRequest, caller: Caller): Promise<QueueReply> {
-  const { Op, Key, IsPrefix } = request;
   const problem = requestProblem(request);
   if (problem !== undefined) throw new RpcError(`${codes.invalidRequest.text}: ${problem}`);
-  if (Op === "retry" || Op === "discard") refuseMirrored(caller.scope, Key, IsPrefix ? "tree" : "key");
+  const write = { command: queueCommand, author: { kind: "caller", caller } } as const;
   let [After, Count] = [noKey, 0];
   for (;;) {
-    const Stamp = changeStamp(server, { caller, keysOf: caller.scope });
-    const logged = { ...request, After, Token: "", Stamp };
-    const reply = unlessRefused(await propose(server.consensus, queueCommand, logged));
+    const body = { ...request, After };
+    const reply = unlessRefused(await proposeKeyWrite({ server, scope: caller.scope }, { ...write, body }));
     Count += reply.Count;
     if (reply.Next === "") return { ...reply, Count };
     After = reply.Next;

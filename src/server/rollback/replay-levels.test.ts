@@ -14,7 +14,7 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { KeyHistoryCommand } from "../../wire/kv/history.ts";
-import { CrossNamespaceTxn, TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { loggedAdditions } from "../stored-additions.ts";
 import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
@@ -44,7 +44,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
     Uint8Array.of(coordinationCommand.type, emptyMap),
   ],
   namespaces: [encodeCommand(namespaceCommand, NamespaceCommand.make({ Op: "remove" }))],
-  crossNamespaceTxns: [encodeCommand(crossNamespaceTxnCommand, CrossNamespaceTxn.make({}))],
+  crossNamespaceTxns: [encodeCommand(crossNamespaceTxnCommand, { ...TxnRequest.zero, ReceiptNamespace: "" })],
   sequenceOffsets: [
     encodeCommand(
       extendedTxnCommand,

@@ -2,7 +2,6 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { sessionCommand } from "../../fsm/sessions/commands.ts";
-import { propose } from "../../fsm/propose.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration, renderGoDurationMs } from "../../lib/go/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -30,7 +29,6 @@ import {
 } from "../../wire/sessions/structs.ts";
 import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
-import { changeStamp } from "../change-stamp.ts";
 import {
   endpoint,
   type AnyEndpoint,
@@ -45,6 +43,7 @@ import { deletedNamesBytesMax } from "../../state/namespaces/table.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { sessionRead, sessionWrite } from "../../wire/acl/row-checks.ts";
+import { proposeKeyWrite } from "../kv/key-write.ts";
 
 const ttlMsMax = 24 * 3600e3;
 
@@ -61,9 +60,10 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
     Behavior: checkedBehavior(request.Session.Behavior),
     ID: request.Op === "create" ? freshId({ server, scope: caller.scope }) : request.Session.ID,
   };
-  const Stamp = request.Op === "destroy" ? changeStamp(server, { caller, keysOf: caller.scope }) : null;
-  const logged: SessionRequest = { ...request, Session, Token: "", Stamp };
-  const outcome = await propose(server.consensus, sessionCommand, logged);
+  const outcome = await proposeKeyWrite(
+    { server, scope: caller.scope },
+    { command: sessionCommand, body: { ...request, Session }, author: { kind: "caller", caller } },
+  );
   const result = unlessRefused(outcome, "apply failed: ");
   if (request.Op === "destroy") server.sessionTimers.forget(Session.ID.toLowerCase());
   else if (ttlMs > 0) server.sessionTimers.renew(Session.ID, ttlMs);

@@ -1,5 +1,5 @@
 /**
- * Keeps a repeated transaction out of the log, and responds with the outcome of the first.
+ * Keeps a repeated write out of the log, and responds with the outcome of the first.
  *
  * A leader accepts writes only after it has applied the entries of earlier terms. An earlier delivery therefore has a
  * receipt, is in flight here, or will never commit.
@@ -13,44 +13,49 @@ import type { Scope } from "../../state/store/scope.ts";
 import { isExpired, lastReceiptMs, receipts } from "../../state/txn/receipts.ts";
 import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { TxnRequest, type TxnResponse } from "../../wire/txn/structs.ts";
+import { TxnRequest, type TxnResponse, TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
+import { KVSRequest } from "../../wire/kv/structs.ts";
 
 interface Leader {
   readonly server: { readonly clock: Clock; readonly consensus: Pick<Consensus, "status"> };
   readonly scope: Scope;
 }
 
+/** An idempotency key, with a digest of the request as the caller sent it. */
+export interface Idempotency {
+  readonly key: string;
+  readonly Digest: string;
+}
+
+export type ReceiptHead = NonNullable<TxnRequest["Idempotency"]>;
+
 const digestBytes = 16;
 
 export class IdempotencyGate {
-  readonly #inFlight = new Map<string, { readonly Digest: string; readonly outcome: Promise<TxnResponse> }>();
+  readonly #inFlight = new Map<string, { readonly Digest: string; readonly outcome: Promise<unknown> }>();
   #epoch = "";
   #offsetMs = 0;
 
-  /** The caller must have authorized the request. Rejects like `propose`, or with `RpcError` for a used key. */
-  async apply(
+  /** The caller must have authorized the request. Rejects like `run`, or with `RpcError` for a used key. */
+  async apply<Result>(
     leader: Leader,
-    request: TxnRequest,
-    propose: (head: TxnRequest["Idempotency"]) => Promise<TxnResponse>,
-  ): Promise<TxnResponse> {
-    if (request.IdempotencyKey === "") return propose(null);
-    const head = {
-      ID: digest(request.IdempotencyKey),
-      Digest: digestOps(request),
-      TimeMs: this.#nowMs(leader),
-    };
+    { key, Digest }: Idempotency,
+    { run, replay }: { run(head: ReceiptHead): Promise<Result>; replay(response: TxnResponse): Result },
+  ): Promise<Result> {
+    const head = { ID: digest(key), Digest, TimeMs: this.#nowMs(leader) };
     const name = `${leader.scope.namespace}/${head.ID}`;
     const stored = receipts.get(leader.scope.unwatched("a write does not block"), head.ID);
     const receipt = stored === undefined || isExpired(stored, head.TimeMs) ? undefined : stored;
     const earlier = this.#inFlight.get(name) ?? receipt;
     if (earlier === undefined) {
-      const outcome = propose(head).finally(() => this.#inFlight.delete(name));
+      const outcome = run(head).finally(() => this.#inFlight.delete(name));
       this.#inFlight.set(name, { Digest: head.Digest, outcome });
       return outcome;
     }
     if (earlier.Digest !== head.Digest) throw new RpcError(`${codes.usedKey.text} for a different request`);
-    if ("outcome" in earlier) return earlier.outcome;
-    if (earlier.Response !== null) return earlier.Response;
+    // An equal digest implies the same command.
+    if ("outcome" in earlier) return earlier.outcome as Promise<Result>;
+    if (earlier.Response !== null) return replay(earlier.Response);
     throw new RpcError(
       `${codes.usedKey.text}: the transaction was applied at index ${earlier.Index}, but its results are not stored`,
     );
@@ -69,8 +74,26 @@ export class IdempotencyGate {
   }
 }
 
+/** Returns `undefined` without an idempotency key. */
+export function txnIdempotency(request: TxnRequest): Idempotency | undefined {
+  const key = request.IdempotencyKey;
+  return key === "" ? undefined : { key, Digest: digestOps(request) };
+}
+
+/** Returns `undefined` without a key, and for a lock operation: a replayed `lock` would report a lock that was lost. */
+export function kvIdempotency({ IdempotencyKey: key, Op, DirEnt, TTL }: KVSRequest): Idempotency | undefined {
+  if (key === "" || Op === "lock" || Op === "unlock") return undefined;
+  // Stored receipts fix this encoding. The prefix keeps a transaction from matching a receipt without results.
+  const Ops = [TxnOp.make({ KV: TxnKVOp.make({ Verb: `kvs-${Op}`, DirEnt, TTL }) })];
+  return { key, Digest: digestOps({ Ops, Branches: null, IdempotencyKey: key }) };
+}
+
 /** The key, which is not stored, salts the digest. A snapshot would otherwise confirm guesses of a purged value. */
-function digestOps({ Ops, Branches, IdempotencyKey }: TxnRequest): string {
+function digestOps({
+  Ops,
+  Branches,
+  IdempotencyKey,
+}: Pick<TxnRequest, "Ops" | "Branches" | "IdempotencyKey">): string {
   const writer = new MsgpackWriter();
   // A field that a later release adds then leaves the digest as it is.
   writer.isSparse = true;

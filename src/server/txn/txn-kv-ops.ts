@@ -4,22 +4,19 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { comparisonProblem } from "../../state/txn/compare.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { kvCheckVerbs, kvStoringVerbs } from "../../wire/kv/structs.ts";
 import type { TxnBranches, TxnError, TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
 import type { Tenant } from "../context.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
 import { sequenceOffset } from "../kv/sequence-offset.ts";
 import { delayProblem } from "../../domain/queues.ts";
+import { kvVerb, listKvVerbs } from "../../domain/kv-verbs.ts";
 
-/** Converts the TTL to an expiry, and replaces the caller's own expiry and offset. Throws `RpcError`. */
+/** Validates an operation, and replaces the caller's own offset. Throws `RpcError`. */
 export function normalizeKvOp(tenant: Tenant, op: TxnKVOp): TxnKVOp {
   const problem = kvOpProblem(op) ?? delayProblem("delay", op.Delay);
   if (problem !== undefined) throw new RpcError(problem);
   const IndexOffset = op.Verb === "sequence" ? sequenceOffset(tenant, op.DirEnt.Key) : 0;
-  if (op.TTL === 0 && op.DirEnt.ExpiresAt === 0 && op.IndexOffset === IndexOffset) return op;
-  const { clock, expiryClock } = tenant.server;
-  const ExpiresAt = op.TTL === 0 ? 0 : expiryClock.expiryAfter(clock, op.TTL / millisecondNs);
-  return { ...op, TTL: 0, IndexOffset, DirEnt: { ...op.DirEnt, ExpiresAt } };
+  return op.IndexOffset === IndexOffset ? op : { ...op, IndexOffset };
 }
 
 function kvOpProblem(op: TxnKVOp): string | undefined {
@@ -27,8 +24,7 @@ function kvOpProblem(op: TxnKVOp): string | undefined {
   if (Delay !== 0 && Verb !== "sequence") return `the verb ${quoteGo(Verb)} takes no Delay`;
   if (TTL > 0 && Delay >= TTL) return "the item would expire before its delay ends";
   if ((TTL !== 0 || Verb === "renew") && TTL < millisecondNs) return "the TTL must be at least 1ms";
-  if (TTL !== 0 && !kvStoringVerbs.has(Verb) && Verb !== "renew" && Verb !== "unlock")
-    return `the verb ${quoteGo(Verb)} takes no TTL`;
+  if (TTL !== 0 && !kvVerb(Verb).takesTtl) return `the verb ${quoteGo(Verb)} takes no TTL`;
   if (Verb === "check-value") return comparisonProblem(op);
   return Compare === "" ? undefined : `the verb ${quoteGo(Verb)} takes no Compare`;
 }
@@ -36,10 +32,10 @@ function kvOpProblem(op: TxnKVOp): string | undefined {
 export function conditionErrors(ops: readonly TxnOp[], branches: TxnBranches | null): TxnError[] {
   if (branches === null) return [];
   if (branches.Then > branches.Else || branches.Else > ops.length) throw new RpcError("Invalid branches");
-  const What = `a condition must have one of the KV verbs ${[...kvCheckVerbs].join(", ")}`;
+  const What = `a condition must have one of the KV verbs ${listKvVerbs(({ effect }) => effect === "check")}`;
   return ops
     .slice(0, branches.Then)
-    .flatMap(({ KV }, OpIndex) => (kvCheckVerbs.has(KV?.Verb ?? "") ? [] : { OpIndex, What }));
+    .flatMap(({ KV }, OpIndex) => (kvVerb(KV?.Verb ?? "").effect === "check" ? [] : { OpIndex, What }));
 }
 
 /** A `get` fails only for a missing key, which would reveal whether an unreadable key exists. */

@@ -1,9 +1,7 @@
 /** The `Txn.*` endpoints. Source: Consul's txn_endpoint.go. */
-import { coordinationFeature } from "../../fsm/features.ts";
 import { isTxnWrite, runBranch, txnRead } from "../../state/txn/txn.ts";
 import { txnApply as applyMethod, txnRead as readMethod } from "../../wire/rpc/methods.ts";
 import {
-  isExtendedTxn,
   TxnResponse,
   type TxnOp,
   type TxnRequest,
@@ -11,18 +9,18 @@ import {
   type TxnReadResponse,
 } from "../../wire/txn/structs.ts";
 import { blockingRead } from "../blocking.ts";
-import { changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
-import { proposeTxn } from "../exact-writes.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { txnApplyExtended, txnReadExtended } from "../../wire/locks/methods.ts";
 import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
-import { refuseHeldLocks } from "../locks/held-locks.ts";
 import { bindTxn, type BoundTxn } from "./txn-tenants.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
+import { proposeTxn } from "./propose-txn.ts";
+import { txnIdempotency } from "./idempotency-gate.ts";
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const txn = bindTxn({ server, caller }, request);
@@ -38,20 +36,15 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
   const { ops, errors } = txnPreApply(txn);
   const Errors = errors.length > 0 ? errors : unreadableGetErrors(txn, ops);
   if (Errors.length > 0) return TxnResponse.make({ Errors });
-  const logged: TxnRequest = {
-    ...request,
-    Ops: hideUnreadableRows(txn, ops),
-    Token: "",
-    IdempotencyKey: "",
-    Stamp: changeStamp(server, { caller, keysOf: caller.scope }),
-  };
-  const leader = { server, scope: caller.scope };
-  if (isExtendedTxn(logged)) server.consensus.admit?.(coordinationFeature);
-  // Reads need no permission, so their receipts would let any caller evict those of others.
-  const keyed = ops.some(isTxnWrite) ? request : logged;
-  const result = await server.idempotencyGate.apply(leader, keyed, (Idempotency) =>
-    refuseHeldLocks(caller.scope, { ...logged, Idempotency }, (guarded) => proposeTxn(leader, guarded)),
-  );
+  const result = await proposeTxn(
+    { server, scope: caller.scope },
+    {
+      body: { ...request, Ops: hideUnreadableRows(txn, ops) },
+      author: { kind: "caller", caller },
+      // Reads need no permission, so their receipts would let any caller evict those of others.
+      idempotency: ops.some(isTxnWrite) ? txnIdempotency(request) : undefined,
+    },
+  ).catch(mirroredKeysResponse);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return readable(txn, result, new AclFilter(caller));
 }

@@ -22,35 +22,39 @@ const revisionLogShare = 1 / 4;
 
 export const noStamp: ChangeStamp = { Time: 0, AccessorID: "", Cause: "" };
 
-/** Applies a command that may write the keys of `keysOf`. */
+/**
+ * Applies a command that may write the keys of `keysOf`, and sets the clock of their histories to its time.
+ *
+ * The leader stamps every such command (`server/kv/key-write.ts`), unless a server keeps no history. Logs before format
+ * 3 have no stamps either.
+ */
 export function recordingKeys<T>(
   scope: Scope,
   {
     index,
     stamp,
-    keysOf = [scope],
-  }: { readonly index: number; readonly stamp: ChangeStamp | null; readonly keysOf?: readonly Scope[] },
+    keysOf,
+  }: { readonly index: number; readonly stamp: ChangeStamp | null; readonly keysOf: readonly Scope[] },
   run: () => T,
 ): T {
-  for (const one of keysOf) advanceHistory(one, index, stamp);
+  for (const one of keysOf) {
+    if (stamp === null) discardHistory(one, index);
+    else {
+      pruneLockDelays(one, stamp.Time);
+      kvHistoryLog.write(one).timeMs = stamp.Time;
+    }
+  }
   return scope.withStamp({ stamp: stamp && kvHistoryLog.read(scope).shared(stamp), keysOf }, run);
 }
 
-/**
- * Sets the history's clock to the time of a command.
- *
- * A KV write without a stamp comes from a cluster with a server that keeps no history, or from a log before format 3.
- * It discards the history, so that all servers are equal again when recording resumes.
- */
-export function advanceHistory(scope: Scope, index: number, stamp: ChangeStamp | null): void {
-  if (stamp) pruneLockDelays(scope, stamp.Time);
+/** Discards the history while a server keeps none, so that all servers are equal again when recording resumes. */
+export function discardHistory(scope: Scope, index: number): void {
+  if (kvHistoryLog.read(scope).timeMs === 0) return;
   const history = kvHistoryLog.write(scope);
-  if (stamp === null && history.timeMs !== 0) {
-    history.replace([]);
-    kvMetadataLog.write(scope).replace([]);
-    markChanged(scope, index);
-  }
-  history.timeMs = stamp?.Time ?? 0;
+  history.replace([]);
+  history.timeMs = 0;
+  kvMetadataLog.write(scope).replace([]);
+  markChanged(scope, index);
 }
 
 /** Runs the deletion of a key whose session ended. A catalog command dates no keys, so a later trim sets the time. */

@@ -14,14 +14,14 @@ import type { StateStore } from "../store/store.ts";
 import { txnCheck, txnNode, txnService } from "./catalog.ts";
 import { txnKv } from "./kv.ts";
 import type { Scope } from "../store/scope.ts";
-import { kvWriteVerbs } from "../../wire/kv/structs.ts";
 import { txnKvExtended } from "./extended.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 type Outcome = readonly TxnResult[] | Refusal;
 
 /** The scope of all operations, or a function that returns the scope of each. */
-type Scopes = Scope | ((op: TxnOp) => Scope);
+export type Scopes = Scope | ((op: TxnOp) => Scope);
 
 type Ran = Pick<TxnResponse, "Results" | "Errors">;
 
@@ -45,7 +45,7 @@ export function txnApplyAcross(store: StateStore, index: number, ops: readonly T
 }
 
 /** Returns the namespace that an operation names, or else `scope`. */
-export function namedScope(scope: Scope, { Namespace }: TxnOp): Scope {
+export function namedScope(scope: Scope, { Namespace }: { readonly Namespace?: string | undefined }): Scope {
   return Namespace === undefined ? scope : scope.in(foldNamespace(Namespace));
 }
 
@@ -99,7 +99,7 @@ export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): Ran {
 }
 
 export function isTxnWrite(op: TxnOp): boolean {
-  if (op.KV !== null) return kvWriteVerbs.has(op.KV.Verb);
+  if (op.KV !== null) return kvVerb(op.KV.Verb).writes;
   const other = op.Node ?? op.Service ?? op.Check;
   return other === null ? op.Session !== null : other.Verb !== "get";
 }

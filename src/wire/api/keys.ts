@@ -122,7 +122,7 @@ export const kvApi = area(
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
           add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
           "idempotency-key": text(
-            `With \`add\`, \`sequence\` or \`cas\`: applies a repeated request once. ${idempotencyRules}`,
+            `Applies a repeated request once. \`acquire\`, \`release\` and \`renew\` ignore it, since a replayed response would report a lock or a TTL that has ended. ${idempotencyRules}`,
           ),
           delay: duration("With `sequence`: no worker gets the item for this long, at most `8760h`."),
           sequence: flag(
@@ -141,6 +141,7 @@ export const kvApi = area(
           ...datacenter,
           recurse: destructive(flag("Deletes all keys with this prefix.")),
           cas: integerParameter("Check-and-set: deletes only if the key's `ModifyIndex` equals this value."),
+          "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
         },
         response: bool,
       },

@@ -59,28 +59,6 @@ export const stamped = { Stamp: field(ptr(ChangeStamp), { omitEmptyWire: true, j
 
 /** Operations of KVS.Apply. */
 export type KvOp = "set" | "delete" | "delete-cas" | "delete-tree" | "cas" | "lock" | "unlock";
-/** Verbs that modify state. Others bypass the Raft log. */
-export const kvWriteVerbs: ReadonlySet<string> = new Set([
-  "set",
-  "delete",
-  "delete-cas",
-  "delete-tree",
-  "cas",
-  "lock",
-  "unlock",
-  "add",
-  "sequence",
-  "renew",
-]);
-/** Verbs that can create a key. */
-export const kvStoringVerbs: ReadonlySet<string> = new Set(["set", "cas", "lock", "add", "sequence"]);
-export const kvCheckVerbs: ReadonlySet<string> = new Set([
-  "check-value",
-  "check-exists",
-  "check-not-exists",
-  "check-index",
-  "check-session",
-]);
 
 /** Hashes of an idempotency key and of its operations. `TimeMs` is on a clock that only receipts share. */
 export const receiptHead = { ID: str, Digest: str, TimeMs: uint } as const;

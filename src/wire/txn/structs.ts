@@ -11,6 +11,7 @@ import { IntentionRequest } from "../structs/intention.ts";
 import { Session } from "../sessions/structs.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { featureLevels } from "../gossip/agent-tags.ts";
+import { kvVerb } from "../../domain/kv-verbs.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 const extension = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -83,19 +84,11 @@ export type TxnBranches = Infer<typeof TxnBranches>;
 const operations = { Ops: list(TxnOp), Branches: field(ptr(TxnBranches), extension) } as const;
 export type TxnOperations = Pick<TxnRequest, "Ops" | "Branches">;
 
-const extendedVerbs: ReadonlySet<string> = new Set([
-  "add",
-  "sequence",
-  "renew",
-  "check-value",
-  "check-exists",
-]);
-
 /** Reports whether a transaction uses anything that Consul lacks. */
 export function isExtendedTxn({ Ops, Branches }: TxnOperations): boolean {
   const isExtended = ({ KV }: TxnOp): boolean =>
     KV !== null &&
-    (KV.TTL !== 0 || KV.DirEnt.ExpiresAt !== 0 || KV.Compare !== "" || extendedVerbs.has(KV.Verb));
+    (KV.TTL !== 0 || KV.DirEnt.ExpiresAt !== 0 || KV.Compare !== "" || kvVerb(KV.Verb).isExtension);
   return Branches !== null || (Ops ?? []).some(isExtended);
 }
 

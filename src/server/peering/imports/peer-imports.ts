@@ -16,7 +16,6 @@ import { listServices } from "../../../state/catalog/reads.ts";
 import { getPeering } from "../../../state/mesh/peerings.ts";
 import { namesEverywhere } from "../../../state/mesh/qualified-reads.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
-import { proposeTxn } from "../../exact-writes.ts";
 import { ExportedServiceList, resourceUrl } from "../../../wire/peering/stream.ts";
 import { PeeringWriteRequest, type Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
@@ -33,6 +32,8 @@ import { type ImportedInstance, readInstances } from "./instances.ts";
 import { planImport, type Wanted } from "./plan.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
+import { catalogTxn, catalogTxnCommand } from "../../../fsm/txn/commands.ts";
+import { withExactWrites } from "../../exact-writes.ts";
 
 export type Importer = Pick<RootContext, "store" | "consensus" | "clock" | "log">;
 
@@ -193,9 +194,8 @@ async function write(server: Importer, peering: Peering, changes: readonly Chang
 }
 
 async function apply(server: Importer, Ops: readonly TxnOp[]): Promise<void> {
-  const { Errors } = await proposeTxn(
-    { server, scope: server.store },
-    { Datacenter: "", Ops, Branches: null, Token: "", Stamp: null, IdempotencyKey: "", Idempotency: null },
+  const { Errors } = await withExactWrites(server.store, catalogTxn(Ops), (txn) =>
+    propose(server.consensus, catalogTxnCommand, txn),
   );
   const [first] = Errors ?? [];
   if (first !== undefined) throw new RpcError(`the catalog rejected imported data: ${first.What}`);

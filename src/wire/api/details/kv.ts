@@ -65,6 +65,7 @@ not listed, but remain in memory and snapshots until the next compaction. They c
 export const batchDetails = `A line has \`Verb\`, \`Key\`, \`Value\`, \`Flags\` and \`Index\`, as in a transaction. The verbs
 are \`set\`, \`cas\`, \`delete\`, \`delete-cas\`, \`check-index\` and \`check-not-exists\`. A key may occur once, and
 one operation must write. Each needs its permission, as in a transaction. The response has at most 100 errors.
+A batch ignores an idempotency key: make its operations conditional with \`cas\` instead.
 
 The agent reads the body only if the token may write some key. An empty body checks just that, and that the servers
 support batches: otherwise the status is 501. Status 429 means that other batches are in progress. To turn batches off,

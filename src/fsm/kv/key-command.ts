@@ -1,0 +1,99 @@
+/**
+ * Log commands that may write keys.
+ *
+ * Each declares the keys that it touches, its feature, its TTLs and its receipt. The leader derives its checks from that
+ * (`server/kv/key-write.ts`), and `keyCommand` derives the bookkeeping around `apply`. `propose` rejects the type.
+ */
+import type { CommandFeature } from "../features.ts";
+import type { Command } from "../command.ts";
+import type { TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
+import type { StateStore } from "../../state/store/store.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { Scope } from "../../state/store/scope.ts";
+import { recordLogUse } from "../../state/cluster/log-use.ts";
+import { recordReceipt } from "../../state/txn/receipts.ts";
+import { recordingKeys } from "../../state/kv/history.ts";
+
+/** A key, or all keys with a prefix, that a command may write. */
+export interface Touch {
+  readonly key: ByteString;
+  readonly extent: "key" | "tree";
+  /** Set if the operation names a namespace of its own. */
+  readonly Namespace?: string | undefined;
+  /** Position of the operation in a transaction. */
+  readonly opIndex?: number;
+}
+
+/** The fields that the leader sets in the body of a key command. */
+export interface LeaderFields extends Partial<Pick<TxnRequest, "Token" | "IdempotencyKey" | "Idempotency">> {
+  readonly Stamp: ChangeStamp | null;
+}
+
+/** The body of a key command, as a proposer builds it. */
+export type Draft<Body> = Omit<Body, keyof LeaderFields>;
+
+export interface KeyRules<Body, Result> {
+  /** Lists the keys that the body names for writing. Keys that follow from the state, as a session's, are not listed. */
+  touches(body: Draft<Body>): readonly Touch[];
+  /** The leader refuses the command while a server lacks this. Applying the command records its use. */
+  feature?(body: Draft<Body>): CommandFeature | undefined;
+  /** Tests if the operation never writes keys. It gets no stamp, and leaves the history alone. */
+  isKeyless?(body: Draft<Body>): boolean;
+  /** Replaces each TTL and each given expiry with `expiryOf(ttlNs)`. */
+  withExpiries?(body: Draft<Body>, expiryOf: (ttlNs: number) => number): Draft<Body>;
+  /** Present if a repetition with the same idempotency key can be answered from a receipt. */
+  readonly receipt?: {
+    /** Returns `undefined` if the command failed, which leaves the idempotency key unused. */
+    responseOf(result: Result): TxnResponse | undefined;
+    resultOf(response: TxnResponse): Result;
+  };
+}
+
+export interface KeyCommand<Body extends LeaderFields, Result> extends Omit<
+  Command<Body, Result>,
+  "keys" | "feature"
+> {
+  readonly keys: KeyRules<Body, Result>;
+}
+
+interface Declaration<Body, Result>
+  extends Pick<Command<Body, Result>, "type" | "codec" | "isSparse" | "apply">, KeyRules<Body, Result> {
+  /**
+   * Calls `write` with the namespaces whose keys the command writes, or refuses it. The first keeps the receipt. By
+   * default, that is the namespace of the command.
+   */
+  enter?(store: StateStore, body: Body, write: (keysOf: readonly Scope[]) => Result): Result;
+}
+
+/** Declares a key command. Its `apply` runs with the stamp, between the record of its feature and its receipt. */
+export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, "Ops">>, Result>({
+  type,
+  codec,
+  isSparse = false,
+  apply,
+  enter,
+  ...keys
+}: Declaration<Body, Result>): KeyCommand<Body, Result> {
+  return {
+    type,
+    codec,
+    isSparse,
+    keys,
+    apply: (store, index, body) => {
+      const loggedAs = keys.feature?.(body)?.loggedAs;
+      if (loggedAs !== undefined) recordLogUse(store, index, loggedAs);
+      if (keys.isKeyless?.(body) === true) return apply(store, index, body);
+      const write = (keysOf: readonly Scope[]): Result => {
+        const result = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>
+          apply(store, index, body),
+        );
+        const { Idempotency = null, Ops = null } = body;
+        const response = Idempotency === null ? undefined : keys.receipt?.responseOf(result);
+        if (response !== undefined) recordReceipt(keysOf[0] ?? store, { Idempotency, Ops }, response);
+        return result;
+      };
+      return enter === undefined ? write([store]) : enter(store, body, write);
+    },
+  };
+}
