@@ -96,8 +96,8 @@ export interface ConnectionEvents {
 export interface CallOptions extends CallDefaults {
   /**
    * For `put`, `delete`, `deletePrefix`, `add`, `push`, `sequence` and `txn`: a later call with this key returns the
-   * first result, and writes nothing. A later `update` rejects. Writes that depend on the stored value default to a
-   * random key, which covers the retries of a proxy.
+   * first result, and writes nothing. A later `update` rejects. Except for a plain `put` and for deletions, it
+   * defaults to a random key, which covers the retries of a proxy.
    */
   readonly idempotencyKey?: string | undefined;
   /** Cancels the call, which rejects with the signal's reason. */

@@ -30,7 +30,9 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 
 /** Part of the token of every request. */
 export const secretMark = "secret-of-the-token";
-const namespaced = ["key", "session", "service"].map((kind) => `${kind}_prefix "" { policy = "write" }`).join(" ");
+const namespaced = ["key", "session", "service"]
+  .map((kind) => `${kind}_prefix "" { policy = "write" }`)
+  .join(" ");
 const token = `# ${secretMark}\n${namespaced} node_prefix "" { policy = "write" } namespace_prefix "" { ${namespaced} }`;
 
 export class KeyWriteWorld {

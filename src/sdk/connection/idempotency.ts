@@ -13,7 +13,8 @@ export function withIdempotencyKey({ method, target, body }: HttpRequest, given:
   const needsKey = /^\/v1\/txn(?:\?|$)/u.test(target)
     ? given !== undefined ||
       (body instanceof Uint8Array && unrepeatableVerb.test(new TextDecoder().decode(body)))
-    : unrepeatableTarget.test(target) || (given !== undefined && target.startsWith("/v1/kv/"));
+    : (method === "PUT" && unrepeatableTarget.test(target)) ||
+      (given !== undefined && target.startsWith("/v1/kv/"));
   if (!needsKey) return target;
   // Browsers offer `randomUUID` only to HTTPS pages.
   const key = given ?? crypto.getRandomValues(new Uint32Array(4)).join("-");

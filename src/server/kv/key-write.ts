@@ -89,8 +89,11 @@ function logWrite<Body extends LeaderFields, Result>(
   const { consensus, clock, expiryClock } = leader.server;
   const { command, body: given, largeBytes: capacity } = write;
   const { keys } = command;
+  // The leader's own expiry times are on its clock already.
   const expiring =
-    keys.withExpiries?.(given, (ttlNs) => expiryClock.expiryAfter(clock, ttlNs / millisecondNs)) ?? given;
+    write.author.kind === "caller" && keys.withExpiries !== undefined
+      ? keys.withExpiries(given, (ttlNs) => expiryClock.expiryAfter(clock, ttlNs / millisecondNs))
+      : given;
   const Stamp = keys.isKeyless?.(given) === true ? null : keyStamp(leader, write);
   const body = { ...expiring, Token: "", IdempotencyKey: "", Idempotency, Stamp } as unknown as Body;
   // Every rule has been applied, so the command may pass as a plain one.
