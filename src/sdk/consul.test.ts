@@ -46,6 +46,18 @@ const failed = (status: number, text: string): Answer => {
   return () => new Response(text, { status });
 };
 
+test("a plain put and a deletion carry an idempotency key only if it is given", async () => {
+  const { consul, asked: requests } = consulWith([json(true), json(true), json(true)]);
+  await consul.kv.put("a", "1");
+  await consul.kv.put("a", "1", { idempotencyKey: "k" });
+  await consul.kv.deletePrefix("a", { idempotencyKey: "d" });
+  expect(requests).toEqual([
+    "PUT /v1/kv/a",
+    "PUT /v1/kv/a?idempotency-key=k",
+    "DELETE /v1/kv/a?recurse=&idempotency-key=d",
+  ]);
+});
+
 test("places parameters in path or query, and omits false flags", async () => {
   const { consul, asked: requests, heads } = consulWith([json(true), json([]), json(true)]);
   await consul.delete("/v1/kv/{key}", { key: "a b/?", recurse: false, cas: 7 });

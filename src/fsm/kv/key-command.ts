@@ -1,8 +1,9 @@
 /**
  * Log commands that may write keys.
  *
- * Each declares the keys that it touches, its feature, its TTLs and its receipt. The leader derives its checks from that
- * (`server/kv/key-write.ts`), and `keyCommand` derives the bookkeeping around `apply`. `propose` rejects the type.
+ * Each declares the keys that it touches, its feature, its TTLs and its receipt. The leader derives its checks
+ * from that (`server/kv/key-write.ts`), and `keyCommand` derives the bookkeeping around `apply`.
+ * `propose` rejects the type.
  */
 import type { CommandFeature } from "../features.ts";
 import type { Command } from "../command.ts";
@@ -34,7 +35,7 @@ export interface LeaderFields extends Partial<Pick<TxnRequest, "Token" | "Idempo
 export type Draft<Body> = Omit<Body, keyof LeaderFields>;
 
 export interface KeyRules<Body, Result> {
-  /** Lists the keys that the body names for writing. Keys that follow from the state, as a session's, are not listed. */
+  /** Lists the keys that the body names for writing. Omits those that follow from the state, as a session's. */
   touches(body: Draft<Body>): readonly Touch[];
   /** The leader refuses the command while a server lacks this. Applying the command records its use. */
   feature?(body: Draft<Body>): CommandFeature | undefined;

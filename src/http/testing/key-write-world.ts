@@ -103,7 +103,6 @@ export class KeyWriteWorld {
     void this.#send(`${filled}${line.includes("?") ? "&" : "?"}ns=${this.#namespace}`, body, token).then(
       (given) => (answer = given),
     );
-    // oxlint-disable-next-line no-unmodified-loop-condition -- the request sets it
     while (answer === undefined) await this.clock.pass(1);
     const { status, text } = answer as Answer;
     if (line.includes("?sequence") && status === 200) this.#filled.item = JSON.parse(text) as string;

@@ -2,6 +2,7 @@ import type { HttpRequest } from "../../client/http/transport.ts";
 import { escapeQuery } from "../../client/http/url.ts";
 
 const unrepeatableVerb = /"verb"\s*:\s*"(?:add|sequence|cas|delete-cas|unlock|check-[a-z-]+)"/iu;
+const keyTarget = /^\/v1\/kv\//u;
 const unrepeatableTarget = /^\/v1\/(?:queue\/ack\/|kv\/[^?]*\?(?:.*&)?(?:add|sequence|cas)=)/u;
 
 /**
@@ -14,7 +15,7 @@ export function withIdempotencyKey({ method, target, body }: HttpRequest, given:
     ? given !== undefined ||
       (body instanceof Uint8Array && unrepeatableVerb.test(new TextDecoder().decode(body)))
     : (method === "PUT" && unrepeatableTarget.test(target)) ||
-      (given !== undefined && target.startsWith("/v1/kv/"));
+      (given !== undefined && keyTarget.test(target));
   if (!needsKey) return target;
   // Browsers offer `randomUUID` only to HTTPS pages.
   const key = given ?? crypto.getRandomValues(new Uint32Array(4)).join("-");

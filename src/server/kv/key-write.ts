@@ -44,8 +44,8 @@ export interface KeyWrite<Body extends LeaderFields, Result> {
 }
 
 /**
- * Resolves to the state machine's result, or to that of the first write with the idempotency key. Rejects like `propose`
- * and `admitKeyWrite`, or with `RpcError` for a key that another request has used.
+ * Resolves to the state machine's result, or to that of the first write with the idempotency key. Rejects like
+ * `propose` and `admitKeyWrite`, or with `RpcError` for a key that another request has used.
  */
 export function proposeKeyWrite<Body extends LeaderFields, Result>(
   leader: ScopedContext,
@@ -69,8 +69,8 @@ export function proposeKeyWrite<Body extends LeaderFields, Result>(
 }
 
 /**
- * Runs the stages that refuse a write, for an endpoint that may respond or act before it proposes. Throws `RpcError` for
- * an older server, and `MirroredKeysError`.
+ * Runs the stages that refuse a write, for an endpoint that may respond or act before it proposes. Throws `RpcError`
+ * for an older server, and `MirroredKeysError`.
  */
 export function admitKeyWrite<Body extends LeaderFields, Result>(
   { server, scope }: ScopedContext,

@@ -7,7 +7,7 @@
 import { requirePermission } from "../../acl/authorizer.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { type DirEntry } from "../../wire/kv/structs.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { enforce } from "../../acl/declared-checks.ts";
 import { keyRead, keyWrite, treeWrite } from "../../wire/acl/row-checks.ts";

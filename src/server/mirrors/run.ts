@@ -4,7 +4,6 @@
  */
 import { namespaceText } from "../../domain/namespaces.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
-import { propose } from "../../fsm/propose.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
