@@ -7,7 +7,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import { kvBatchApi } from "../../wire/api/keys.ts";
-import { batchRefusals, kvsApplyBatch } from "../../wire/locks/methods.ts";
+import { batchRefusals, kvsApplyBatch } from "../../wire/txn/methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
 import { KVBatchOp, KVBatchResponse } from "../../wire/txn/structs.ts";
 import { indexHeader } from "../locks/requests.ts";

@@ -3,7 +3,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
-import { kvsApplyBatch } from "../../wire/locks/methods.ts";
+import { kvsApplyBatch } from "../../wire/txn/methods.ts";
 import { KVBatchOp, KVBatchRequest } from "../../wire/txn/structs.ts";
 import { createApp } from "../app.ts";
 import { HttpWorld } from "../testing/world.ts";

@@ -4,7 +4,7 @@ import { hasCode, isDenial } from "../../domain/errors/match.ts";
 import { encodeCounter, parseCounter } from "../../domain/counter-value.ts";
 import { byteString, bytesOf, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { txnApplyExtended } from "../../wire/locks/methods.ts";
+import { txnApplyExtended } from "../../wire/txn/methods.ts";
 import { PermissionDeniedError } from "../../wire/rpc/method.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";

@@ -3,7 +3,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { queueApi } from "../../wire/api/queues.ts";
 import { queueDeadLetters, queueRefusals, queueStatus } from "../../wire/queues/methods.ts";
 import { ClaimedItem, DeadLetter, QueueStatus, type QueueRequest } from "../../wire/queues/structs.ts";
-import { txnApplyExtended } from "../../wire/locks/methods.ts";
+import { txnApplyExtended } from "../../wire/txn/methods.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";

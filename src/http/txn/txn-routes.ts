@@ -17,7 +17,7 @@ import { jsonResponse, parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { parseTxn } from "./txn-ops.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { txnApplyExtended, txnReadExtended } from "../../wire/locks/methods.ts";
+import { txnApplyExtended, txnReadExtended } from "../../wire/txn/methods.ts";
 import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/requests.ts";
 import { callTxn } from "../namespaces/txn-namespaces.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";

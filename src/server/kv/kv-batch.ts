@@ -8,7 +8,7 @@ import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvsApplyBatch } from "../../wire/locks/methods.ts";
+import { kvsApplyBatch } from "../../wire/txn/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   TxnRequest,

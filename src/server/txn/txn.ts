@@ -12,7 +12,7 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
-import { txnApplyExtended, txnReadExtended } from "../../wire/locks/methods.ts";
+import { txnApplyExtended, txnReadExtended } from "../../wire/txn/methods.ts";
 import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 import { bindTxn, type BoundTxn } from "./txn-tenants.ts";

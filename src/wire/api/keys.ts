@@ -1,6 +1,6 @@
 /** KV, transaction and session endpoints. */
 import * as codes from "../../domain/errors/codes.ts";
-import { kvsApplyBatch } from "../locks/methods.ts";
+import { kvsApplyBatch } from "../txn/methods.ts";
 import { kvsHistoryLimits, kvsPurge, kvsRevert, kvsSetHistoryLimits } from "../rpc/history-methods.ts";
 import {
   sessionApply,

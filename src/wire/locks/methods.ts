@@ -1,4 +1,4 @@
-/** RPCs of locks, queues, barriers, extended transactions and batches. An older server refuses their names. */
+/** RPCs of locks, barriers and claims. An older server refuses their names. */
 import * as codes from "../../domain/errors/codes.ts";
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
@@ -10,16 +10,8 @@ import {
   ProgressReply,
   ProgressRequest,
 } from "./structs.ts";
-import {
-  KVBatchRequest,
-  KVBatchResponse,
-  TxnReadRequest,
-  TxnReadResponse,
-  TxnRequest,
-  TxnResponse,
-} from "../txn/structs.ts";
 import { read, write } from "../rpc/method.ts";
-import { keyRead, keyWrite, sessionRead, txnAccess } from "../acl/row-checks.ts";
+import { keyRead, sessionRead } from "../acl/row-checks.ts";
 import type { Checks } from "../acl/access.ts";
 
 /** A claim can take any item below its key. */
@@ -58,18 +50,6 @@ export const coordinationStatus = read("Coordination.Status", {
   access: { open: "It reveals only that the servers have the feature." },
   tenancy: "namespace",
 });
-export const txnApplyExtended = write("Txn.ApplyExtended", {
-  request: TxnRequest,
-  reply: TxnResponse,
-  access: txnAccess,
-  tenancy: "namespace",
-});
-export const txnReadExtended = read("Txn.ReadExtended", {
-  request: TxnReadRequest,
-  reply: TxnReadResponse,
-  access: txnAccess,
-  tenancy: "namespace",
-});
 
 export const coordinationRefusals = {
   errors: [
@@ -82,20 +62,4 @@ export const coordinationRefusals = {
     codes.delayUnsupported,
   ],
   unsupported: `${codes.coordinationUnsupported.text} ${codes.olderServer.text}: one does not`,
-} as const;
-
-/**
- * Ends in log command 8, so followers need not know it. Without operations, it only checks `requires`: an agent does
- * that before it reads a body.
- */
-export const kvsApplyBatch = write("KVS.ApplyBatch", {
-  request: KVBatchRequest,
-  reply: KVBatchResponse,
-  access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },
-  tenancy: "namespace",
-});
-
-export const batchRefusals = {
-  errors: [codes.invalidRequest, codes.batchTooLarge, codes.tooManyBatches],
-  unsupported: `A batch ${codes.olderServer.text}: one does not`,
 } as const;

@@ -1,0 +1,41 @@
+/** RPCs of extended transactions and batches. An older server refuses their names. */
+import * as codes from "../../domain/errors/codes.ts";
+import { keyRead, keyWrite, txnAccess } from "../acl/row-checks.ts";
+import { read, write } from "../rpc/method.ts";
+import {
+  KVBatchRequest,
+  KVBatchResponse,
+  TxnReadRequest,
+  TxnReadResponse,
+  TxnRequest,
+  TxnResponse,
+} from "./structs.ts";
+
+export const txnApplyExtended = write("Txn.ApplyExtended", {
+  request: TxnRequest,
+  reply: TxnResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+export const txnReadExtended = read("Txn.ReadExtended", {
+  request: TxnReadRequest,
+  reply: TxnReadResponse,
+  access: txnAccess,
+  tenancy: "namespace",
+});
+
+/**
+ * Ends in log command 8, so followers need not know it. Without operations, it only checks `requires`: an agent does
+ * that before it reads a body.
+ */
+export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  request: KVBatchRequest,
+  reply: KVBatchResponse,
+  access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },
+  tenancy: "namespace",
+});
+
+export const batchRefusals = {
+  errors: [codes.invalidRequest, codes.batchTooLarge, codes.tooManyBatches],
+  unsupported: `A batch ${codes.olderServer.text}: one does not`,
+} as const;
