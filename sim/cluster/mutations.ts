@@ -1,5 +1,5 @@
 /** Injected bugs that prove that the cluster simulation detects failures. */
-import { aclWrites } from "../../src/fsm/acl-writes.ts";
+import { aclWrites } from "../../src/fsm/acl/acl-writes.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
 import type { Member, MemberPool } from "../../src/ports/members.ts";
 import { defaultRules } from "../../src/raft/core/rules.ts";

@@ -6,7 +6,7 @@ import { RegisterRequest, DeregisterRequest } from "../wire/structs/catalog.ts";
 import { DirEntry, KVSRequest } from "../wire/kv/structs.ts";
 import { Session, SessionRequest } from "../wire/sessions/structs.ts";
 import { NodeService } from "../wire/definitions/service.ts";
-import { registerCommand, deregisterCommand } from "./catalog-commands.ts";
+import { registerCommand, deregisterCommand } from "./catalog/catalog-commands.ts";
 import { encodeCommand } from "./propose.ts";
 import type { Fsm } from "./fsm.ts";
 import { kvsCommand } from "./kv/commands.ts";

@@ -6,7 +6,7 @@ import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
 import { RegisterRequest } from "../wire/structs/catalog.ts";
 import { DirEntry } from "../wire/kv/structs.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../wire/txn/structs.ts";
-import { registerCommand } from "./catalog-commands.ts";
+import { registerCommand } from "./catalog/catalog-commands.ts";
 import { encodeCommand } from "./propose.ts";
 import { txnCommand } from "./txn/commands.ts";
 

@@ -11,7 +11,7 @@ import { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { DirEntry } from "../wire/kv/structs.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../wire/txn/structs.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
-import { deregisterCommand, registerCommand } from "./catalog-commands.ts";
+import { deregisterCommand, registerCommand } from "./catalog/catalog-commands.ts";
 import { readConfigEntries } from "../state/mesh/config-entries.ts";
 import { encodeCommand } from "./propose.ts";
 import { txnCommand } from "./txn/commands.ts";

@@ -1,7 +1,7 @@
 /** Tests values at the limits of the encodings, from a request or another leader through the log to a snapshot. */
 import { describe, expect, test } from "bun:test";
 import { commandType } from "../fsm/command.ts";
-import { proposeConfigEntry } from "../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../fsm/mesh/config-commands.ts";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { rejection } from "../lib/testing/rejection.ts";
@@ -25,7 +25,7 @@ import { configEntryRoutes } from "./mesh/config-entry-routes.ts";
 import { federationStateRoutes } from "./federation/federation-state-routes.ts";
 import { serverRoutes } from "./server-routes.ts";
 import type { HttpContext } from "./types.ts";
-import { proposeFederationState } from "../fsm/federation-commands.ts";
+import { proposeFederationState } from "../fsm/federation/federation-commands.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
 
 class TestServer {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { registerCommand } from "../fsm/catalog-commands.ts";
+import { registerCommand } from "../fsm/catalog/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
 import { txnOps } from "../http/txn/txn-ops.ts";
 import { StateStore } from "../state/store/store.ts";

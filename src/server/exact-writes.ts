@@ -6,7 +6,7 @@
  * some checks block the removal of their service (`src/state/catalog/misspelled-checks.ts`). The leader adds
  * compensating operations.
  */
-import { deregisterCommand } from "../fsm/catalog-commands.ts";
+import { deregisterCommand } from "../fsm/catalog/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import { getCheck, getService } from "../state/catalog/tables.ts";

@@ -1,9 +1,9 @@
 /** Valid writes to the rows that the probes read, and the writes that only servers make. */
 import { generateKeyPairSync } from "node:crypto";
-import { registerCommand, deregisterCommand } from "../../src/fsm/catalog-commands.ts";
+import { registerCommand, deregisterCommand } from "../../src/fsm/catalog/catalog-commands.ts";
 import { readFederationStates } from "../../src/state/mesh/federation-states.ts";
 import { tombstoneCommand } from "../../src/fsm/kv/commands.ts";
-import { trustBundleWrite } from "../../src/fsm/peering-commands.ts";
+import { trustBundleWrite } from "../../src/fsm/peering/peering-commands.ts";
 import { propose } from "../../src/fsm/propose.ts";
 import { serviceDump } from "../../src/state/catalog/dumps.ts";
 import { NodeService } from "../../src/wire/definitions/service.ts";
@@ -16,7 +16,7 @@ import { TombstoneRequest } from "../../src/wire/kv/structs.ts";
 import type { Values } from "../../tools/compare/state/values.ts";
 import type { Ids } from "./probes.ts";
 import type { World } from "./world.ts";
-import { proposeFederationState } from "../../src/fsm/federation-commands.ts";
+import { proposeFederationState } from "../../src/fsm/federation/federation-commands.ts";
 
 /** Performs a write and describes it. */
 export type Step = () => Promise<string>;

@@ -1,9 +1,9 @@
 /** Generates Raft commands over a few names, so that they conflict. */
-import { registerCommand, deregisterCommand } from "../../src/fsm/catalog-commands.ts";
+import { registerCommand, deregisterCommand } from "../../src/fsm/catalog/catalog-commands.ts";
 import { kvsCommand, tombstoneCommand } from "../../src/fsm/kv/commands.ts";
 import { sessionCommand } from "../../src/fsm/sessions/commands.ts";
-import { coordinateCommand } from "../../src/fsm/coordinate-commands.ts";
-import { preparedQueryCommand } from "../../src/fsm/prepared-query-commands.ts";
+import { coordinateCommand } from "../../src/fsm/catalog/coordinate-commands.ts";
+import { preparedQueryCommand } from "../../src/fsm/queries/prepared-query-commands.ts";
 import { txnCommand } from "../../src/fsm/txn/commands.ts";
 import { encodeCommand } from "../../src/fsm/propose.ts";
 import {

@@ -14,7 +14,7 @@ import { CoordinationRequest } from "../../wire/locks/structs.ts";
 import { ChangeStamp, DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { Session, SessionRequest } from "../../wire/sessions/structs.ts";
 import { Receipt, TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
-import { deregisterCommand, registerCommand } from "../catalog-commands.ts";
+import { deregisterCommand, registerCommand } from "../catalog/catalog-commands.ts";
 import { coordinationCommand } from "../locks/command.ts";
 import { kvsCommand } from "../kv/commands.ts";
 import { namespaceCommand } from "../namespaces/namespace-command.ts";

@@ -6,7 +6,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { encodeMsgpack, type Codec } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
 import { IntentionRequest } from "../../wire/structs/intention.ts";
-import { applyIntention, isIntentionFormatSet } from "../config-commands.ts";
+import { applyIntention, isIntentionFormatSet } from "../mesh/config-commands.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { handOverLocks } from "../../state/locks/handover.ts";
 import type { Brand } from "../../lib/brand.ts";

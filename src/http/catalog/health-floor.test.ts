@@ -17,7 +17,7 @@ import {
   type CheckServiceNode,
 } from "../../wire/structs/catalog.ts";
 import { withKeptAsPassing } from "../../wire/summaries/healthy.ts";
-import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stamped } from "../../server/registration.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";

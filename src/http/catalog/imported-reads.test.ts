@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from "bun:test";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { AgentCache, defaultCacheRate } from "../../agent/cache/cache.ts";
-import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -10,7 +10,7 @@ import { dumpEndpoints } from "../../server/catalog/dumps.ts";
 import { healthEndpoints } from "../../server/catalog/health.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, stoppedClock, testContext } from "../../server/testing/kit.ts";
-import { writePeering } from "../../state/mesh/peerings.ts";
+import { writePeering } from "../../state/peering/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { Peering, PeeringWriteRequest } from "../../wire/peering/structs.ts";
 import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";

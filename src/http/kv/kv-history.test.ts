@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { deregisterCommand } from "../../fsm/catalog-commands.ts";
+import { deregisterCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { silentLog } from "../../lib/log.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";

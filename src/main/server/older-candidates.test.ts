@@ -6,7 +6,7 @@ import { InstantConsensus, testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
-import { proposeConfigEntry } from "../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 const [self] = testPool.members() as [Member];

@@ -7,7 +7,7 @@ import { anonymousId } from "../../acl/authorizer.ts";
 import { policyHash, tokenHash } from "../../acl/hashes.ts";
 import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
 import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import type { Log } from "../../lib/log.ts";

@@ -6,7 +6,7 @@ import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
 import { isAuthMethodName } from "../../acl/rules/names.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { aclAuthMethods } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { renderDuration, secondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { HilError } from "../../domain/hil/parse.ts";

@@ -3,7 +3,7 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { addedBindTypes, checkBindingRule } from "../../acl/login/bind.ts";
 import { aclAuthMethods, aclBindingRules } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";

@@ -8,7 +8,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { tokenHash } from "../../acl/hashes.ts";
 import { globalManagement } from "../../acl/rules/built-in.ts";
 import { bootstrapIndex, aclTokens } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { aclBootstrap } from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";

@@ -13,7 +13,7 @@ import { AclAuthMethod, AclBindingRule, AclToken } from "../../wire/structs/acl.
 import { AclOidcAuthUrlRequest } from "../../wire/structs/acl-login.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import type { AclLoginParams } from "../../wire/structs/acl-requests.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import type { RootContext } from "../context.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";

@@ -14,7 +14,7 @@ import { LoginError } from "../../acl/login/method-error.ts";
 import { loginNamespace } from "../../acl/login/namespace-rules.ts";
 import { loginTokenName } from "../../acl/login/token-name.ts";
 import { aclAuthMethods, aclPolicies, aclRoles, findTokenBySecret } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../../wire/rpc/acl-login-methods.ts";
 import { aclLogin, aclLogout } from "../../wire/rpc/acl-methods.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { rejection } from "../../lib/testing/rejection.ts";

@@ -4,7 +4,7 @@ import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts
 import { policyNameProblem } from "../../acl/rules/names.ts";
 import { parseRules, parseRulesSliced } from "../../acl/rules/parse.ts";
 import { aclPolicies } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";

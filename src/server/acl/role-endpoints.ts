@@ -2,7 +2,7 @@
 import { roleHash } from "../../acl/hashes.ts";
 import { isRoleName } from "../../acl/rules/names.ts";
 import { aclPolicies, aclRoles } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";

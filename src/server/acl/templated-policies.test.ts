@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { tokenHash } from "../../acl/hashes.ts";
 import { RemoteAccess } from "../../acl/remote-access.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";

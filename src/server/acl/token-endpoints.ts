@@ -4,7 +4,7 @@ import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../
 import { isExpired } from "../../acl/token-expiration.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import { aclTokens, findTokenBySecret } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";

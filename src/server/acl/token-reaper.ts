@@ -5,7 +5,7 @@
  */
 import { isExpired, tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { aclTokens, tenantTokens, tokensByExpiry } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { WatchSet } from "../../state/store/watch.ts";

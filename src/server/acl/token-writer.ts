@@ -8,7 +8,7 @@ import { tokenNameLengthMax } from "../../acl/login/token-name.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { isExpired, tokenExpirationMs } from "../../acl/token-expiration.ts";
 import { aclPolicies, aclRoles, aclTokens, findToken, findTokenBySecret } from "../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";

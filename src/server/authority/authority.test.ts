@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { mayOnly } from "../../acl/testing/kit.ts";
-import { proposeCa } from "../../fsm/ca-commands.ts";
+import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
 import { CaFixture, testClusterId } from "../../../test/support/ca-fixture.ts";

@@ -1,5 +1,5 @@
 /** The leader's access to the replicated CA state. */
-import { proposeCa, proposeCaLeaf } from "../../fsm/ca-commands.ts";
+import { proposeCa, proposeCaLeaf } from "../../fsm/mesh/ca-commands.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Consensus } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { proposeCa } from "../../fsm/ca-commands.ts";
+import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
 import { silentLog } from "../../lib/log.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { CaRoot } from "../../wire/structs/connect-ca.ts";

@@ -1,7 +1,7 @@
 /** `Catalog.Register` and `Catalog.Deregister`. Source: Consul's Catalog service; protocol reference, RPC section 8. */
 import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { isNamespaceFull } from "../../domain/errors/match.ts";
-import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";

@@ -4,7 +4,7 @@
  * Only the newest per node and segment is kept. Updates beyond one flush's capacity are dropped, since nodes resend
  * soon. Source: Consul's coordinate endpoint.
  */
-import { coordinateCommand } from "../../fsm/coordinate-commands.ts";
+import { coordinateCommand } from "../../fsm/catalog/coordinate-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";

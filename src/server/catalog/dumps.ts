@@ -5,7 +5,7 @@ import { catalogOverview } from "../../state/catalog/overview.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { dumpNodes, dumpServices, nodeDump, serviceDump } from "../../state/catalog/dumps.ts";
-import { listPeerings } from "../../state/mesh/peerings.ts";
+import { listPeerings } from "../../state/peering/peerings.ts";
 import {
   internalCatalogOverview,
   internalNodeDump,

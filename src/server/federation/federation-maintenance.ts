@@ -20,7 +20,7 @@ import type { RootContext } from "../context.ts";
 import { runReplicationLoop, type Round } from "../leader/replication-loop.ts";
 import { leaderController } from "../leader/controller.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
-import { proposeFederationState } from "../../fsm/federation-commands.ts";
+import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
 
 export interface FederationDeps {
   readonly context: RootContext;

@@ -6,7 +6,7 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "../catalog/visible-rows.ts";
-import { proposeFederationState } from "../../fsm/federation-commands.ts";
+import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
 
 /** Each datacenter's leader writes its own state, which is forwarded to the primary. */
 const apply = endpoint({

@@ -6,7 +6,7 @@ import { silentLog } from "../../lib/log.ts";
 import type { Member, MemberEvent, MemberEventKind, MemberPool, MemberStatus } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { seededRng } from "../../lib/rng.ts";
-import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
+import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { defaultRaftOptions } from "../../raft/core/options.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
 import { MemorySnapshotStore } from "../../raft/node/memory-snapshot-store.ts";

@@ -5,7 +5,7 @@
  */
 import { replicatedAdditions } from "../stored-additions.ts";
 import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
-import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
+import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { registerCommand, deregisterCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand, deregisterCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
 import { sessionCommand } from "../../fsm/sessions/commands.ts";

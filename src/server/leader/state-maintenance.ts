@@ -2,7 +2,7 @@
  * The leader's state maintenance: expires keys and their history, reaps tombstones, enables and releases virtual IPs,
  * binds routes to API gateways, turns the health history on, reports the minimum healthy shares, and runs mirrors.
  */
-import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Log } from "../../lib/log.ts";
 import { tombstoneAddedTopic, tombstonesIndex } from "../../state/kv/tombstones.ts";

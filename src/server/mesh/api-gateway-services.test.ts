@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { readConfigEntries } from "../../state/mesh/config-entries.ts";
-import { proposeConfigEntry } from "../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { bindRoutes } from "../../mesh/api-gateway/bind.ts";
 import { StateStore } from "../../state/store/store.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { proposeCa } from "../../fsm/ca-commands.ts";
-import { proposeConfigEntry } from "../../fsm/config-commands.ts";
-import { writePeering } from "../../state/mesh/peerings.ts";
+import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
+import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
+import { writePeering } from "../../state/peering/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { assignVirtualIp, setManualIps } from "../../state/mesh/virtual-ips.ts";
 import { WatchSet } from "../../state/store/watch.ts";

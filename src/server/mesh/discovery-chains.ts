@@ -3,7 +3,7 @@ import { entriesOf } from "../../state/mesh/config-entries.ts";
 import { trustDomainOf } from "../../domain/spiffe.ts";
 import { compileChain, type ChainRequest } from "../../mesh/chain/compile.ts";
 import { ChainError } from "../../mesh/chain/error.ts";
-import { getPeering } from "../../state/mesh/peerings.ts";
+import { getPeering } from "../../state/peering/peerings.ts";
 import { virtualIpsOf } from "../../state/mesh/virtual-ips.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";

@@ -16,7 +16,7 @@ import { configKey } from "../../wire/structs/config/stored-entry.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
-import { proposeConfigEntry } from "../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { byKey } from "./config/entry-plan.ts";
 
 export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { proposeConfigEntry } from "../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { ensureNode } from "../../state/catalog/nodes.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { NodeService } from "../../wire/definitions/service.ts";

@@ -1,7 +1,7 @@
 /** Service name lists for gateways, proxies and the web UI. Source: Consul's internal_endpoint.go. */
 import { splitQualified } from "../../domain/qualified-name.ts";
 import { listServices } from "../../state/catalog/reads.ts";
-import { getPeering, listPeerings } from "../../state/mesh/peerings.ts";
+import { getPeering, listPeerings } from "../../state/peering/peerings.ts";
 import { namesEverywhere, servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
 import { importedWithVirtualIp } from "../../state/mesh/virtual-ips.ts";
 import { RpcError } from "../../wire/rpc/method.ts";

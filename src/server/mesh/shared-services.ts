@@ -1,7 +1,7 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
 import { isPeeringLive } from "../../domain/peering-state.ts";
 import { meshServices, namesOfKinds } from "../../state/catalog/reads.ts";
-import { listPeerings } from "../../state/mesh/peerings.ts";
+import { listPeerings } from "../../state/peering/peerings.ts";
 import { servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { deregisterCommand, registerCommand } from "../../fsm/catalog-commands.ts";
+import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { silentLog } from "../../lib/log.ts";
 import { StateStore } from "../../state/store/store.ts";

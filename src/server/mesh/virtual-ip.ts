@@ -1,7 +1,7 @@
 /** `Internal.AssignManualServiceVIPs`. Source: Consul's internal_endpoint.go. */
 import { qualify, splitQualified } from "../../domain/qualified-name.ts";
 import { propose } from "../../fsm/propose.ts";
-import { manualVirtualIps } from "../../fsm/virtual-ip-commands.ts";
+import { manualVirtualIps } from "../../fsm/mesh/virtual-ip-commands.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { isIpv4, parseIp } from "../../lib/ip.ts";
 import { RpcError } from "../../wire/rpc/method.ts";

@@ -1,5 +1,5 @@
 /** Accepts inbound peering streams. */
-import { peeringWrite } from "../../fsm/peering-commands.ts";
+import { peeringWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { GrpcStream } from "../../rpc/grpc/grpc-stream.ts";

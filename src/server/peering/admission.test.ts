@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { peeringState } from "../../domain/peering-state.ts";
-import { peeringSecrets, peerings } from "../../state/mesh/peerings.ts";
+import { peeringSecrets, peerings } from "../../state/peering/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { Peering, PeeringSecrets } from "../../wire/peering/structs.ts";
 import { admit } from "./admission.ts";

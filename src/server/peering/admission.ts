@@ -1,7 +1,7 @@
 /** Authenticates inbound peering streams. Source: StreamResources in Consul's peerstream service. */
 import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
 import { isSameSecret } from "../../lib/bytes/same-secret.ts";
-import { getPeeringById, getPeeringSecrets } from "../../state/mesh/peerings.ts";
+import { getPeeringById, getPeeringSecrets } from "../../state/peering/peerings.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import type { ReplicationMessage } from "../../wire/peering/stream.ts";

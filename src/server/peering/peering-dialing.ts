@@ -9,7 +9,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { GrpcClientStream, GrpcStreamDialer } from "../../rpc/grpc/grpc-stream.ts";
-import { getPeeringById, getPeeringSecrets, listPeerings } from "../../state/mesh/peerings.ts";
+import { getPeeringById, getPeeringSecrets, listPeerings } from "../../state/peering/peerings.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { ReplicationMessage, streamResourcesPath } from "../../wire/peering/stream.ts";
 import type { Peering } from "../../wire/peering/structs.ts";

@@ -3,10 +3,10 @@
  *
  * Source: ExchangeSecret in Consul's peerstream service.
  */
-import { peeringSecretsWrite } from "../../fsm/peering-commands.ts";
+import { peeringSecretsWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { isSameSecret } from "../../lib/bytes/same-secret.ts";
-import { getPeeringSecrets, isSecretFree } from "../../state/mesh/peerings.ts";
+import { getPeeringSecrets, isSecretFree } from "../../state/peering/peerings.ts";
 import { SecretsWriteRequest } from "../../wire/peering/structs.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { peeringExchangeSecret } from "../../wire/peering/methods.ts";

@@ -7,7 +7,7 @@ import {
   listPeerings,
   listTrustBundles,
   type Found,
-} from "../../state/mesh/peerings.ts";
+} from "../../state/peering/peerings.ts";
 import { StreamStatus, type Peering, type PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/peering/methods.ts";

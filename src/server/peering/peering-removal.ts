@@ -4,13 +4,13 @@
  *
  * Source: Consul's runPeeringDeletions.
  */
-import { peeringDelete, trustBundleDelete } from "../../fsm/peering-commands.ts";
+import { peeringDelete, trustBundleDelete } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { listNodes } from "../../state/catalog/reads.ts";
-import { getPeeringById, getTrustBundle, listPeerings } from "../../state/mesh/peerings.ts";
+import { getPeeringById, getTrustBundle, listPeerings } from "../../state/peering/peerings.ts";
 import { PeeringNameRequest, type Peering } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { Node } from "../../wire/structs/catalog.ts";

@@ -1,6 +1,6 @@
 /** Tests peering streams between two in-memory clusters, with a manual clock. */
 import { expect, test } from "bun:test";
-import { peeringWrite } from "../../fsm/peering-commands.ts";
+import { peeringWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { peeringState } from "../../domain/peering-state.ts";
 import { silentLog } from "../../lib/log.ts";
@@ -10,7 +10,7 @@ import { hostPort } from "../../lib/net.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import type { GrpcStreamDialer, GrpcClientStream } from "../../rpc/grpc/grpc-stream.ts";
 import { listNodes } from "../../state/catalog/reads.ts";
-import { getPeering, getTrustBundle } from "../../state/mesh/peerings.ts";
+import { getPeering, getTrustBundle } from "../../state/peering/peerings.ts";
 import { ReplicationMessage } from "../../wire/peering/stream.ts";
 import { structMessage } from "../../wire/protobuf/struct-message.ts";
 import { Peering, PeeringWriteRequest, SecretsWriteRequest } from "../../wire/peering/structs.ts";

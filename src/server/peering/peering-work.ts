@@ -1,10 +1,10 @@
 /** The leader's peering routines: accepts and dials streams, and cleans up deleted peerings. */
-import { peeringTerminate } from "../../fsm/peering-commands.ts";
+import { peeringTerminate } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Log } from "../../lib/log.ts";
 import type { GrpcStream, GrpcStreamDialer } from "../../rpc/grpc/grpc-stream.ts";
-import { listPeerings } from "../../state/mesh/peerings.ts";
+import { listPeerings } from "../../state/peering/peerings.ts";
 import type { RootContext } from "../context.ts";
 import { StreamAcceptor } from "./acceptance.ts";
 import { openPeerExports } from "./exports/peer-exports.ts";

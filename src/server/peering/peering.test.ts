@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
-import { proposeCa } from "../../fsm/ca-commands.ts";
-import { peeringTerminate } from "../../fsm/peering-commands.ts";
+import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
+import { peeringTerminate } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { peeringState } from "../../domain/peering-state.ts";
 import { secondNs } from "../../lib/duration.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { testCertificates } from "../../runtime/testing/certificates.ts";
-import { getPeeringSecrets } from "../../state/mesh/peerings.ts";
+import { getPeeringSecrets } from "../../state/peering/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import {

@@ -1,10 +1,10 @@
 /** Endpoints that create and delete peerings. Source: Consul's agent/rpc/peering/service.go. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { peeringWrite } from "../../fsm/peering-commands.ts";
+import { peeringWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { peeringState } from "../../domain/peering-state.ts";
-import { getPeering, getPeeringById, isSecretFree } from "../../state/mesh/peerings.ts";
+import { getPeering, getPeeringById, isSecretFree } from "../../state/peering/peerings.ts";
 import type { EstablishRequest, GenerateTokenRequest } from "../../wire/peering/requests.ts";
 import { Peering, PeeringWriteRequest, SecretsWriteRequest } from "../../wire/peering/structs.ts";
 import { PeeringToken, renderPeeringToken } from "../../wire/peering/token.ts";

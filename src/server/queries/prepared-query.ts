@@ -1,7 +1,7 @@
 /** The `PreparedQuery.*` endpoints. Source: Consul's prepared_query_endpoint.go. */
 import * as codes from "../../domain/errors/codes.ts";
 import { namespaceNameProblem } from "../../domain/namespaces.ts";
-import { preparedQueryCommand } from "../../fsm/prepared-query-commands.ts";
+import { preparedQueryCommand } from "../../fsm/queries/prepared-query-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { costOf, partsMax } from "../../lib/go/regexp.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { historyIdKey } from "../../domain/well-known-names.ts";
-import { registerCommand } from "../../fsm/catalog-commands.ts";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { coordinationCommand } from "../../fsm/locks/command.ts";
 import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";

@@ -6,7 +6,7 @@ import { serverMembers } from "../known-servers.ts";
 import { newestBackup } from "../endpoints/backup.ts";
 import { countUsage } from "../endpoints/operator.ts";
 import { kvs } from "../../state/kv/tables.ts";
-import { peerings } from "../../state/mesh/peerings.ts";
+import { peerings } from "../../state/peering/peerings.ts";
 import { reportNamespaces } from "../namespaces/metrics.ts";
 import { QueueMetrics } from "../queues/metrics.ts";
 

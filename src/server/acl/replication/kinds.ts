@@ -2,7 +2,7 @@
 import { anonymousId } from "../../../acl/authorizer.ts";
 import { addedFieldsText } from "../../../acl/hashes.ts";
 import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../../state/acl/tables.ts";
-import { aclWrites, proposeAcl } from "../../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
 import type { Consensus } from "../../../ports/consensus.ts";
 import type { Refusal } from "../../../state/store/refusal.ts";
 import * as methods from "../../../wire/rpc/acl-methods.ts";

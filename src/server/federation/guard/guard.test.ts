@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { anonymousId } from "../../../acl/authorizer.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { proposeFederationState } from "../../../fsm/federation-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
+import { proposeFederationState } from "../../../fsm/federation/federation-commands.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { aclPolicies, aclRoles, aclTokens, findTokenBySecret } from "../../../state/acl/tables.ts";

@@ -1,7 +1,7 @@
 /** Revokes a global token that the primary datacenter never had, and whose deletion it therefore cannot replicate. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
-import { aclWrites, proposeAcl } from "../../../fsm/acl-writes.ts";
+import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
 import type { ServerContext } from "../../context.ts";
 import { unlessRefused } from "../../refused.ts";
 

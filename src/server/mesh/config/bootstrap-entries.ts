@@ -6,7 +6,7 @@ import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
 import { refuseIfConsulPanics } from "./mixed-cluster.ts";
 import type { RootContext } from "../../context.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { changeStamp } from "../../change-stamp.ts";
 
 /** `entries` must be normalized. No-op outside the primary datacenter. Rejects if a Raft proposal fails. */

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { allowAll } from "../../../acl/authorizer.ts";
 import { mayOnly, testAccess } from "../../../acl/testing/kit.ts";
-import { proposeCa } from "../../../fsm/ca-commands.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeCa } from "../../../fsm/mesh/ca-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { secondNs } from "../../../lib/duration.ts";
 import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 import type { Member } from "../../../ports/members.ts";

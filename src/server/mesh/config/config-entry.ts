@@ -43,7 +43,7 @@ import { AclFilter } from "../../acl-filter.ts";
 import type { RowFilter } from "../../../acl/visible.ts";
 import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
 import { repeatedRowFilter } from "../../endpoints/filter.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { isStranger } from "../../../acl/authorizer.ts";

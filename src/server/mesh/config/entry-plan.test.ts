@@ -1,7 +1,7 @@
 /** Config entry replication after an outage, in which the primary datacenter went through states that are lost. */
 import { expect, test } from "bun:test";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { settled } from "../../../lib/testing/manual-clock.ts";

@@ -8,7 +8,7 @@
  * with no detour that it could do without.
  */
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { allowAll } from "../../../acl/authorizer.ts";
 import { mayOnly, testAccess } from "../../../acl/testing/kit.ts";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { StateStore } from "../../../state/store/store.ts";

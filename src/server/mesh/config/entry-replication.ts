@@ -24,7 +24,7 @@ import {
   type TakeStep,
 } from "./entry-plan.ts";
 import { LeaderRoutine } from "../../leader/leader-routine.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";

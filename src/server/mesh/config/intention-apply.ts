@@ -15,7 +15,7 @@ import { demandReplace } from "./entry-authorization.ts";
 import { intentionById, withNamespaces } from "./intention-reads.ts";
 import { refuseUnenforceable } from "./mixed-cluster.ts";
 import { endpoint, type ServerContext, type ScopedContext } from "../../context.ts";
-import { proposeConfigEntry, proposeIntention } from "../../../fsm/config-commands.ts";
+import { proposeConfigEntry, proposeIntention } from "../../../fsm/mesh/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
 import { namespaceOf } from "../../../domain/namespaces.ts";

@@ -2,7 +2,11 @@
  * Migrates pre-1.9 intentions to config entries and sets the `intention-format` marker. Consul servers do not read or
  * write intentions until it is set. Source: Consul's leader_intentions.go.
  */
-import { isIntentionFormatSet, proposeConfigEntry, proposeIntention } from "../../../fsm/config-commands.ts";
+import {
+  isIntentionFormatSet,
+  proposeConfigEntry,
+  proposeIntention,
+} from "../../../fsm/mesh/config-commands.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { legacyIntentions, readConfigEntry } from "../../../state/mesh/config-entries.ts";

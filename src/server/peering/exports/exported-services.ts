@@ -23,7 +23,12 @@ import {
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
 import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
-import { getPeering, getTrustBundle, listPeerings, listTrustBundles } from "../../../state/mesh/peerings.ts";
+import {
+  getPeering,
+  getTrustBundle,
+  listPeerings,
+  listTrustBundles,
+} from "../../../state/peering/peerings.ts";
 import { namesEverywhere, servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { namespaceCommand } from "../../../fsm/namespaces/namespace-command.ts";
-import { peeringWrite } from "../../../fsm/peering-commands.ts";
+import { peeringWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
@@ -10,7 +10,7 @@ import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/testing/certificates.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
-import { getPeering, getTrustBundle } from "../../../state/mesh/peerings.ts";
+import { getPeering, getTrustBundle } from "../../../state/peering/peerings.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";

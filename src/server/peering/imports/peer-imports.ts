@@ -5,7 +5,7 @@
  * local namespace with the name of its own, once that exists.
  */
 import { localName, namespacePart } from "../../../domain/qualified-name.ts";
-import { peeringWrite, trustBundleWrite } from "../../../fsm/peering-commands.ts";
+import { peeringWrite, trustBundleWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
@@ -13,7 +13,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
 import { listServices } from "../../../state/catalog/reads.ts";
-import { getPeering } from "../../../state/mesh/peerings.ts";
+import { getPeering } from "../../../state/peering/peerings.ts";
 import { namesEverywhere } from "../../../state/mesh/qualified-reads.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { ExportedServiceList, resourceUrl } from "../../../wire/peering/stream.ts";

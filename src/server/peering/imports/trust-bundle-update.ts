@@ -2,7 +2,7 @@
 import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { trustDomainOf } from "../../../domain/spiffe.ts";
-import { getTrustBundle, listTrustBundles } from "../../../state/mesh/peerings.ts";
+import { getTrustBundle, listTrustBundles } from "../../../state/peering/peerings.ts";
 import { PeeringTrustBundle, type Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";

@@ -1,12 +1,12 @@
 /** Test fixture: an in-memory cluster for peering tests. */
-import { deregisterCommand, registerCommand } from "../../../fsm/catalog-commands.ts";
-import { proposeCa } from "../../../fsm/ca-commands.ts";
-import { proposeConfigEntry } from "../../../fsm/config-commands.ts";
-import { peeringWrite, trustBundleWrite } from "../../../fsm/peering-commands.ts";
+import { deregisterCommand, registerCommand } from "../../../fsm/catalog/catalog-commands.ts";
+import { proposeCa } from "../../../fsm/mesh/ca-commands.ts";
+import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
+import { peeringWrite, trustBundleWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
 import { peeringState } from "../../../domain/peering-state.ts";
 import { must } from "../../../lib/assert.ts";
-import { getPeering } from "../../../state/mesh/peerings.ts";
+import { getPeering } from "../../../state/peering/peerings.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { Peering, PeeringTrustBundle, PeeringWriteRequest } from "../../../wire/peering/structs.ts";

@@ -4,28 +4,28 @@
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
  */
-import { receipts, restoreReceipt } from "../state/txn/receipts.ts";
-import { Receipt, SequenceMark } from "../wire/txn/structs.ts";
-import type { Infer } from "../wire/schema/codec.ts";
-import { list, ptr } from "../wire/schema/collections.ts";
-import { field, struct } from "../wire/schema/struct.ts";
-import { HealthHistoryRecord } from "../wire/structs/health-history.ts";
-import { KeyHistoryRecord } from "../wire/kv/history.ts";
+import { receipts, restoreReceipt } from "../../state/txn/receipts.ts";
+import { Receipt, SequenceMark } from "../../wire/txn/structs.ts";
+import type { Infer } from "../../wire/schema/codec.ts";
+import { list, ptr } from "../../wire/schema/collections.ts";
+import { field, struct } from "../../wire/schema/struct.ts";
+import { HealthHistoryRecord } from "../../wire/structs/health-history.ts";
+import { KeyHistoryRecord } from "../../wire/kv/history.ts";
 import {
   commandType,
   restoreRecord,
   snapshotRecord,
   type SnapshotPart,
   type SnapshotRecord,
-} from "./command.ts";
-import { ownedValue, kvHistoryLog } from "../state/kv/tables.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { healthHistoryLog } from "../state/catalog/health-history.ts";
-import { activityLog } from "../state/activity/log.ts";
-import { ActivityRecord } from "../wire/structs/activity/records.ts";
-import { recordLockDelay, recordedLockDelays } from "../state/locks/lock-delays.ts";
-import { LockDelayRecord } from "../wire/sessions/structs.ts";
-import { sequenceMarks } from "../state/kv/sequence-marks.ts";
+} from "../command.ts";
+import { ownedValue, kvHistoryLog } from "../../state/kv/tables.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { healthHistoryLog } from "../../state/catalog/health-history.ts";
+import { activityLog } from "../../state/activity/log.ts";
+import { ActivityRecord } from "../../wire/structs/activity/records.ts";
+import { recordLockDelay, recordedLockDelays } from "../../state/locks/lock-delays.ts";
+import { LockDelayRecord } from "../../wire/sessions/structs.ts";
+import { sequenceMarks } from "../../state/kv/sequence-marks.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {

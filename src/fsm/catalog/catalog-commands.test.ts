@@ -1,25 +1,25 @@
 import { describe, expect, test } from "bun:test";
-import { archiveTools } from "../client/operator/archive-tools.ts";
-import { StateStore } from "../state/store/store.ts";
-import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { encodeMsgpack, type Codec } from "../wire/schema/codec.ts";
-import { readFullArchive } from "../wire/snapshot/archive.ts";
-import { DeregisterRequest, HealthCheck, RegisterRequest } from "../wire/structs/catalog.ts";
-import { IndexEntry, SystemMetadataEntry, SystemMetadataRequest } from "../wire/structs/operator.ts";
-import { NodeService } from "../wire/definitions/service.ts";
-import { autopilotConfigs } from "../state/cluster/autopilot.ts";
+import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { encodeMsgpack, type Codec } from "../../wire/schema/codec.ts";
+import { readFullArchive } from "../../wire/snapshot/archive.ts";
+import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
+import { IndexEntry, SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { autopilotConfigs } from "../../state/cluster/autopilot.ts";
 import { catalogPart, registerCommand, deregisterCommand } from "./catalog-commands.ts";
-import { commandType, type SnapshotPart, tablePart } from "./command.ts";
+import { commandType, type SnapshotPart, tablePart } from "../command.ts";
 import { coordinatePart } from "./coordinate-commands.ts";
-import { encodeCommand } from "./propose.ts";
-import { Fsm } from "./fsm.ts";
-import { systemMetadataPart, systemMetadataCommand } from "./system-commands.ts";
-import { vectorsOf } from "../../tools/recordings.ts";
-import { nodes, services, checks } from "../state/catalog/tables.ts";
-import { getSystemMetadata, systemMetadata } from "../state/cluster/system-metadata.ts";
-import { stateMachine } from "./state-machine.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { LastIndex } from "../state/store/last-index.ts";
+import { encodeCommand } from "../propose.ts";
+import { Fsm } from "../fsm.ts";
+import { systemMetadataPart, systemMetadataCommand } from "../system-commands.ts";
+import { vectorsOf } from "../../../tools/recordings.ts";
+import { nodes, services, checks } from "../../state/catalog/tables.ts";
+import { getSystemMetadata, systemMetadata } from "../../state/cluster/system-metadata.ts";
+import { stateMachine } from "../state-machine.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { LastIndex } from "../../state/store/last-index.ts";
 
 const parts: readonly SnapshotPart[] = [
   catalogPart,

@@ -3,22 +3,25 @@
  * writes cannot combine into an invalid graph, and Proconsul and Consul servers keep the same state.
  * Source: Consul's state/config_entry.go.
  */
-import { quoteGo } from "../lib/go/quote.ts";
-import { chainProblems } from "../mesh/chain/changes.ts";
-import type { ListEntries } from "../mesh/chain/entries.ts";
-import { lowerName } from "../domain/lower-name.ts";
-import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
-import { graphCheckProblems } from "../mesh/chain/graph-check.ts";
-import { nameOfEntry, type ConfigEntry } from "../wire/structs/config/entry.ts";
-import { missingProviderProblems, providersOf } from "../wire/structs/config/rules/intention-graph-rules.ts";
-import type { Problems } from "../wire/structs/config/rules/problems.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
+import { chainProblems } from "../../mesh/chain/changes.ts";
+import type { ListEntries } from "../../mesh/chain/entries.ts";
+import { lowerName } from "../../domain/lower-name.ts";
+import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
+import { graphCheckProblems } from "../../mesh/chain/graph-check.ts";
+import { nameOfEntry, type ConfigEntry } from "../../wire/structs/config/entry.ts";
+import {
+  missingProviderProblems,
+  providersOf,
+} from "../../wire/structs/config/rules/intention-graph-rules.ts";
+import type { Problems } from "../../wire/structs/config/rules/problems.ts";
 import {
   entriesOf,
   readConfigEntry,
   readEntriesOf,
   servicesRoutingTo,
-} from "../state/mesh/config-entries.ts";
-import type { Scope } from "../state/store/scope.ts";
+} from "../../state/mesh/config-entries.ts";
+import type { Scope } from "../../state/store/scope.ts";
 
 /** A pending write or deletion of a config entry. */
 export interface Change {

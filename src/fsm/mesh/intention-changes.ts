@@ -2,14 +2,14 @@
  * Single-intention mutations, as written by a Consul leader. Every server derives the destination's service-intentions
  * entry by the same rules. Source: Consul's state/intention.go.
  */
-import { joinName } from "../domain/qualified-name.ts";
-import type { ServiceIntentions } from "../wire/structs/config/intentions.ts";
-import type { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
-import { changedIntentions, isByLegacyId } from "../wire/structs/config/rules/intention-change.ts";
-import type { IntentionRequest } from "../wire/structs/intention.ts";
-import { readConfigEntries, readWrittenEntry } from "../state/mesh/config-entries.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { Refusal } from "../state/store/refusal.ts";
+import { joinName } from "../../domain/qualified-name.ts";
+import type { ServiceIntentions } from "../../wire/structs/config/intentions.ts";
+import type { ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
+import { changedIntentions, isByLegacyId } from "../../wire/structs/config/rules/intention-change.ts";
+import type { IntentionRequest } from "../../wire/structs/intention.ts";
+import { readConfigEntries, readWrittenEntry } from "../../state/mesh/config-entries.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { Refusal } from "../../state/store/refusal.ts";
 
 /** Translates a mutation into a config entry request. Returns `undefined` for a no-op. */
 export function entryChangeOf(

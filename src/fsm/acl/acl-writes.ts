@@ -1,9 +1,9 @@
 /** Command types and codecs of ACL writes: tokens, policies, roles, binding rules and auth methods. */
-import type { Consensus } from "../ports/consensus.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import type { StructCodec } from "../wire/schema/struct.ts";
-import * as requests from "../wire/structs/acl-requests.ts";
-import { proposeEncoded } from "./propose.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { StructCodec } from "../../wire/schema/struct.ts";
+import * as requests from "../../wire/structs/acl-requests.ts";
+import { proposeEncoded } from "../propose.ts";
 
 interface Write<Body> {
   readonly type: number;

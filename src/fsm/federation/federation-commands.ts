@@ -1,13 +1,13 @@
 /** Log command 30: federation states. */
-import type { Consensus } from "../ports/consensus.ts";
-import { lowerName } from "../domain/lower-name.ts";
-import { federationStates } from "../state/mesh/federation-states.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { encodeMsgpack } from "../wire/schema/codec.ts";
-import { Encoded } from "../wire/schema/encoded.ts";
-import { FederationState, FederationStateRequest } from "../wire/structs/federation-state.ts";
-import { commandType, encodedCommand } from "./command.ts";
-import { proposeEncoded } from "./propose.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import { lowerName } from "../../domain/lower-name.ts";
+import { federationStates } from "../../state/mesh/federation-states.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { Encoded } from "../../wire/schema/encoded.ts";
+import { FederationState, FederationStateRequest } from "../../wire/structs/federation-state.ts";
+import { commandType, encodedCommand } from "../command.ts";
+import { proposeEncoded } from "../propose.ts";
 
 /** Optional, because Consul 1.7 would panic. */
 const write = { type: commandType.federationState, codec: FederationStateRequest, isOptional: true } as const;

@@ -5,9 +5,9 @@
  * uniqueness, existence of linked rows) are checked again here, identically on every server. A batch applies wholly or
  * not at all. Source: Consul's state/acl.go.
  */
-import * as codes from "../domain/errors/codes.ts";
-import { foldNamespace, namespaceOf } from "../domain/namespaces.ts";
-import { quoteGo } from "../lib/go/quote.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
 import {
   aclAuthMethods,
   aclBindingRules,
@@ -19,17 +19,24 @@ import {
   findToken,
   findTokenBySecret,
   tenantTokens,
-} from "../state/acl/tables.ts";
-import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
-import { newObjectProblem } from "../state/namespaces/object-quota.ts";
-import { upsertEncoded, type RaftIndexes } from "../state/store/encoded-rows.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { encodeList, type Encoded } from "../wire/schema/encoded.ts";
-import { AclAuthMethod, AclBindingRule, AclLink, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
+} from "../../state/acl/tables.ts";
+import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
+import { newObjectProblem } from "../../state/namespaces/object-quota.ts";
+import { upsertEncoded, type RaftIndexes } from "../../state/store/encoded-rows.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { encodeList, type Encoded } from "../../wire/schema/encoded.ts";
+import {
+  AclAuthMethod,
+  AclBindingRule,
+  AclLink,
+  AclPolicy,
+  AclRole,
+  AclToken,
+} from "../../wire/structs/acl.ts";
 import { aclWrites } from "./acl-writes.ts";
-import { encodedCommand, type AnyCommand } from "./command.ts";
-import { NamespaceRefusal } from "./namespaces/envelopes.ts";
+import { encodedCommand, type AnyCommand } from "../command.ts";
+import { NamespaceRefusal } from "../namespaces/envelopes.ts";
 
 type Link = Encoded<{ readonly ID: string; readonly Name: string }>;
 type Named = AclPolicy | AclRole;

@@ -1,20 +1,20 @@
 /** Connect CA log commands. */
-import type { Consensus } from "../ports/consensus.ts";
+import type { Consensus } from "../../ports/consensus.ts";
 import {
   CaConfiguration,
   CaLeafRequest,
   CaProviderState,
   CaRequest,
   CaRoot,
-} from "../wire/structs/connect-ca.ts";
-import type { Encoded } from "../wire/schema/encoded.ts";
-import { proposeEncoded, type CommandOrigin } from "./propose.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { encodedCommand, commandType, type AnyCommand } from "./command.ts";
-import { caRoots, caConfigKey, caConfigs, caProviderStates } from "../state/mesh/ca.ts";
-import { upsertEncoded } from "../state/store/encoded-rows.ts";
-import { LastIndex } from "../state/store/last-index.ts";
+} from "../../wire/structs/connect-ca.ts";
+import type { Encoded } from "../../wire/schema/encoded.ts";
+import { proposeEncoded, type CommandOrigin } from "../propose.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { encodedCommand, commandType, type AnyCommand } from "../command.ts";
+import { caRoots, caConfigKey, caConfigs, caProviderStates } from "../../state/mesh/ca.ts";
+import { upsertEncoded } from "../../state/store/encoded-rows.ts";
+import { LastIndex } from "../../state/store/last-index.ts";
 
 const caWrite = { type: commandType.ca, codec: CaRequest } as const;
 const leafWrite = { type: commandType.caLeaf, codec: CaLeafRequest, isOptional: true } as const;

@@ -1,33 +1,33 @@
 import { describe, expect, test } from "bun:test";
-import { StateStore } from "../state/store/store.ts";
-import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import { encodeMsgpack, type JsonObject } from "../wire/schema/codec.ts";
-import { APIGateway } from "../wire/structs/config/api-gateway.ts";
-import type { ConfigEntry } from "../wire/structs/config/entry.ts";
-import { entryFromJson } from "../wire/structs/config/from-json.ts";
-import { SourceIntention } from "../wire/structs/config/intentions.ts";
-import { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
-import { IntentionRequest, type IntentionMutation } from "../wire/structs/intention.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
+import { encodeMsgpack, type JsonObject } from "../../wire/schema/codec.ts";
+import { APIGateway } from "../../wire/structs/config/api-gateway.ts";
+import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
+import { entryFromJson } from "../../wire/structs/config/from-json.ts";
+import { SourceIntention } from "../../wire/structs/config/intentions.ts";
+import { ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
+import { IntentionRequest, type IntentionMutation } from "../../wire/structs/intention.ts";
 import {
   readConfigEntry,
   servicesRoutingTo,
   configEntries,
   legacyIntentions,
-} from "../state/mesh/config-entries.ts";
+} from "../../state/mesh/config-entries.ts";
 import { configCommands, proposeConfigEntry } from "./config-commands.ts";
-import { AclToken } from "../wire/structs/acl.ts";
-import { Encoded } from "../wire/schema/encoded.ts";
-import { vectorsOf } from "../../tools/recordings.ts";
-import { getSystemMetadata } from "../state/cluster/system-metadata.ts";
-import { Fsm } from "./fsm.ts";
-import { stateMachine } from "./state-machine.ts";
-import { aclCommands } from "./acl-commands.ts";
+import { AclToken } from "../../wire/structs/acl.ts";
+import { Encoded } from "../../wire/schema/encoded.ts";
+import { vectorsOf } from "../../../tools/recordings.ts";
+import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { Fsm } from "../fsm.ts";
+import { stateMachine } from "../state-machine.ts";
+import { aclCommands } from "../acl/acl-commands.ts";
 import { caCommands } from "./ca-commands.ts";
-import { federationCommand } from "./federation-commands.ts";
-import { recordsOf } from "./testing/kit.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { caRoots } from "../state/mesh/ca.ts";
-import { aclTokens } from "../state/acl/tables.ts";
+import { federationCommand } from "../federation/federation-commands.ts";
+import { recordsOf } from "../testing/kit.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { caRoots } from "../../state/mesh/ca.ts";
+import { aclTokens } from "../../state/acl/tables.ts";
 
 interface Vector {
   readonly index?: number;

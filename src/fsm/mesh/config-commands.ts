@@ -1,30 +1,30 @@
 /** Log commands of config entries and intentions. Source: protocol reference, FSM sections 1 and 2. */
-import { anyNamespace, foldNamespace } from "../domain/namespaces.ts";
-import { isSameValue } from "../lib/collections/same-value.ts";
-import type { Consensus } from "../ports/consensus.ts";
-import { hasLegacyRules } from "../state/cluster/legacy-rules.ts";
-import { getSystemMetadata, setSystemMetadata } from "../state/cluster/system-metadata.ts";
-import { configEntries, configLinkOf, legacyIntentions } from "../state/mesh/config-entries.ts";
-import { linkConfig, unlinkConfig, type WrittenLink } from "../state/mesh/config-links.ts";
-import { newObjectProblem } from "../state/namespaces/object-quota.ts";
-import { namespaceProblem } from "../state/namespaces/table.ts";
-import { upsertEncoded } from "../state/store/encoded-rows.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { RpcError } from "../wire/rpc/method.ts";
-import { encodeMsgpack } from "../wire/schema/codec.ts";
-import { rawValueCodec, type Encoded } from "../wire/schema/encoded.ts";
-import { ptr } from "../wire/schema/collections.ts";
-import { struct } from "../wire/schema/struct.ts";
-import { emptyEntry, hasStatus, isAddedKind, nameOfEntry } from "../wire/structs/config/entry.ts";
-import { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
-import { StoredConfigEntry, type EntryFields } from "../wire/structs/config/stored-entry.ts";
-import { Intention, IntentionRequest } from "../wire/structs/intention.ts";
-import { commandType, encodedCommand, lazyCommand, type AnyCommand } from "./command.ts";
+import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
+import { getSystemMetadata, setSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { configEntries, configLinkOf, legacyIntentions } from "../../state/mesh/config-entries.ts";
+import { linkConfig, unlinkConfig, type WrittenLink } from "../../state/mesh/config-links.ts";
+import { newObjectProblem } from "../../state/namespaces/object-quota.ts";
+import { namespaceProblem } from "../../state/namespaces/table.ts";
+import { upsertEncoded } from "../../state/store/encoded-rows.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { rawValueCodec, type Encoded } from "../../wire/schema/encoded.ts";
+import { ptr } from "../../wire/schema/collections.ts";
+import { struct } from "../../wire/schema/struct.ts";
+import { emptyEntry, hasStatus, isAddedKind, nameOfEntry } from "../../wire/structs/config/entry.ts";
+import { ConfigEntryRequest } from "../../wire/structs/config/requests.ts";
+import { StoredConfigEntry, type EntryFields } from "../../wire/structs/config/stored-entry.ts";
+import { Intention, IntentionRequest } from "../../wire/structs/intention.ts";
+import { commandType, encodedCommand, lazyCommand, type AnyCommand } from "../command.ts";
 import { graphProblem } from "./config-graph.ts";
 import { entryChangeOf } from "./intention-changes.ts";
-import { encodeCommand, proposeEncoded, type CommandOrigin } from "./propose.ts";
+import { encodeCommand, proposeEncoded, type CommandOrigin } from "../propose.ts";
 
 /** Tests if a leader has ended the migration of legacy intentions. */
 export function isIntentionFormatSet(scope: Scope): boolean {

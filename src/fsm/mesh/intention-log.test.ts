@@ -1,12 +1,12 @@
 /** Replays intention commands written by a Consul 1.16 leader, including some that it rejected. */
 import { expect, test } from "bun:test";
-import { intentionLog } from "../../tools/recordings.ts";
-import { byPrecedence } from "../mesh/intentions/decide.ts";
-import { intentionsOf } from "../mesh/intentions/of-entry.ts";
-import { StateStore } from "../state/store/store.ts";
-import { Intention } from "../wire/structs/intention.ts";
-import { readEntriesOf } from "../state/mesh/config-entries.ts";
-import { stateMachine } from "./state-machine.ts";
+import { intentionLog } from "../../../tools/recordings.ts";
+import { byPrecedence } from "../../mesh/intentions/decide.ts";
+import { intentionsOf } from "../../mesh/intentions/of-entry.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { Intention } from "../../wire/structs/intention.ts";
+import { readEntriesOf } from "../../state/mesh/config-entries.ts";
+import { stateMachine } from "../state-machine.ts";
 
 const listed = (store: StateStore): readonly unknown[] =>
   readEntriesOf(store, "service-intentions")

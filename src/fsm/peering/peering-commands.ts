@@ -10,13 +10,13 @@ import {
   writePeering,
   writePeeringSecrets,
   writeTrustBundle,
-} from "../state/mesh/peerings.ts";
-import * as peering from "../wire/peering/structs.ts";
-import { structMessage } from "../wire/protobuf/struct-message.ts";
-import type { Codec } from "../wire/schema/codec.ts";
-import type { StructCodec } from "../wire/schema/struct.ts";
-import type { AnyCommand, Command } from "./command.ts";
-import { Refusal } from "../state/store/refusal.ts";
+} from "../../state/peering/peerings.ts";
+import * as peering from "../../wire/peering/structs.ts";
+import { structMessage } from "../../wire/protobuf/struct-message.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
+import type { StructCodec } from "../../wire/schema/struct.ts";
+import type { AnyCommand, Command } from "../command.ts";
+import { Refusal } from "../../state/store/refusal.ts";
 
 /** Codec for a protobuf message that fills the rest of a command. */
 function messageBody<T extends object>(struct: StructCodec<T>): Codec<T> {

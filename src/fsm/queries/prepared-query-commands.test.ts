@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
-import { preparedQueryList, preparedQueries } from "../state/queries/prepared-queries.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { StateStore } from "../state/store/store.ts";
-import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
-import { PreparedQuery, PreparedQueryRequest, ServiceQuery } from "../wire/structs/prepared-query.ts";
-import { commandType } from "./command.ts";
-import { encodeCommand } from "./propose.ts";
-import { Fsm } from "./fsm.ts";
+import { preparedQueryList, preparedQueries } from "../../state/queries/prepared-queries.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
+import { PreparedQuery, PreparedQueryRequest, ServiceQuery } from "../../wire/structs/prepared-query.ts";
+import { commandType } from "../command.ts";
+import { encodeCommand } from "../propose.ts";
+import { Fsm } from "../fsm.ts";
 import { preparedQueryCommand } from "./prepared-query-commands.ts";
-import { vectorsOf } from "../../tools/recordings.ts";
-import { stateMachine } from "./state-machine.ts";
+import { vectorsOf } from "../../../tools/recordings.ts";
+import { stateMachine } from "../state-machine.ts";
 
 interface Vector {
   readonly index?: number;

@@ -1,22 +1,22 @@
 /** Log commands 0 and 1, and the catalog's snapshot records. */
-import * as codes from "../domain/errors/codes.ts";
-import { deleteNode, register, restoreRegistration } from "../state/catalog/nodes.ts";
-import { nodes, servicesOfNode, nodeChecks, services, checks } from "../state/catalog/tables.ts";
-import { hasLegacyRules, setLegacyRules } from "../state/cluster/legacy-rules.ts";
-import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
-import { withDefaultPort } from "../wire/definitions/named-ports.ts";
-import type { Infer } from "../wire/schema/codec.ts";
-import { ptr } from "../wire/schema/collections.ts";
-import { str, bool } from "../wire/schema/scalars.ts";
-import { field, struct, added } from "../wire/schema/struct.ts";
-import type { StateStore } from "../state/store/store.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { deleteNode, register, restoreRegistration } from "../../state/catalog/nodes.ts";
+import { nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
+import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules.ts";
+import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
+import { withDefaultPort } from "../../wire/definitions/named-ports.ts";
+import type { Infer } from "../../wire/schema/codec.ts";
+import { ptr } from "../../wire/schema/collections.ts";
+import { str, bool } from "../../wire/schema/scalars.ts";
+import { field, struct, added } from "../../wire/schema/struct.ts";
+import type { StateStore } from "../../state/store/store.ts";
 import {
   deregistrationMembers,
   type DeregisterRequest,
   registrationMembers,
   type Node,
   type RegisterRequest,
-} from "../wire/structs/catalog.ts";
+} from "../../wire/structs/catalog.ts";
 import {
   commandType,
   restoreRecord,
@@ -24,14 +24,14 @@ import {
   type Command,
   type SnapshotPart,
   type SnapshotRecord,
-} from "./command.ts";
-import { deleteCheck } from "../state/catalog/checks.ts";
-import { deleteService } from "../state/catalog/services.ts";
-import type { Scope } from "../state/store/scope.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { stampMember, type Stamped } from "../wire/structs/activity/records.ts";
-import { recordLogUse } from "../state/cluster/log-use.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
+} from "../command.ts";
+import { deleteCheck } from "../../state/catalog/checks.ts";
+import { deleteService } from "../../state/catalog/services.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { stampMember, type Stamped } from "../../wire/structs/activity/records.ts";
+import { recordLogUse } from "../../state/cluster/log-use.ts";
+import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 
 /**
  * A registration in the log or in a snapshot. Consul always writes `PeerName`, and so do we. Data format 1 omits an

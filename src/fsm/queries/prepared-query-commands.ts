@@ -1,9 +1,9 @@
 /** Log command 7. Source: protocol reference, FSM section 3. */
-import { preparedQueryDelete, preparedQuerySet } from "../state/queries/prepared-queries.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import type { StateStore } from "../state/store/store.ts";
-import { PreparedQuery, PreparedQueryRequest } from "../wire/structs/prepared-query.ts";
-import { commandType, type Command } from "./command.ts";
+import { preparedQueryDelete, preparedQuerySet } from "../../state/queries/prepared-queries.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import type { StateStore } from "../../state/store/store.ts";
+import { PreparedQuery, PreparedQueryRequest } from "../../wire/structs/prepared-query.ts";
+import { commandType, type Command } from "../command.ts";
 
 function apply(store: StateStore, index: number, { Op, Query }: PreparedQueryRequest): Refusal | undefined {
   const query = Query ?? PreparedQuery.zero;

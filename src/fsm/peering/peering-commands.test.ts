@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import { getPeering, getPeeringSecrets, getTrustBundle, isSecretFree } from "../state/mesh/peerings.ts";
-import { StateStore } from "../state/store/store.ts";
-import { Peering, PeeringTrustBundle, PeeringWriteRequest } from "../wire/peering/structs.ts";
-import { Fsm } from "./fsm.ts";
+import { getPeering, getPeeringSecrets, getTrustBundle, isSecretFree } from "../../state/peering/peerings.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { Peering, PeeringTrustBundle, PeeringWriteRequest } from "../../wire/peering/structs.ts";
+import { Fsm } from "../fsm.ts";
 import { peeringWrite, trustBundleWrite } from "./peering-commands.ts";
-import { stateMachine } from "./state-machine.ts";
+import { stateMachine } from "../state-machine.ts";
 
 const open = (store: StateStore): Fsm => stateMachine(store);
 const written = (fsm: Fsm): Buffer => Buffer.concat([...fsm.snapshot()]);

@@ -1,8 +1,8 @@
 /** Log command 6 and the snapshot records of network coordinates. */
-import { isValidCoordinate, updateCoordinates, coordinates } from "../state/catalog/coordinates.ts";
-import { list } from "../wire/schema/collections.ts";
-import { Coordinate } from "../wire/structs/operator.ts";
-import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "./command.ts";
+import { isValidCoordinate, updateCoordinates, coordinates } from "../../state/catalog/coordinates.ts";
+import { list } from "../../wire/schema/collections.ts";
+import { Coordinate } from "../../wire/structs/operator.ts";
+import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "../command.ts";
 
 /** The body of a batch: a bare array. */
 const CoordinateBatch = list(Coordinate);

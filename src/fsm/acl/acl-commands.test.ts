@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
-import { StateStore } from "../state/store/store.ts";
-import { Refusal } from "../state/store/refusal.ts";
-import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import type { Codec } from "../wire/schema/codec.ts";
-import { exactOfMs } from "../wire/schema/time.ts";
-import { AclBindingRule, AclLink, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
-import * as requests from "../wire/structs/acl-requests.ts";
-import { aclPolicies, aclRoles, aclTokens, tokensByExpiry } from "../state/acl/tables.ts";
-import { encodeCommand } from "./propose.ts";
-import { recordsOf } from "./testing/kit.ts";
-import { stateMachine } from "./state-machine.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
+import { exactOfMs } from "../../wire/schema/time.ts";
+import { AclBindingRule, AclLink, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import * as requests from "../../wire/structs/acl-requests.ts";
+import { aclPolicies, aclRoles, aclTokens, tokensByExpiry } from "../../state/acl/tables.ts";
+import { encodeCommand } from "../propose.ts";
+import { recordsOf } from "../testing/kit.ts";
+import { stateMachine } from "../state-machine.ts";
 
 /** Applies commands to a fresh FSM, as a leader's log would. */
 class Applied {

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import { StateStore } from "../state/store/store.ts";
-import { virtualIpOf } from "../state/mesh/virtual-ips.ts";
-import { MsgpackWriter } from "../wire/msgpack/writer.ts";
-import { encodeMsgpack } from "../wire/schema/codec.ts";
-import { bytes, str, uint } from "../wire/schema/scalars.ts";
-import { stateMachine } from "./state-machine.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { virtualIpOf } from "../../state/mesh/virtual-ips.ts";
+import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { bytes, str, uint } from "../../wire/schema/scalars.ts";
+import { stateMachine } from "../state-machine.ts";
 
 const rawBytes = (value: Uint8Array): Uint8Array => encodeMsgpack(bytes, value);
 const rawText = (value: string): Uint8Array => encodeMsgpack(str, value);
