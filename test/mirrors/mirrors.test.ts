@@ -312,6 +312,26 @@ test("it repairs a key that the end of a session deletes", async () => {
   expect(await site.keys()).toEqual(await hub.keys());
 });
 
+test("the waiters of a lock do not recreate a key that it deletes", async () => {
+  const { hub, site, pass } = await mirrored();
+  await site.ok("PUT catalog/register", { Node: "n", Address: "192.0.2.1" });
+  await site.ok("PUT mirror/m/pause");
+  const outcomes: Promise<string>[] = [];
+  for (const value of ["holder", "first", "second"]) {
+    const created = await site.ok("PUT session/create", { NodeChecks: [], LockDelay: "0s" });
+    const { ID } = JSON.parse(created) as { ID: string };
+    outcomes.push(site.outcome(`PUT kv/app/0?acquire=${ID}&queue=1m`, value));
+    await pass();
+  }
+  await site.ok("PUT mirror/m/resume");
+  await pass();
+  await hub.commit({ "app/0": null });
+  await pass(5000);
+  expect(await site.keys()).toEqual(await hub.keys());
+  const refused = expect.stringMatching(/^409 Key is mirrored/u) as string;
+  expect(await Promise.all(outcomes)).toEqual(["200 true", refused, refused]);
+});
+
 test("mirrors form chains, but no loop", async () => {
   const { sites, hub, pass } = await mirrored({ mirror: { TargetPrefix: "copy/", Exclude: ["app/up/"] } });
   const edge = await sites.add("edge");

@@ -8,7 +8,7 @@ import { coordinationCommand } from "../../fsm/locks/command.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { contenders } from "../../state/locks/contenders.ts";
+import { activeContenders, contenders, isWaiting } from "../../state/locks/contenders.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { CoordinationRequest, type Contender } from "../../wire/locks/structs.ts";
@@ -58,6 +58,14 @@ function timedRows(scope: Scope): readonly Contender[] {
   );
   if (waiters.length === 0) scope.dependOn(contenders.indexTopic("byState", "waiting"));
   return [...contenders.list(scope, "byState", "delaying"), ...waiters];
+}
+
+/** Ends the waits for the keys, so that their agents apply again. Rejects like `proposeKeyWrite`. */
+export async function pauseWaiters(context: RootContext, keys: readonly string[]): Promise<void> {
+  const { store } = context;
+  const waiters = keys.flatMap((key) => activeContenders(store, key).filter(isWaiting));
+  for (let at = 0; at < waiters.length; at += batchMax)
+    await Promise.all(waiters.slice(at, at + batchMax).map((row) => expire(context, store, row)));
 }
 
 function expire(

@@ -24,6 +24,7 @@ import { unlessRefused } from "../refused.ts";
 import { MirrorCore, type Now } from "./core.ts";
 import { sourceSettings } from "./definition.ts";
 import { boundedFeeds, copiedFeeds, loopProblem } from "./feeds.ts";
+import { pauseWaiters } from "../locks/timeouts.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 
 const retryPolicy = { firstMs: 100, maxMs: 10_000 };
@@ -195,6 +196,8 @@ export class MirrorRun {
       return pauseOrChange(watch, { clock, delayMs, signal });
     }
     const { Puts, Deletes, Deletion } = plan.command;
+    // A waiter would recreate its key in the same command, which `noteKeyChange` takes for the mirror's own write.
+    await pauseWaiters(this.#context, Deletes ?? []);
     this.#core.settle(await this.#propose(plan.command));
     this.#failures.write = undefined;
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
