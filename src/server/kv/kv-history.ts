@@ -44,7 +44,7 @@ import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { keyRead } from "../../wire/acl/row-checks.ts";
-import { proposeKeyWrite } from "./key-write.ts";
+import { admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
@@ -108,7 +108,11 @@ async function deleted(
 /** Writes a version's value and flags as a new version, or repeats its deletion. A lock on the key stays. */
 async function revert(server: ServerContext, request: KeyRevertRequest, caller: Caller): Promise<boolean> {
   const { Key, Version, CAS, ModifyIndex } = request;
-  authorizeKvOperation(caller, { verb: "set", entry: DirEntry.make({ Key }) });
+  const entry = DirEntry.make({ Key });
+  authorizeKvOperation(caller, { verb: "set", entry });
+  const leader = { server, scope: caller.scope };
+  const write = { command: kvsCommand, author: { kind: "caller", caller }, cause: "revert" } as const;
+  admitKeyWrite(leader, { ...write, body: KVSRequest.make({ Op: "set", DirEnt: entry }) });
   const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
@@ -116,15 +120,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
-  const result = await proposeKeyWrite(
-    { server, scope: caller.scope },
-    {
-      command: kvsCommand,
-      body: KVSRequest.make({ Op, DirEnt }),
-      author: { kind: "caller", caller },
-      cause: "revert",
-    },
-  );
+  const result = await proposeKeyWrite(leader, { ...write, body: KVSRequest.make({ Op, DirEnt }) });
   return unlessRefused(result, "raft apply failed: ") !== false;
 }
 
