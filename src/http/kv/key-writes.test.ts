@@ -148,9 +148,10 @@ describe.each(Object.entries(rows))("%s", (_name, row) => {
 
   test(`${row.honoursKey ? "honours" : "ignores"} an idempotency key`, async () => {
     const world = await prepared(row, "team");
-    const keyed = `${line}${line.includes("?") ? "&" : "?"}idempotency-key=once`;
+    const keyed = `${line}${line.includes("?") ? "&" : "?"}idempotency-key=${secretMark}`;
     const first = await world.request(keyed, body);
     expect(first).toStartWith("200");
+    expect(Buffer.concat(world.logged).includes(secretMark)).toBe(false);
     expect(world.receiptCount()).toBe(row.honoursKey ? 1 : 0);
     if (!row.honoursKey) return;
     for (const key of ["m/new", "m/old"]) await world.request(`PUT kv/${key}`, "7");
@@ -166,6 +167,26 @@ describe.each(Object.entries(rows))("%s", (_name, row) => {
       expect(await world.request(line, body)).toMatch(/^[45]\d\d .*Proconsul/u);
       expect(world.logged).toBeEmpty();
     });
+});
+
+test.each([
+  ["revert", "m/old", { Operation: "revert", AccessorID: expect.stringMatching(/./u) as string }],
+  ["expiry of a key", "m/new", { Operation: "expire" }],
+  ["step of a mirror", "copy/key", { AccessorID: "mirror:copy" }],
+])("the history names the cause and the author: %s", async (name, key, version) => {
+  const row = rows[name] as Row;
+  const world = await prepared(row, "team");
+  await run(world, row);
+  const history = await world.request(`GET kv/${key}?versions`);
+  expect((JSON.parse(history.slice("200 ".length)) as unknown[])[0]).toMatchObject(version);
+});
+
+test("a write discards the history while a Raft peer runs Consul", async () => {
+  const world = await KeyWriteWorld.open("default");
+  world.addConsulServer(world.context.consensus.status().servers[0]?.id);
+  await world.request("PUT kv/m/new");
+  const history = await world.request("GET kv/unrelated?versions");
+  expect(JSON.parse(history.slice("200 ".length))).toHaveLength(1);
 });
 
 test("every key command has a row", async () => {
@@ -191,6 +212,7 @@ test("every writing route of keys, locks, queues and sessions has a row", () => 
 test("a repeated deletion of a large tree spares the keys that were written since", async () => {
   const world = await KeyWriteWorld.open("team");
   await world.deleteLargeTree("&idempotency-key=once");
+  expect(world.loggedKeyCommands().length).toBeGreaterThan(1);
   await world.deleteLargeTree("&idempotency-key=once");
   expect(world.logged).toBeEmpty();
 });
@@ -200,6 +222,15 @@ test("a mirror below a large tree refuses its deletion before the first step", a
   await world.mirror("tree/z/");
   expect(await world.deleteLargeTree()).toStartWith("409");
   expect(world.logged).toBeEmpty();
+});
+
+test("a refused transaction lists its mirrored keys among its other errors", async () => {
+  const world = await KeyWriteWorld.open("team");
+  await world.mirror("m/");
+  const response = await world.request("PUT txn", [set, { KV: { Verb: "set", Key: "" } }]);
+  expect(response).toMatch(
+    /^409 .*"OpIndex":0,"What":"Key is mirrored.*"OpIndex":1,"What":"Must provide key/u,
+  );
 });
 
 // The type checker runs this test.

@@ -136,10 +136,10 @@ export class KeyWriteWorld {
     await this.#admin(`PUT namespace/${Name}`, { Name, Quota: { Keys: usageOf(this.#scope).Keys } });
   }
 
-  /** Adds a Consul server to gossip, as it could join once the log has been compacted. */
-  addConsulServer(): void {
+  /** Adds a Consul server to gossip, as it could join once the log has been compacted. `id` may name a Raft peer. */
+  addConsulServer(id = "consul"): void {
     const { ft_proconsul: _level, ...tags } = testPool.localMember().tags;
-    this.#base.members.push({ ...testPool.localMember(), name: "consul", tags: { ...tags, id: "consul" } });
+    this.#base.members.push({ ...testPool.localMember(), name: "consul", tags: { ...tags, id } });
     appliedFeatures.write(this.#base.store).clear();
   }
 

@@ -23,13 +23,18 @@ export class MirroredKeysError extends RpcError {
 
 /** Throws `MirroredKeysError` if a mirror that is not paused covers a touched key. */
 export function refuseMirrored(scope: Scope, touches: () => readonly Touch[]): void {
-  if (!scope.hasNamespaces && mirrors.scan(scope).size === 0) return;
+  const errors = mirroredKeyErrors(scope, touches);
+  if (errors.length > 0) throw new MirroredKeysError(errors);
+}
+
+export function mirroredKeyErrors(scope: Scope, touches: () => readonly Touch[]): readonly TxnError[] {
+  if (!scope.hasNamespaces && mirrors.scan(scope).size === 0) return [];
   const errors: TxnError[] = [];
   for (const touch of touches()) {
     const What = mirrorProblem(namedScope(scope, touch), touch);
     if (What !== undefined && errors.push({ OpIndex: touch.opIndex ?? 0, What }) === errorsMax) break;
   }
-  if (errors.length > 0) throw new MirroredKeysError(errors);
+  return errors;
 }
 
 function mirrorProblem(scope: Scope, { key, extent }: Touch): string | undefined {

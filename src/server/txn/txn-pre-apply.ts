@@ -16,6 +16,8 @@ import { conditionErrors, normalizeKvOp } from "./txn-kv-ops.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { checkServiceSize, limitCheck } from "../namespaces/row-limits.ts";
+import { txnRules } from "../../fsm/txn/commands.ts";
+import { mirroredKeyErrors } from "../mirrors/local-writes.ts";
 import { isTxnWrite } from "../../state/txn/txn.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
@@ -46,8 +48,16 @@ export function txnPreApply(txn: BoundTxn): CheckedOps {
       errors.push({ OpIndex, What: error.message });
     }
   }
-  const excess = errors.length === 0 ? treesError(txn, ops) : undefined;
-  return { ops: checked, errors: excess === undefined ? errors : [excess] };
+  if (errors.length > 0) return { ops: checked, errors: withMirroredKeys(txn, errors) };
+  const excess = treesError(txn, ops);
+  return { ops: checked, errors: excess === undefined ? [] : [excess] };
+}
+
+/** Adds the errors that `proposeKeyWrite` would report. Skips failed operations, which may lack the permission. */
+function withMirroredKeys({ caller, request }: BoundTxn, errors: readonly TxnError[]): readonly TxnError[] {
+  const failed = new Set(errors.map(({ OpIndex }) => OpIndex));
+  const passed = txnRules.touches(request).filter(({ opIndex = 0 }) => !failed.has(opIndex));
+  return [...errors, ...mirroredKeyErrors(caller.scope, () => passed)].sort((a, b) => a.OpIndex - b.OpIndex);
 }
 
 /** A logged operation reveals that its namespace exists, and can leave a receipt there, past the namespace's rate. */
