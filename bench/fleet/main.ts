@@ -12,7 +12,7 @@ import { memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
 import { startTarget, type Target } from "../../tools/harness/measured-agent.ts";
 import { Fleet, phases } from "./phases.ts";
-import { longestReadMs } from "./probe.ts";
+import { longestReadMs } from "../support/probe.ts";
 
 const idleMs = 20_000;
 const settings = "limits { http_max_conns_per_client = 10000 } performance { raft_multiplier = 1 }";

@@ -5,14 +5,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../cluster-kit.ts";
-import { forEachConcurrently, HttpClient } from "../support/http-client.ts";
+import { forEachConcurrently, HttpClient, transact } from "../support/http-client.ts";
 import { cpuSecondsOf } from "../../tools/harness/process-usage.ts";
 import { LaunchedAgent } from "../../tools/harness/launch.ts";
 
 export const keyCount = 1_000;
 export const coldKeyCount = 100_000;
 const coldTokenCount = 50;
-const transactionSize = 50;
 const instancesPerService = 10;
 const applicationRules = `key_prefix "app/" { policy = "write" } service_prefix "" { policy = "write" }
   node_prefix "" { policy = "read" } session_prefix "" { policy = "write" }`;
@@ -94,7 +93,7 @@ export class ProductionCluster implements AsyncDisposable {
     for (let at = 0; at < instancesPerService; at += 1) {
       const Node = `x${at}`;
       await this.#operator.put("/v1/catalog/register", { Node, Address: `198.18.0.${at + 1}` });
-      await this.#transact(this.serviceCount, (service) => {
+      await transact(this.#operator, this.serviceCount, (service) => {
         const Service = { ID: `s${service}`, Service: `s${service}`, Port: 1_000 + service, Tags: ["http"] };
         return [{ Service: { Verb: "set", Node, Service } }, setCheck(Node, service, "passing")];
       });
@@ -108,22 +107,13 @@ export class ProductionCluster implements AsyncDisposable {
 
   async #storeColdData(): Promise<readonly string[]> {
     const Value = btoa("value");
-    await this.#transact(coldKeyCount, (key) => [{ KV: { Verb: "set", Key: `app/many/${key}`, Value } }]);
+    await transact(this.#operator, coldKeyCount, (key) => [
+      { KV: { Verb: "set", Key: `app/many/${key}`, Value } },
+    ]);
     const tokens = Array.from({ length: coldTokenCount }, () => randomUUID());
     for (const SecretID of tokens)
       await this.#operator.put("/v1/acl/token", { SecretID, Policies: [{ Name: "app" }] });
     return tokens;
-  }
-
-  #transact(count: number, operationsOf: (at: number) => readonly object[]): Promise<void> {
-    return forEachConcurrently({ count: Math.ceil(count / transactionSize), concurrency: 4 }, (batch) => {
-      const first = batch * transactionSize;
-      const length = Math.min(transactionSize, count - first);
-      return this.#operator.put(
-        "/v1/txn",
-        Array.from({ length }, (_, at) => operationsOf(first + at)).flat(),
-      );
-    });
   }
 
   /** Makes one instance of a service fail, or pass again. */

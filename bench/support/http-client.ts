@@ -2,6 +2,8 @@
 import { setMaxListeners } from "node:events";
 import { Agent, request } from "node:http";
 
+const transactionSize = 50;
+
 export interface Reply {
   readonly index: string;
   /** The body as it was sent, which may be compressed. */
@@ -26,6 +28,11 @@ export class HttpClient implements Disposable {
   /** Sends `value` as JSON. Rejects unless the status is 200. */
   put(path: string, value?: unknown): Promise<Reply> {
     return this.#send(path, { method: "PUT" }, JSON.stringify(value));
+  }
+
+  /** Rejects unless the status is 200. */
+  send(method: "PUT" | "DELETE", path: string, body?: Uint8Array): Promise<Reply> {
+    return this.#send(path, { method }, body);
   }
 
   /** Sends a blocking query that returns when the result is newer than `index`. */
@@ -61,7 +68,7 @@ export class HttpClient implements Disposable {
   #send(
     path: string,
     options: { method: string; signal?: AbortSignal | undefined },
-    body?: string,
+    body?: string | Uint8Array,
   ): Promise<Reply> {
     return new Promise((resolve, reject) => {
       const sent = request(
@@ -92,4 +99,17 @@ export async function forEachConcurrently(
     while (next < count) await job(next++);
   };
   await Promise.all(Array.from({ length: concurrency }, work));
+}
+
+/** Sends the operations for 0 to `count - 1` in transactions. */
+export function transact(
+  client: HttpClient,
+  count: number,
+  operationsOf: (at: number) => readonly object[],
+): Promise<void> {
+  return forEachConcurrently({ count: Math.ceil(count / transactionSize), concurrency: 4 }, (batch) => {
+    const first = batch * transactionSize;
+    const length = Math.min(transactionSize, count - first);
+    return client.put("/v1/txn", Array.from({ length }, (_, at) => operationsOf(first + at)).flat());
+  });
 }

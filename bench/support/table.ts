@@ -18,3 +18,8 @@ export function renderFigure(value: number): string {
 export function ratios([ours = 0, ...others]: readonly number[], better: "more" | "less"): readonly string[] {
   return others.map((other) => `${(better === "less" ? other / ours : ours / other).toFixed(2)}×`);
 }
+
+/** Returns the upper median, or NaN if there are no values. */
+export function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
+}

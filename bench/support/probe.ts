@@ -1,10 +1,14 @@
 /** Times a small read from a thread of its own, so that pauses of the load generator do not count as the server's. */
 import { once } from "node:events";
 import { parentPort, Worker, workerData, type MessagePort } from "node:worker_threads";
-import { HttpClient } from "../support/http-client.ts";
+import { HttpClient } from "./http-client.ts";
 
-const path = "/v1/kv/bench/first";
-const intervalMs = 25;
+/** The key must exist. */
+export const probedKey = "/v1/kv/bench/first";
+/** Stale, so that a follower answers by itself. */
+const path = `${probedKey}?stale`;
+/** A stall can read shorter by this much. */
+const intervalMs = 5;
 
 /** Returns the longest latency of the read while `work` runs. */
 export async function longestReadMs(url: string, work: () => Promise<void>): Promise<number> {

@@ -1,0 +1,141 @@
+/**
+ * Measures the longest wait of a small read while one bulk request runs:
+ *
+ *     bun bench/stalls.ts [--peer PROGRAM] [--program PROGRAM] [--keys N] [--rounds N] [--servers 1|3]
+ *
+ * Each round starts new durable servers with `raft_multiplier = 1`, and a row gives the medians. `--keys` scales all
+ * data. With three servers, the requests go to the leader and the reads to a follower. The table then has the elections
+ * of all rounds together, and a `kv sync`, which the peer skips. Exits with 1 if a request fails.
+ */
+import { randomUUID } from "node:crypto";
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { getOrCreate } from "../src/lib/collections/get-or-create.ts";
+import { messageOf } from "../src/lib/errors.ts";
+import { startTarget } from "../tools/harness/measured-agent.ts";
+import { program as defaultProgram } from "../tools/harness/program.ts";
+import { BenchCluster, until } from "./cluster-kit.ts";
+import { prepareBulkRequests, prepareSync, type BulkRequest } from "./support/bulk-requests.ts";
+import { HttpClient } from "./support/http-client.ts";
+import { longestReadMs, probedKey } from "./support/probe.ts";
+import { median, printHead, printRow } from "./support/table.ts";
+
+/** Time after a request in which its consequences, such as a garbage collection, still count. */
+const aftermathMs = 1_000;
+
+const { values: options } = parseArgs({
+  options: {
+    peer: { type: "string" },
+    program: { type: "string", default: defaultProgram },
+    keys: { type: "string", default: "100000" },
+    rounds: { type: "string", default: "3" },
+    servers: { type: "string", default: "1" },
+  },
+});
+if (options.servers !== "1" && options.servers !== "3") throw new Error("--servers must be 1 or 3");
+const isCluster = options.servers === "3";
+
+interface Sample {
+  readonly readMs: number;
+  /** NaN if the request failed. */
+  readonly requestMs: number;
+  readonly elections: number;
+}
+
+interface RaftStats {
+  readonly state: string;
+  readonly term: string;
+}
+
+/** Returns the servers' URLs. */
+async function startServers(program: string, stack: AsyncDisposableStack): Promise<readonly string[]> {
+  if (isCluster) {
+    const cluster = stack.use(new BenchCluster(program, 0));
+    await cluster.start();
+    return cluster.servers.map(({ url }) => url);
+  }
+  const target = await startTarget(program, program, { extra: ["-hcl=performance { raft_multiplier = 1 }"] });
+  stack.defer(() => target.stop());
+  return [target.url];
+}
+
+/** Waits until there is a leader, and every server has applied all earlier writes. */
+function settle(urls: readonly string[]): Promise<{ readonly leader: string; readonly term: number }> {
+  return until("all servers to apply a write", async () => {
+    const marker = randomUUID();
+    await fetch(`${urls[0]}${probedKey}`, { method: "PUT", body: marker });
+    let found;
+    for (const url of urls) {
+      const isApplied = async (): Promise<boolean> =>
+        (await (await fetch(`${url}${probedKey}?stale&raw`)).text()) === marker;
+      for (let attempt = 0; !(await isApplied()); attempt += 1) {
+        if (attempt === 50) return undefined;
+        await Bun.sleep(20);
+      }
+      const self = (await (await fetch(`${url}/v1/agent/self`)).json()) as { Stats: { raft: RaftStats } };
+      if (self.Stats.raft.state === "Leader") found = { leader: url, term: Number(self.Stats.raft.term) };
+    }
+    return found;
+  });
+}
+
+async function measure(request: BulkRequest, program: string, urls: readonly string[]): Promise<Sample> {
+  const { leader, term } = await settle(urls);
+  using client = new HttpClient(leader);
+  let requestMs = Number.NaN;
+  const readMs = await longestReadMs(urls.find((url) => url !== leader) ?? leader, async () => {
+    const startMs = performance.now();
+    try {
+      await request.run({ client, url: leader, program });
+      requestMs = performance.now() - startMs;
+    } catch (error) {
+      console.error(`${program}: ${request.name}: ${messageOf(error)}`);
+      process.exitCode = 1;
+    }
+    await settle(urls);
+    await Bun.sleep(aftermathMs);
+  });
+  return { readMs, requestMs, elections: (await settle(urls)).term - term };
+}
+
+async function* measureRound(
+  program: string,
+  extra: readonly BulkRequest[],
+): AsyncGenerator<readonly [string, Sample]> {
+  await using stack = new AsyncDisposableStack();
+  const urls = await startServers(program, stack);
+  const { leader } = await settle(urls);
+  const client = stack.use(new HttpClient(leader));
+  // A session needs its node in the catalog.
+  await until("the servers to register", async () => {
+    const nodes = JSON.parse((await client.get("/v1/catalog/nodes")).body.toString()) as readonly unknown[];
+    return nodes.length === urls.length || undefined;
+  });
+  const requests = await prepareBulkRequests(client, Number(options.keys));
+  await Bun.sleep(aftermathMs);
+  for (const request of [{ name: "no request", run: () => Promise.resolve() }, ...requests, ...extra])
+    yield [request.name, await measure(request, program, urls)];
+}
+
+const programs = [options.program, options.peer ?? []].flat().map((one) => resolve(one));
+using sync = isCluster ? prepareSync() : undefined;
+/** Each request's samples, by program and round. */
+const samples = new Map<string, Sample[][]>();
+for (let round = 0; round < Number(options.rounds); round += 1) {
+  for (const [at, program] of programs.entries()) {
+    for await (const [name, sample] of measureRound(program, at === 0 && sync !== undefined ? [sync] : []))
+      getOrCreate(samples, name, () => programs.map(() => []))[at]?.push(sample);
+  }
+}
+
+const columns: Record<string, (rounds: readonly Sample[]) => number> = {
+  "longest read, ms": (rounds) => median(rounds.map(({ readMs }) => readMs)),
+  "request, ms": (rounds) => median(rounds.map(({ requestMs }) => requestMs).filter(Number.isFinite)),
+  ...(isCluster && { elections: (rounds) => rounds.reduce((sum, { elections }) => sum + elections, 0) }),
+};
+printHead([options.peer === undefined ? "Proconsul" : "Proconsul / peer", ...Object.keys(columns)]);
+for (const [name, byProgram] of samples) {
+  const measured = byProgram.filter((rounds) => rounds.length > 0);
+  const cells = Object.values(columns).map((column) => measured.map((one) => column(one).toFixed(0)));
+  printRow([name, ...cells.map((figures) => figures.join(" / ").replaceAll("NaN", "failed"))]);
+}
