@@ -1,28 +1,30 @@
 /**
  * Benchmarks three servers beside three members of etcd, each at its leader and through its own Go client:
  *
- *     bun bench/beside-etcd.ts [--program PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
+ *     bun bench/beside-etcd.ts [--program PROGRAM] [--etcd PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
  *
  * The clusters take turns, and a row gives the median round. Needs `go`, `etcd` and `etcdctl`.
  * The floor is `floor/kv-server.ts`. In the row of the own client, Proconsul's is the client library.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { startEtcd } from "../tools/harness/etcd-server.ts";
+import { etcdProgram, startEtcd } from "../tools/harness/etcd-server.ts";
 import { program } from "../tools/harness/program.ts";
 import { BenchCluster } from "./cluster-kit.ts";
 import { measureClientWatchers } from "./support/client-watchers.ts";
 import { buildGoLoads, goLoadOptions, measureGoLoads, printMedians } from "./support/go-loads.ts";
 import { printHead, printRow } from "./support/table.ts";
 
-const { values: options } = parseArgs({ options: { program: { type: "string" }, ...goLoadOptions } });
+const { values: options } = parseArgs({
+  options: { program: { type: "string" }, etcd: { type: "string", default: etcdProgram }, ...goLoadOptions },
+});
 
 interface EtcdStatus {
   readonly Endpoint: string;
   readonly Status: { readonly header: { readonly member_id: number }; readonly leader: number };
 }
 
-await using etcd = await startEtcd({ count: 3 });
+await using etcd = await startEtcd({ count: 3, program: options.etcd });
 const flags = ["-bootstrap-expect=3", "-hcl=limits { http_max_conns_per_client = 5000 }"];
 await using cluster = new BenchCluster(resolve(options.program ?? program), 0, flags);
 const client = await buildGoLoads(etcd.folder);
@@ -32,7 +34,11 @@ const statuses = JSON.parse(
 ) as readonly EtcdStatus[];
 await using floor = Bun.spawn([process.execPath, resolve(import.meta.dirname, "floor/kv-server.ts")]);
 const floorAddress = new TextDecoder().decode((await floor.stdout.getReader().read()).value).trim();
-const floorLoads = ["writes, 64 clients", "linearizable reads, 64 clients", "a change to 1,000 long polls"];
+const floorLoads = [
+  "writes, 64 clients",
+  "linearizable reads, 64 clients",
+  "a change to 1,000 long polls, on 1,000 connections against etcd's one",
+];
 const chosen = new RegExp(options.only ?? "", "u");
 const leader = `${(await cluster.leader()).address}:8500`;
 const watchers = (seconds: number): Promise<number> => measureClientWatchers(leader, seconds);
@@ -48,9 +54,16 @@ const rates = await measureGoLoads(client, targets, options);
 const spreads = rates
   .get("spread")
   ?.slice(0, 2)
-  .map((all) => Math.max(...all).toFixed(2));
+  .map((all) => Math.max(...all.map(({ rate }) => rate)).toFixed(2));
 rates.delete("spread");
-printHead(["per second", "Proconsul", "etcd", "floor", "ratio to etcd", "share of the floor"]);
+printHead([
+  "per second",
+  "Proconsul",
+  `etcd ${await etcd.version()}`,
+  "floor",
+  "ratio to etcd",
+  "share of the floor",
+]);
 printMedians(rates);
 if (spreads !== undefined)
   printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, "", "", ""]);

@@ -1,17 +1,21 @@
 /**
  * Benchmarks three servers with Raft, then three with their log in three etcd members, all on loopback:
  *
- *     bun bench/etcd.ts [--only TEXT] [--seconds N]
+ *     bun bench/etcd.ts [--etcd PROGRAM] [--only TEXT] [--seconds N]
  *
  * Needs `wrk`, `etcd` and `etcdctl` (Debian: wrk, etcd-server, etcd-client).
  */
 import { parseArgs } from "node:util";
-import { startEtcd } from "../tools/harness/etcd-server.ts";
+import { etcdProgram, startEtcd } from "../tools/harness/etcd-server.ts";
 import { program } from "../tools/harness/program.ts";
 import { BenchCluster, failOver, rates, type Figure } from "./cluster-kit.ts";
 
 const { values } = parseArgs({
-  options: { only: { type: "string", default: "" }, seconds: { type: "string", default: "3" } },
+  options: {
+    etcd: { type: "string", default: etcdProgram },
+    only: { type: "string", default: "" },
+    seconds: { type: "string", default: "3" },
+  },
 });
 const options = { only: values.only, seconds: Number(values.seconds) };
 
@@ -23,7 +27,8 @@ async function measure(engineFlags?: string[]): Promise<readonly Figure[]> {
 }
 
 async function measureEtcd(): Promise<readonly Figure[]> {
-  await using etcd = await startEtcd({ count: 3 });
+  await using etcd = await startEtcd({ count: 3, program: values.etcd });
+  console.log(`etcd ${await etcd.version()}`);
   // The shortest lease, as Raft runs with its shortest timeouts.
   const lease = '-hcl=etcd { lease_ttl = "2s" }';
   return await measure(["-consensus=etcd", `-etcd-endpoint=${etcd.endpoints.join()}`, lease]);

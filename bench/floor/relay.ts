@@ -5,14 +5,19 @@
  *
  * The client agent sends a frame to the first server over TLS for each request. That server passes a write on to the
  * other two, and replies once one has. Frames and responses have the size of real ones. Nothing is parsed or stored.
+ * With an HTTPS port, the client agent is also the floor of `bench/https.ts`.
  */
 import { readFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
+import { join } from "node:path";
 import { connect, createServer as createTlsServer } from "node:tls";
+import { serveHttp2 } from "./http2-agent.ts";
 
 interface Config {
   readonly bind_addr: string;
+  readonly data_dir: string;
   readonly server?: true;
+  readonly ports?: { readonly https: number };
   readonly tls: { readonly defaults: Readonly<Record<"ca_file" | "cert_file" | "key_file", string>> };
 }
 
@@ -38,7 +43,9 @@ function exchangeOf(
 }
 
 const [write, key, health] = [exchangeOf(0, 64, 130), exchangeOf(1, 200, 370), exchangeOf(2, 3_800, 950)];
-const exchanges = [write, key, health];
+/** A value of 256 KiB takes several frames. */
+const [large, largeFrameCount] = [exchangeOf(3, 32_768, 0), 8];
+const exchanges = [write, key, health, large];
 
 /** Calls `onFrame` with the kind of each frame. Returns a function that sends one, with one write per turn. */
 function exchangeFrames(socket: Socket, onFrame: (kind: number) => void): (frame: Buffer) => void {
@@ -100,7 +107,24 @@ function serveHttp(call: Call): void {
   }).listen(8500, config.bind_addr);
 }
 
+function serveHttps(call: Call): void {
+  const byKind = { write, key, health, large };
+  serveHttp2(config.bind_addr, {
+    credentials,
+    healthFile: join(config.data_dir, "../health.json"),
+    relay: (kind, onReply) => {
+      if (kind === "large")
+        for (let at = 1; at < largeFrameCount; at += 1) call(large.request, () => undefined);
+      call(byKind[kind].request, onReply);
+    },
+  });
+}
+
 if (config.server === true) {
   serveRpc(config.bind_addr === hostAt(1) ? [await dial(hostAt(2)), await dial(hostAt(3))] : []);
   serveHttp((_, onReply) => onReply());
-} else serveHttp(await dial(hostAt(1)));
+} else {
+  const call = await dial(hostAt(1));
+  if (config.ports !== undefined) serveHttps(call);
+  serveHttp(call);
+}

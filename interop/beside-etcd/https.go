@@ -10,12 +10,12 @@ import (
 
 // measureHTTPS sends an application's loads through the default transport, which the CONSUL_* variables configure.
 // bench/https.ts provides the keys and services.
-func measureHTTPS(duration time.Duration, report func(name string, run func() float64)) {
+func measureHTTPS(duration time.Duration, report func(name string, run func() result)) {
 	client, err := api.NewClient(api.DefaultConfig())
 	check(err)
 	target := kvStore(client)
 	load := func(name string, clients int, step func(number int64) error) {
-		report(name, func() float64 { return measure(duration, clients, step) })
+		report(name, func() result { return measure(duration, clients, step) })
 	}
 	keyOf := func(number int64) string { return fmt.Sprint("app/", number%keyCount) }
 	read := func(key string) error {
@@ -35,5 +35,5 @@ func measureHTTPS(duration time.Duration, report func(name string, run func() fl
 		_, _, err := client.Health().Service(fmt.Sprint("s", number%100), "", true, nil)
 		return err
 	})
-	report("a change to 1,000 blocking queries", func() float64 { return measureFanOut(duration, target, target.poll) })
+	report("a change to 1,000 blocking queries", func() result { return measureFanOut(duration, target, target.poll) })
 }

@@ -1,4 +1,5 @@
-// Sends the same KV loads through the Go client of Consul or of etcd, and prints "name<TAB>rate" for each.
+// Sends the same KV loads through the Go client of Consul or of etcd, and prints a line for each: its name, its rate and
+// the CPU times of cpuMicros per step, separated by tabs.
 //
 //	beside-etcd consul|etcd|https HOST:PORT SECONDS PATTERN
 //
@@ -118,8 +119,14 @@ func etcdStore(address string) store {
 	}
 }
 
+type result struct {
+	rate             float64
+	cpuMicrosPerStep []float64
+}
+
 // measure returns the steps per second of all clients together.
-func measure(duration time.Duration, clients int, step func(number int64) error) float64 {
+func measure(duration time.Duration, clients int, step func(number int64) error) result {
+	before := cpuMicros()
 	var count atomic.Int64
 	var running sync.WaitGroup
 	start := time.Now()
@@ -131,11 +138,16 @@ func measure(duration time.Duration, clients int, step func(number int64) error)
 		})
 	}
 	running.Wait()
-	return float64(count.Load()) / time.Since(start).Seconds()
+	steps := float64(count.Load())
+	measured := result{rate: steps / time.Since(start).Seconds()}
+	for at, after := range cpuMicros() {
+		measured.cpuMicrosPerStep = append(measured.cpuMicrosPerStep, (after-before[at])/steps)
+	}
+	return measured
 }
 
 // measureFanOut returns the changes per second, each of which must reach all watchers before the next.
-func measureFanOut(duration time.Duration, target store, watch watcher) float64 {
+func measureFanOut(duration time.Duration, target store, watch watcher) result {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	notified := make(chan struct{}, watcherCount)
@@ -158,9 +170,14 @@ func measureFanOut(duration time.Duration, target store, watch watcher) float64 
 func main() {
 	duration, err := time.ParseDuration(os.Args[3] + "s")
 	check(err)
-	report := func(name string, run func() float64) {
+	report := func(name string, run func() result) {
 		if regexp.MustCompile(os.Args[4]).MatchString(name) {
-			fmt.Printf("%s\t%f\n", name, run())
+			measured := run()
+			fmt.Printf("%s\t%f", name, measured.rate)
+			for _, micros := range measured.cpuMicrosPerStep {
+				fmt.Printf("\t%f", micros)
+			}
+			fmt.Println()
 		}
 	}
 	if os.Args[1] == "https" {
@@ -171,16 +188,16 @@ func main() {
 	keyOf := func(number int64) string { return fmt.Sprint("keys/", number%keyCount) }
 	write := func(number int64) error { return target.put(keyOf(number), fmt.Appendf(nil, "%0256d", number)) }
 	read := func(number int64) error { return target.get(keyOf(number)) }
-	report("writes, 64 clients", func() float64 { return measure(duration, 64, write) })
-	report("linearizable reads, 64 clients", func() float64 { return measure(duration, 64, read) })
-	report("lock handovers, 32 contenders", func() float64 {
+	report("writes, 64 clients", func() result { return measure(duration, 64, write) })
+	report("linearizable reads, 64 clients", func() result { return measure(duration, 64, read) })
+	report("lock handovers, 32 contenders", func() result {
 		rate, spread := measureLock(duration, target.mutex)
 		fmt.Printf("spread\t%f\n", spread)
-		return rate
+		return result{rate: rate}
 	})
-	report("a change to 1,000 long polls", func() float64 { return measureFanOut(duration, target, target.poll) })
-	report("a change to 1,000 streams", func() float64 { return measureFanOut(duration, target, target.stream) })
+	report("a change to 1,000 long polls, on 1,000 connections against etcd's one", func() result { return measureFanOut(duration, target, target.poll) })
+	report("a change to 1,000 streams, on 1,000 connections against etcd's one", func() result { return measureFanOut(duration, target, target.stream) })
 	if os.Args[1] == "etcd" {
-		report("a change to 1,000 watchers of the own client", func() float64 { return measureFanOut(duration, target, target.stream) })
+		report("a change to 1,000 watchers of the own client", func() result { return measureFanOut(duration, target, target.stream) })
 	}
 }

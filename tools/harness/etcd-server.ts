@@ -11,6 +11,8 @@ import type { TestNetwork } from "./test-network.ts";
 export const etcdProgram = process.env["PROCONSUL_TEST_ETCD"] ?? "etcd";
 
 export interface EtcdOptions {
+  /** Default: `etcdProgram`. */
+  readonly program?: string;
   readonly count?: number;
   /** Flags of every member. */
   readonly args?: readonly string[];
@@ -35,12 +37,17 @@ export class EtcdMember {
   #child: ChildProcess | undefined;
   #exited: Promise<unknown> = Promise.resolve();
 
-  constructor({ url, peerUrl, wrap }: MemberAddress, dataDir: string, args: readonly string[]) {
+  constructor(
+    { url, peerUrl, wrap }: MemberAddress,
+    dataDir: string,
+    command: readonly [string, ...string[]],
+  ) {
+    const [program, ...args] = command;
     this.url = url;
     this.dataDir = dataDir;
     const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
     const peerUrls = [`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
-    this.#argv = wrap([etcdProgram, `--data-dir=${dataDir}`, ...urls, ...peerUrls, ...args]);
+    this.#argv = wrap([program, `--data-dir=${dataDir}`, ...urls, ...peerUrls, ...args]);
   }
 
   /** `args` override the cluster's flags. */
@@ -76,11 +83,18 @@ export class EtcdCluster implements AsyncDisposable {
     this.members = memberAddresses.map(
       (location, at) =>
         new EtcdMember(location, join(this.folder, `e${at}`), [
+          options.program ?? etcdProgram,
           `--name=e${at}`,
           ...shared,
           ...(options.args ?? []),
         ]),
     );
+  }
+
+  /** Returns the members' version, such as `3.7.1`. */
+  async version(): Promise<string> {
+    const response = await fetch(`${this.endpoints[0]}/version`);
+    return ((await response.json()) as { readonly etcdserver: string }).etcdserver;
   }
 
   get endpoints(): readonly string[] {
@@ -100,7 +114,11 @@ export class EtcdCluster implements AsyncDisposable {
     const address = `127.0.0.1:${await freePortRun(1)}`;
     const flags = [`--endpoints=${this.endpoints.join(",")}`, `--data-dir=${join(this.folder, "proxy")}`];
     const addresses = [`--listen-addr=${address}`, `--advertise-client-url=${address}`];
-    const child = spawn(etcdProgram, ["grpc-proxy", "start", ...flags, ...addresses], { stdio: "ignore" });
+    const child = spawn(
+      this.#options.program ?? etcdProgram,
+      ["grpc-proxy", "start", ...flags, ...addresses],
+      { stdio: "ignore" },
+    );
     return { endpoints: [`http://${address}`], [Symbol.dispose]: () => void child.kill("SIGKILL") };
   }
 
