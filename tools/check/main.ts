@@ -1,5 +1,6 @@
 /**
- * Runs all static checks concurrently: types, lint, format, tidiness, architecture, web UI size and unused exports.
+ * Runs all static checks concurrently: types, lint, format, tidiness, architecture, forgotten `yield*`, web UI
+ * size and unused exports.
  *
  * `npm run check` runs all; `bun tools/check/main.ts lint tidy` runs the named ones. Exits 1 if any fails.
  * `--changed` or `--changed=BRANCH` leaves out what the changed files do not need, and the two slowest checks.
@@ -66,6 +67,12 @@ const checks: readonly Check[] = [
   { name: "format", command: [tool("oxfmt"), "--check", allowsNone], watches: /./u, takesPaths: true },
   { name: "tidy", command: [process.execPath, "tools/check/tidy.ts"], watches: /./u },
   { name: "arch", command: [process.execPath, "tools/check/arch.ts"], watches: code },
+  // A function that becomes a generator affects its callers in unchanged files.
+  {
+    name: "yields",
+    command: [process.execPath, "tools/check/dropped-work.ts"],
+    watches: /^(?:src|sim)\/.*\.ts$/u,
+  },
   { name: "size of the UI", command: [process.execPath, "tools/check/ui-size.ts"] },
   { name: "dead exports", command: [tool("knip"), "--no-progress"] },
 ];
