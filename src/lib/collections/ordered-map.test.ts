@@ -16,6 +16,18 @@ test("a prefix gives the rows whose keys start with it, in order", () => {
   );
 });
 
+test("a prefix is counted in a deep tree, after a load, writes and a clone", () => {
+  const keys = Array.from({ length: 3_000 }, (_, at) => String(at)).sort();
+  const loaded = new OrderedMap<string>();
+  loaded.load([...keys], [...keys]);
+  const written = loaded.clone();
+  for (const one of keys) if (Number(one) % 3 === 0 || one.startsWith("12")) written.delete(one);
+  for (const one of keys) if (Number(one) % 2 === 0) written.set(`${one}\uffff`, one);
+  for (const map of [loaded, written, new OrderedMap<string>()])
+    for (const prefix of ["", "x", "\uffff", "2\uffff", ...keys.filter((one) => one.length < 4)])
+      expect(map.countWithPrefix(prefix)).toBe(map.valuesWithPrefix(prefix).length);
+});
+
 test("clones and clones of clones stay independent, whichever is written first", () => {
   const first = new OrderedMap<number>();
   const empty = first.clone();

@@ -4,7 +4,7 @@
  * Wraps `sorted-btree` (copy-on-write nodes), so that the B-tree can be replaced. Keys compare by UTF-16 units, which
  * is byte order for byte strings and ASCII.
  */
-import { bulkLoad, SortedTree } from "./sorted-tree.ts";
+import { bulkLoad, countBelow, SortedTree } from "./sorted-tree.ts";
 
 /** Tests for equality second, which is cheaper than another ordering comparison. */
 const byUnits = (a: string, b: string): number => (a < b ? -1 : a === b ? 0 : 1);
@@ -84,6 +84,12 @@ export class OrderedMap<V> {
     this.#tree.forRange(cursor, last, end === undefined, (key, value) =>
       (isWithin || key.startsWith(prefix)) && visit(value) ? undefined : { break: true },
     );
+  }
+
+  /** Counts the keys that start with `prefix`. O(log n). */
+  countWithPrefix(prefix: string): number {
+    const end = afterPrefix(prefix);
+    return (end === undefined ? this.size : countBelow(this.#tree, end)) - countBelow(this.#tree, prefix);
   }
 
   /** Returns the value of the first key that is not less than `key`. O(log n). */

@@ -6,6 +6,7 @@
  */
 import { coordinationCommand } from "../../fsm/locks/command.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { activeContenders, contenders, isWaiting } from "../../state/locks/contenders.ts";
@@ -62,8 +63,9 @@ function timedRows(scope: Scope): readonly Contender[] {
 
 /** Ends the waits for the keys, so that their agents apply again. Rejects like `proposeKeyWrite`. */
 export async function pauseWaiters(context: RootContext, keys: readonly string[]): Promise<void> {
-  const { store } = context;
-  const waiters = keys.flatMap((key) => activeContenders(store, key).filter(isWaiting));
+  const { store, clock } = context;
+  const waitersOf = (key: string): Contender[] => activeContenders(store, key).filter(isWaiting);
+  const waiters = (await mapChunks(clock, keys, (chunk) => chunk.flatMap(waitersOf))).flat();
   for (let at = 0; at < waiters.length; at += batchMax)
     await Promise.all(waiters.slice(at, at + batchMax).map((row) => expire(context, store, row)));
 }

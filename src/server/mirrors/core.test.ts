@@ -2,15 +2,16 @@ import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { must } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { SourceEntry, SourceEvent } from "../../ports/mirror-source.ts";
-import { mirrors } from "../../state/mirrors/mirrors.ts";
+import { coversKey, mirrors } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { MirrorCommand, MirrorProgress, StoredMirror } from "../../wire/mirrors/structs.ts";
-import { MirrorCore } from "./core.ts";
+import { countKeys, MirrorCore } from "./core.ts";
 import { peakWindowMs, stopReason } from "./guard.ts";
 
 class Driver {
@@ -41,21 +42,28 @@ class Driver {
   }
 
   receive(event: SourceEvent): void {
-    const step = this.core.toStep(event, kvs.scan(this.store));
-    this.core.enqueue(step, { monotonicMs: this.nowMs, wallMs: this.nowMs });
+    completeWork(this.receiving(event));
+  }
+
+  *receiving(event: SourceEvent): SlicedWork<void> {
+    const step = yield* this.core.toStep(event, kvs.scan(this.store));
+    yield* this.core.enqueue(step, { monotonicMs: this.nowMs, wallMs: this.nowMs });
   }
 
   plan(): MirrorCommand | undefined {
-    const plan = this.core.plan(this.mirror, kvs.scan(this.store), {
-      monotonicMs: this.nowMs,
-      wallMs: this.nowMs,
-    });
-    return plan.kind === "propose" ? plan.command : undefined;
+    return completeWork(this.planning());
+  }
+
+  *planning(): SlicedWork<MirrorCommand | undefined> {
+    const now = { monotonicMs: this.nowMs, wallMs: this.nowMs };
+    return (yield* this.core.plan(this.mirror, kvs.scan(this.store), now))?.command;
   }
 
   drain(): void {
-    for (let command = this.plan(); command !== undefined; command = this.plan())
-      this.core.settle(this.apply(command) as StoredMirror);
+    for (let command = this.plan(); command !== undefined; command = this.plan()) {
+      this.apply(command);
+      this.core.settle();
+    }
   }
 }
 
@@ -109,14 +117,14 @@ test("the keys show only states of the source, in order, and converge, whatever 
         } else if (one.kind === "tick") driver.nowMs += 1;
         else if (one.kind === "plan") inFlight ??= driver.plan();
         else if (inFlight !== undefined) {
-          const result = one.kind === "lose" ? undefined : driver.apply(inFlight);
-          if (one.kind === "apply") driver.core.settle(result as StoredMirror);
+          if (one.kind !== "lose") driver.apply(inFlight);
+          if (one.kind === "apply") driver.core.settle();
           inFlight = undefined;
         }
         expect(driver.mirror.Progress.SourceIndex).toBeGreaterThanOrEqual(seen);
         seen = driver.mirror.Progress.SourceIndex;
         expect(driver.text).toBe(history[seen] ?? "");
-        expect(driver.core.keyCount(driver.mirror, kvs.scan(driver.store))).toBe(kvs.scan(driver.store).size);
+        expect(countKeys(driver.mirror, kvs.scan(driver.store))).toBe(kvs.scan(driver.store).size);
       }
       driver.nowMs += delayMs;
       driver.drain();
@@ -124,6 +132,56 @@ test("the keys show only states of the source, in order, and converge, whatever 
     },
   );
   fc.assert(property, { numRuns: 60 });
+});
+
+test("comparisons and plans that interleave at their pauses show only states of the source (MR17)", () => {
+  const stateOf = (index: number): Map<ByteString, SourceEntry> =>
+    new Map(
+      Array.from({ length: 400 }, (_, at) => at)
+        .filter((at) => (at + index) % 5 !== 0)
+        .map((at) => [key(at), entry(at % 2 === 0 ? index % 2 : 0)]),
+    );
+  const last = 5;
+  const property = fc.property(fc.infiniteStream(fc.nat(3)), (turns) => {
+    const driver = new Driver(0);
+    const reading = (function* (): SlicedWork<void> {
+      for (let index = 0; index <= last; index += 1)
+        yield* driver.receiving({ kind: "state", entries: stateOf(index), index, position: String(index) });
+    })();
+    const writing = (function* (): SlicedWork<void> {
+      for (; ; yield) {
+        const command = yield* driver.planning();
+        if (command === undefined) continue;
+        driver.apply(command);
+        expect(driver.text).toBe(render(stateOf(driver.mirror.Progress.SourceIndex)));
+        yield;
+        driver.core.settle();
+      }
+    })();
+    while (reading.next().done !== true || driver.core.pendingCount > 0)
+      for (let count = turns.next().value; count > 0; count -= 1) writing.next();
+    expect(driver.text).toBe(render(stateOf(last)));
+  });
+  fc.assert(property, { numRuns: 5 });
+});
+
+test("keys below nested and repeated exclusions are not counted", () => {
+  const driver = new Driver(0);
+  const names = ["a", "t/a/1", "t/a/b/1", "t/ab", "t/c/1", "t/d", "u"];
+  driver.receive({
+    kind: "state",
+    entries: new Map(names.map((name) => [key(name), entry(0)])),
+    index: 1,
+    position: "",
+  });
+  driver.drain();
+  const mapping = {
+    Prefix: key("s/"),
+    TargetPrefix: key("t/"),
+    Exclude: ["s/a/b/", "s/a/", "s/c", "s/c"].map(key),
+  };
+  expect(names.filter((name) => coversKey(mapping, name))).toEqual(["t/ab", "t/d"]);
+  expect(countKeys(mapping, kvs.scan(driver.store))).toBe(2);
 });
 
 test("a long delay queue merges its newest steps, and applies none early", () => {

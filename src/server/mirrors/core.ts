@@ -5,9 +5,13 @@
  *
  * A step is the difference between two successive states of the source, so the local keys with any prefix of the queue
  * are a state that the source had. That holds for one generation of the mirror, and a core lives no longer.
+ *
+ * `toStep`, `enqueue` and `plan` are sliced. One `plan` may interleave with one of the other two, and the local keys
+ * may change between slices: each works on the keys and the queue as they were at its first step (MR17).
  */
 import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
 import { assert } from "../../lib/assert.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
@@ -53,19 +57,19 @@ export interface Now {
   readonly wallMs: number;
 }
 
-export type Plan =
-  /** `untilMs` is absent if the queue is empty. */
-  | { readonly kind: "wait"; readonly untilMs: number | undefined }
-  /** An `advance` or a `hold`. Call `settle` once it is applied, or `plan` again if it failed. */
-  | { readonly kind: "propose"; readonly command: MirrorCommand };
+/** An `advance` or a `hold`. Call `settle` once it is applied, or `plan` again if it failed. */
+export interface Plan {
+  readonly command: MirrorCommand;
+  /** Upper bound of the size of its keys and values. */
+  readonly bytes: number;
+}
 
 export class MirrorCore {
   readonly #mirror: StoredMirror;
   readonly #queue: Queued[] = [];
   #queueBytes = 0;
-  /** The steps of the last plan, and the key count after them. */
-  #planned = { stepCount: 0, keyCount: 0 };
-  #counted: { readonly advanceIndex: number; readonly keyCount: number } | undefined;
+  /** The steps of the last plan. */
+  #plannedCount = 0;
   #hasCopy: boolean;
   #position: string;
   #applied: { readonly index: number; readonly receivedAt: number };
@@ -97,48 +101,41 @@ export class MirrorCore {
     return this.#queue[0]?.dueMs;
   }
 
-  /** Counts the covered keys. O(1), except at first and after a proposal whose outcome was unknown. */
-  keyCount({ Progress: { AdvanceIndex } }: StoredMirror, local: LocalKeys): number {
-    if (this.#counted?.advanceIndex !== AdvanceIndex)
-      this.#counted = { advanceIndex: AdvanceIndex, keyCount: countKeys(this.#mirror, local) };
-    return this.#counted.keyCount;
-  }
-
   /** Maps an event to local keys. O(event), and for a state also O(local keys + queue). */
-  toStep({ kind, entries, index, position }: SourceEvent, local: LocalKeys): Step {
+  *toStep({ kind, entries, index, position }: SourceEvent, local: LocalKeys): SlicedWork<Step> {
     const mirror = this.#mirror;
+    const known = kind === "state" ? { local: local.clone(), queue: [...this.#queue] } : undefined;
     const changes: Changes = new Map();
-    for (const [sourceKey, entry] of entries) {
+    yield* forEachSliced(entries, ([sourceKey, entry]) => {
       // A source may send any key.
-      if (!sourceKey.startsWith(mirror.Prefix)) continue;
+      if (!sourceKey.startsWith(mirror.Prefix)) return;
       const key = targetKeyOf(mirror, sourceKey);
       if (key !== "" && coversKey(mirror, key)) changes.set(key, entry);
-    }
-    if (kind === "state") this.#subtractKnown(changes, local);
+    });
+    if (known !== undefined) yield* this.#subtractKnown(changes, known.local, known.queue);
     return { changes, index, position, isComparison: kind === "state", hidesKeys: false };
   }
 
   /** Turns a whole state into its difference from the local keys with all queued steps. */
-  #subtractKnown(state: Changes, local: LocalKeys): void {
-    const queued = merge(this.#queue);
+  *#subtractKnown(state: Changes, local: LocalKeys, queue: readonly Step[]): SlicedWork<void> {
+    const queued = yield* merge(queue);
     const compare = (key: ByteString, isSame: (wanted: SourceEntry) => boolean): void => {
       const wanted = state.get(key) ?? null;
       if (wanted === null) state.set(key, null);
       else if (isSame(wanted)) state.delete(key);
     };
-    const { TargetPrefix } = this.#mirror;
-    local.scanPrefix(TargetPrefix, TargetPrefix, (entry) => {
+    yield* forEachSliced(local.withPrefix(this.#mirror.TargetPrefix), ([, entry]) => {
       if (!queued.has(entry.Key) && coversKey(this.#mirror, entry.Key))
         compare(entry.Key, (wanted) => isStored(entry, wanted));
-      return true;
     });
-    for (const [key, entry] of queued)
+    yield* forEachSliced(queued, ([key, entry]) => {
       if (entry !== null)
         compare(key, ({ value, flags }) => flags === entry.flags && sameBytes(value, entry.value));
+    });
   }
 
   /** Adds the step of the latest event. Returns false, and changes nothing, if the queue is full. */
-  enqueue(step: Step, now: Now): boolean {
+  *enqueue(step: Step, now: Now): SlicedWork<boolean> {
     if (this.#queueBytes > queueBytesMax) return false;
     this.#position = step.position;
     const last = this.#queue.at(-1);
@@ -151,55 +148,60 @@ export class MirrorCore {
     assert(last === undefined || last.dueMs <= dueMs, "steps become due in the order of the source (MR12)");
     this.#hasCopy = true;
     const isCrowded = this.#queue.length >= stepsMax || this.#queueBytes > mergeFromBytes;
-    // The first step stays, or a stream of changes could postpone it for ever.
-    const joined = isCrowded && this.#queue.length > Math.max(1, this.#planned.stepCount) ? last : undefined;
-    let bytes = 0;
-    for (const [key, entry] of step.changes) {
+    // The first step stays, or a stream of changes could postpone it for ever. The joined one leaves the queue
+    // meanwhile, so that no plan takes half of it.
+    const joined =
+      isCrowded && this.#queue.length > Math.max(1, this.#plannedCount) ? this.#queue.pop() : undefined;
+    let bytes = joined?.bytes ?? 0;
+    this.#queueBytes -= bytes;
+    yield* forEachSliced(step.changes, ([key, entry]) => {
       const replaced = joined?.changes.get(key);
       bytes += sizeOf(key, entry) - (replaced === undefined ? 0 : sizeOf(key, replaced));
       joined?.changes.set(key, entry);
-    }
+    });
     this.#queueBytes += bytes;
-    const timing = { dueMs, receivedAt: now.wallMs };
-    if (joined === undefined) this.#queue.push({ ...step, ...timing, bytes });
-    else
-      this.#queue[this.#queue.length - 1] = {
-        ...step,
-        ...timing,
-        ...flagsOf([joined, step]),
-        changes: joined.changes,
-        bytes: joined.bytes + bytes,
-      };
+    const merged = joined && { ...flagsOf([joined, step]), changes: joined.changes };
+    this.#queue.push({ ...step, ...merged, dueMs, receivedAt: now.wallMs, bytes });
     return true;
   }
 
-  /** Merges the due steps into one command. `stored` and `local` are of one index. O(their changes). */
-  plan(stored: StoredMirror, local: LocalKeys, now: Now): Plan {
+  /**
+   * Merges the due steps into one command, or returns `undefined` if none is due. `stored` and `live` are of one index.
+   * O(their changes).
+   */
+  *plan(stored: StoredMirror, live: LocalKeys, now: Now): SlicedWork<Plan | undefined> {
     assert(
       stored.Progress.Generation === this.#mirror.Progress.Generation,
       "a core plans only for its own generation (MR2)",
     );
+    let local: LocalKeys | undefined;
     for (;;) {
       const steps = this.#dueSteps(stored, now);
       const last = steps.at(-1);
-      if (last === undefined) return { kind: "wait", untilMs: this.dueMs };
-      const { Puts, Deletes, createdCount } = writesOf(merge(steps), local);
-      const before = this.keyCount(stored, local);
+      if (last === undefined) return undefined;
+      local ??= live.clone();
+      this.#plannedCount = steps.length;
+      const { Puts, Deletes, createdCount } = yield* writesOf(yield* merge(steps), local);
+      const before = countKeys(this.#mirror, local);
       const after = before + createdCount - Deletes.length;
       const change = { ...flagsOf(steps), before, after, deleted: Deletes.length, wallMs: now.wallMs };
-      this.#planned = { stepCount: steps.length, keyCount: after };
       const { Position, SyncedAt } = stored.Progress;
       const isNews =
         change.isComparison && (last.position !== Position || SyncedAt === 0 || stored.Confirmed !== "");
-      if (Puts.length + Deletes.length > 0 || isNews)
-        return { kind: "propose", command: commandOf(stored, change, { Puts, Deletes, last }) };
-      this.settle(stored);
+      if (Puts.length + Deletes.length > 0 || isNews) {
+        const command = yield* commandOf(stored, change, { Puts, Deletes, last });
+        return {
+          command,
+          bytes: command.Op === "hold" ? 0 : steps.reduce((sum, { bytes }) => sum + bytes, 0),
+        };
+      }
+      this.settle();
     }
   }
 
-  /** Drops the steps of the last plan. `stored` is the mirror after its command. */
-  settle(stored: StoredMirror): void {
-    const { stepCount } = this.#planned;
+  /** Drops the steps of the last plan. */
+  settle(): void {
+    const stepCount = this.#plannedCount;
     assert(stepCount > 0 && stepCount <= this.#queue.length, "the planned steps are settled once (MR13)");
     for (const { bytes, index, receivedAt } of this.#queue.splice(0, stepCount)) {
       this.#queueBytes -= bytes;
@@ -207,8 +209,7 @@ export class MirrorCore {
     }
     assert(this.#queueBytes >= 0, "the queue frees only the bytes that it has counted (MR14)");
     assert(this.#queueBytes === 0 || this.#queue.length > 0, "an empty queue has no bytes (MR14)");
-    this.#counted = { advanceIndex: stored.Progress.AdvanceIndex, keyCount: this.#planned.keyCount };
-    this.#planned = { stepCount: 0, keyCount: 0 };
+    this.#plannedCount = 0;
   }
 
   #dueSteps({ Confirmed }: StoredMirror, { monotonicMs }: Now): readonly Queued[] {
@@ -225,14 +226,15 @@ export class MirrorCore {
   }
 }
 
-/** O(keys below the target). */
+/** Counts the covered keys. O(log n) for each exclusion. */
 export function countKeys(mirror: MirrorMapping, local: LocalKeys): number {
-  let count = 0;
-  local.scanPrefix(mirror.TargetPrefix, mirror.TargetPrefix, ({ Key }) => {
-    if (coversKey(mirror, Key)) count += 1;
-    return true;
-  });
-  return count;
+  const exclusions = [...new Set(mirror.Exclude)];
+  return exclusions
+    .filter((one) => !exclusions.some((other) => other !== one && one.startsWith(other)))
+    .reduce(
+      (count, one) => count - local.countWithPrefix(targetKeyOf(mirror, one)),
+      local.countWithPrefix(mirror.TargetPrefix),
+    );
 }
 
 interface Writes {
@@ -241,14 +243,14 @@ interface Writes {
   readonly Deletes: readonly ByteString[];
 }
 
-function writesOf(
+function* writesOf(
   changes: ReadonlyMap<ByteString, SourceEntry | null>,
   local: LocalKeys,
-): Writes & { readonly createdCount: number } {
+): SlicedWork<Writes & { readonly createdCount: number }> {
   const Puts: MirroredEntry[] = [];
   const Deletes: ByteString[] = [];
   let createdCount = 0;
-  for (const [Key, wanted] of changes) {
+  yield* forEachSliced(changes, ([Key, wanted]) => {
     const entry = local.get(Key);
     if (wanted === null) {
       if (entry !== undefined) Deletes.push(Key);
@@ -256,19 +258,20 @@ function writesOf(
       Puts.push({ Key, Flags: wanted.flags, Value: wanted.value });
       if (entry === undefined) createdCount += 1;
     }
-  }
+  });
+  // A comparison and the deletion of a tree give their keys in order, so the sort only verifies it.
   return { Puts, Deletes: Deletes.sort(), createdCount };
 }
 
-function commandOf(
+function* commandOf(
   stored: StoredMirror,
   change: CountChange,
   { Puts, Deletes, last }: Writes & { readonly last: Step },
-): MirrorCommand {
+): SlicedWork<MirrorCommand> {
   const { Name, ModifyIndex, Progress } = stored;
   const { before, after, wallMs } = change;
   const Reason = stopReason(stored, change);
-  const ID = Reason === undefined ? "" : deletionId(Deletes);
+  const ID = Reason === undefined ? "" : yield* deletionId(Deletes);
   if (Reason !== undefined && ID !== stored.Confirmed) {
     const Keys = Deletes.slice(0, shownKeysMax);
     const Deletion = { ID, Reason, Count: Deletes.length, Total: before, Keys, Time: wallMs };
@@ -284,10 +287,13 @@ function isStored({ Value, Flags, ExpiresAt }: DirEntry, { value, flags }: Sourc
   return Flags === flags && ExpiresAt === 0 && sameBytes(Value ?? noBytes, value);
 }
 
-function merge(steps: readonly Step[]): ReadonlyMap<ByteString, SourceEntry | null> {
+function* merge(steps: readonly Step[]): SlicedWork<ReadonlyMap<ByteString, SourceEntry | null>> {
   if (steps.length === 1 && steps[0] !== undefined) return steps[0].changes;
   const merged: Changes = new Map();
-  for (const { changes } of steps) for (const [key, entry] of changes) merged.set(key, entry);
+  for (const { changes } of steps) {
+    yield* forEachSliced(changes, ([key, entry]) => merged.set(key, entry));
+    yield;
+  }
   return merged;
 }
 

@@ -3,6 +3,7 @@ import type { DeletionReason } from "../../domain/mirrors.ts";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { assert } from "../../lib/assert.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { bytesOf, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { MirrorProgress, StoredMirror } from "../../wire/mirrors/structs.ts";
 
@@ -49,13 +50,13 @@ export function stopReason(
 }
 
 /** Identifies a set of keys, given in order. */
-export function deletionId(keys: readonly ByteString[]): string {
+export function* deletionId(keys: readonly ByteString[]): SlicedWork<string> {
   const hash = sha256.create();
   let previous: ByteString | undefined;
-  for (const key of keys) {
+  yield* forEachSliced(keys, (key) => {
     assert(previous === undefined || previous < key, "one set of keys has one ID (MR15)");
     hash.update(bytesOf(`${key.length}:${key}` as ByteString));
     previous = key;
-  }
+  });
   return bytesToHex(hash.digest()).slice(0, 16);
 }

@@ -7,6 +7,8 @@ import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
+import { forEachSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -21,7 +23,7 @@ import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
-import { MirrorCore, type Now } from "./core.ts";
+import { countKeys, MirrorCore, type Now, type Step } from "./core.ts";
 import { sourceSettings } from "./definition.ts";
 import { boundedFeeds, copiedFeeds, loopProblem } from "./feeds.ts";
 import { pauseWaiters } from "../locks/timeouts.ts";
@@ -32,6 +34,8 @@ const retryPolicy = { firstMs: 100, maxMs: 10_000 };
 const stableMs = 10_000;
 const feedsIntervalMs = 30_000;
 const errorLengthMax = 500;
+/** A larger step is encoded in time slices. */
+const largeBytesMin = 64 * 1024;
 
 interface Failure {
   readonly text: string;
@@ -91,7 +95,7 @@ export class MirrorRun {
       State: failure !== undefined ? "failing" : isInContact && hasCopy ? "following" : "connecting",
       Address: this.#address,
       SourceIndex: core.applied.index,
-      Keys: core.keyCount(stored, kvs.scan(this.#context.store)),
+      Keys: countKeys(stored, kvs.scan(this.#context.store)),
       Pending: core.pendingCount,
       Lag: Math.floor(lagMs) * millisecondNs,
       LastSync: core.applied.receivedAt,
@@ -139,12 +143,10 @@ export class MirrorRun {
   }
 
   async #receive(source: MirrorSource, event: SourceEvent, signal: AbortSignal): Promise<void> {
-    const step = this.#core.toStep(event, kvs.scan(this.#context.store));
-    const missing = step.isComparison
-      ? [...step.changes].flatMap(([key, entry]) => (entry === null ? sourceKeyOf(this.mirror, key) : []))
-      : [];
+    const step = await this.#sliced(this.#core.toStep(event, kvs.scan(this.#context.store)));
+    const missing = step.isComparison ? await this.#sliced(missingKeys(this.mirror, step)) : [];
     const hidesKeys = missing.length > 0 && (await source.hidesAny(missing, signal));
-    if (!this.#core.enqueue({ ...step, hidesKeys }, this.#now()))
+    if (!(await this.#sliced(this.#core.enqueue({ ...step, hidesKeys }, this.#now()))))
       throw new RpcError("too many changes wait to be applied");
     this.#wake?.();
   }
@@ -185,20 +187,24 @@ export class MirrorRun {
     const { Name, Progress } = this.mirror;
     const stored = mirrors.get(store, Name);
     if (stored?.Progress.Generation !== Progress.Generation) return this.stop();
-    const plan = this.#core.plan(stored, kvs.scan(store), this.#now());
-    if (plan.kind === "wait") {
+    const plan = await this.#sliced(this.#core.plan(stored, kvs.scan(store), this.#now()));
+    if (signal.aborted) return;
+    if (plan === undefined) {
       this.#failures.write = undefined;
       const watch = (wake: () => void): Disposable => {
         this.#wake = wake;
         return { [Symbol.dispose]: () => (this.#wake = undefined) };
       };
-      const delayMs = plan.untilMs === undefined ? undefined : Math.ceil(plan.untilMs - clock.monotonicMs());
+      // Read after the plan, since a step that arrived meanwhile has woken nobody.
+      const { dueMs } = this.#core;
+      const delayMs = dueMs === undefined ? undefined : Math.max(0, Math.ceil(dueMs - clock.monotonicMs()));
       return pauseOrChange(watch, { clock, delayMs, signal });
     }
     const { Puts, Deletes, Deletion } = plan.command;
     // A waiter would recreate its key in the same command, which `noteKeyChange` takes for the mirror's own write.
     await pauseWaiters(this.#context, Deletes ?? []);
-    this.#core.settle(await this.#propose(plan.command));
+    await this.#propose(plan.command, plan.bytes);
+    this.#core.settle();
     this.#failures.write = undefined;
     metrics.count("mirror.changes", (Puts?.length ?? 0) + (Deletes?.length ?? 0), this.#labels);
     if (Deletion !== null)
@@ -210,12 +216,21 @@ export class MirrorRun {
       });
   }
 
-  async #propose(body: MirrorCommand): Promise<StoredMirror> {
+  async #propose(body: MirrorCommand, bytes = 0): Promise<void> {
     const server = this.#context;
     const author = { kind: "mirror", name: this.mirror.Name } as const;
-    return unlessRefused(
-      await proposeKeyWrite({ server, scope: server.store }, { command: mirrorCommand, body, author }),
+    const size = bytes < largeBytesMin ? {} : { largeBytes: bytes + largeBytesMin };
+    unlessRefused(
+      await proposeKeyWrite(
+        { server, scope: server.store },
+        { command: mirrorCommand, body, author, ...size },
+      ),
     );
+  }
+
+  /** Runs the first slice before it returns, so the work starts from the state that its caller has read. */
+  #sliced<T>(work: SlicedWork<T>): Promise<T> {
+    return new SlicedResult(this.#context.clock, work).done();
   }
 
   /** A source chooses the text, and may repeat the token in it. Logs only the first failure in a row. */
@@ -243,4 +258,13 @@ export class MirrorRun {
     const { clock } = this.#context;
     return { monotonicMs: clock.monotonicMs(), wallMs: clock.wallMs() };
   }
+}
+
+/** Returns the source's names of the keys that a step deletes. */
+function* missingKeys(mirror: StoredMirror, { changes }: Step): SlicedWork<readonly ByteString[]> {
+  const missing: ByteString[] = [];
+  yield* forEachSliced(changes, ([key, entry]) => {
+    if (entry === null) missing.push(sourceKeyOf(mirror, key));
+  });
+  return missing;
 }
