@@ -23,7 +23,7 @@ test("a snapshot that lacks the latest writes is caught", () => {
     return {
       apply: (index, command, decoded) => real.apply(index, command, decoded),
       decode: (command) => real.decode(command),
-      prepare: (state) => real.prepare(state),
+      prepare: (state, check) => real.prepare(state, check),
       snapshot: () => initial,
     };
   };

@@ -69,8 +69,8 @@ export class ClusterCheckers {
       },
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),
-      prepare: (state) => {
-        const replace = machine.prepare(state);
+      *prepare(state, check) {
+        const replace = yield* machine.prepare(state, check);
         return () => {
           replace();
           before = 0;

@@ -154,6 +154,6 @@ function skipCommands(machine: StateMachine): StateMachine {
       index % 50 === 0 ? undefined : machine.apply(index, command, decoded),
     decode: (command) => machine.decode(command),
     snapshot: () => machine.snapshot(),
-    prepare: (state) => machine.prepare(state),
+    prepare: (state, check) => machine.prepare(state, check),
   };
 }

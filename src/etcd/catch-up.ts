@@ -2,7 +2,8 @@
  * Brings a replica to the end of the log with range reads. It reads only current keys, never etcd's history, so a
  * compaction cannot affect it.
  */
-import { joinBytes } from "../lib/bytes/join-bytes.ts";
+import { interruptible, runSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { range } from "../wire/etcd/api.ts";
 import { recordCodec, type Manifest } from "../wire/etcd/layout.ts";
@@ -24,7 +25,7 @@ export async function readCheckedMeta({ space, replica, options }: EngineDeps): 
 }
 
 /** Returns a description whose head is the replica's position. Rejects with `EtcdError`. */
-export async function catchUp(deps: EngineDeps): Promise<Meta> {
+export async function catchUp(deps: EngineDeps, signal: AbortSignal): Promise<Meta> {
   const { replica } = deps;
   let meta = await readCheckedMeta(deps);
   for (
@@ -36,7 +37,7 @@ export async function catchUp(deps: EngineDeps): Promise<Meta> {
     const { index } = replica.position;
     if (await applyPage(deps, meta.head.index, limit)) continue;
     const isCovered = manifest !== undefined && manifest.position.index > index;
-    if (isCovered && (await loadSnapshot(deps, manifest))) continue;
+    if (isCovered && (await loadSnapshot(deps, manifest, signal))) continue;
     // Keys vanish only when a newer snapshot is published.
     meta = await readCheckedMeta(deps);
     if (meta.manifest?.id === manifest?.id) {
@@ -63,8 +64,9 @@ async function applyPage({ space, replica }: EngineDeps, lastIndex: number, limi
 
 /** Returns false if a piece is missing. */
 async function loadSnapshot(
-  { space, replica, log, sha256 }: EngineDeps,
+  { space, replica, log, sha256, clock }: EngineDeps,
   manifest: Manifest,
+  signal: AbortSignal,
 ): Promise<boolean> {
   const { id, position, pieceCount, sizeBytes } = manifest;
   requireContinuation(replica.position, position);
@@ -78,8 +80,14 @@ async function loadSnapshot(
   }
   const name = `the snapshot ${id} in ${space.location}`;
   if (hash.hex() !== manifest.sha256) throw historyError(`${name} has a wrong checksum`);
+  function* decode(): SlicedWork<() => void> {
+    return yield* replica.machine.prepare(yield* joinBytesSliced(pieces.splice(0)));
+  }
+  const requireRunning = (): void => {
+    if (signal.aborted) throw new EtcdError("unavailable", "the server is shutting down");
+  };
   try {
-    replica.install(manifest, replica.machine.prepare(joinBytes(pieces)));
+    replica.install(manifest, await runSliced(clock, interruptible(decode(), requireRunning)));
   } catch (cause) {
     if (!(cause instanceof DecodeError)) throw cause;
     throw new EtcdError("data", `${name} cannot be restored: ${cause.message}`, { cause });

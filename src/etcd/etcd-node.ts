@@ -16,6 +16,7 @@ import {
   type ConsensusStatus,
   type PeerPosition,
   type StateMachine,
+  type StateCheck,
 } from "../ports/consensus.ts";
 import { anySuccessor, entryKind, type LeaderClaim } from "../wire/etcd/layout.ts";
 import { catchUp } from "./catch-up.ts";
@@ -191,8 +192,8 @@ export class EtcdNode implements Consensus {
     this.#leading().requestSnapshot(throughIndex);
   }
 
-  async restore(state: Uint8Array, lastIndex = 0): Promise<void> {
-    await this.#leading().restore(state, lastIndex);
+  async restore(state: Uint8Array, lastIndex = 0, check?: StateCheck): Promise<void> {
+    await this.#leading().restore(state, lastIndex, check);
   }
 
   close(): Promise<void> {
@@ -275,7 +276,7 @@ export class EtcdNode implements Consensus {
   }
 
   async #catchUp(): Promise<Meta> {
-    const meta = await catchUp(this.#deps);
+    const meta = await catchUp(this.#deps, this.#stop.signal);
     this.#hasLostEntries = false;
     this.#leader = meta.leader;
     this.#contactMs = this.#deps.clock.monotonicMs();

@@ -2,9 +2,15 @@
  * One leadership. Safety rests on the comparisons in each transaction. The leader lease only decides when another
  * server may take over, and this one steps down before that.
  */
+import { interruptible, runSliced } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { pause } from "../lib/async/pause.ts";
-import { LeadershipLostError, NotLeaderError, type ConsensusServer } from "../ports/consensus.ts";
+import {
+  LeadershipLostError,
+  NotLeaderError,
+  type ConsensusServer,
+  type StateCheck,
+} from "../ports/consensus.ts";
 import { messageOf } from "../lib/errors.ts";
 import { leaseKeepAlive, leaseRevoke, txn } from "../wire/etcd/api.ts";
 import { entryKind, leaderCodec, serversCodec, type Entry } from "../wire/etcd/layout.ts";
@@ -19,6 +25,7 @@ import { SnapshotWriter } from "./snapshot-writer.ts";
 const renewalsPerTtl = 5;
 /** Share of the TTL by which the leader steps down early, to allow for clock drift and late timers. */
 const safetyShare = 0.1;
+const restoringText = "a snapshot is being restored";
 
 export class Leadership {
   /** Settles when the leadership is over. Rejects with the error that ended it, if any. */
@@ -34,6 +41,7 @@ export class Leadership {
   #expiry: Disposable | undefined;
   /** Message with which proposals are refused during a transfer or restore. */
   #exclusion: string | undefined;
+  #isDecoding = false;
   /** The read in flight, and the one that later callers share. */
   #reading: Promise<unknown> = Promise.resolve();
   #nextRead: Promise<Meta> | undefined;
@@ -111,10 +119,10 @@ export class Leadership {
   }
 
   /** Publishes a user's state as the snapshot at an index after both logs. Throws `DecodeError` before any change. */
-  restore(state: Uint8Array, lastIndex: number): Promise<void> {
+  async restore(state: Uint8Array, lastIndex: number, check?: StateCheck): Promise<void> {
     const { replica, log } = this.#deps;
-    return this.#exclusively("a snapshot is being restored", async () => {
-      const replace = replica.machine.prepare(state);
+    const replace = await this.#decode(state, check);
+    await this.#exclusively(restoringText, async () => {
       await this.#snapshotting;
       const position = { ...replica.position, index: Math.max(replica.position.index, lastIndex) + 1 };
       const { configuration } = replica;
@@ -126,6 +134,22 @@ export class Leadership {
       });
       log.info("restored user snapshot", { index: position.index, bytes: state.length });
     });
+  }
+
+  /** Decodes a user's state while writes continue. Takes one at a time, since each costs the memory of a state. */
+  async #decode(state: Uint8Array, check: StateCheck | undefined): Promise<() => void> {
+    const { clock, replica } = this.#deps;
+    const refusal = this.#isDecoding ? restoringText : this.#exclusion;
+    if (refusal !== undefined) throw new EtcdRefusedError(refusal);
+    const requireLeadership = (): void => {
+      if (this.#isOver) throw new LeadershipLostError();
+    };
+    this.#isDecoding = true;
+    try {
+      return await runSliced(clock, interruptible(replica.machine.prepare(state, check), requireLeadership));
+    } finally {
+      this.#isDecoding = false;
+    }
   }
 
   /** Steps down, and reserves the leader key for `successor`. */

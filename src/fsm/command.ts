@@ -3,6 +3,7 @@
  *
  * A command is one type byte followed by one MessagePack value. Source: protocol reference, FSM sections 1 and 3.
  */
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import type { CommandFeature } from "./features.ts";
 import type { StateStore } from "../state/store/store.ts";
 import type { Table } from "../state/store/table.ts";
@@ -138,7 +139,7 @@ export type RestoreRecord<T> = {
   readonly codec: Pick<Codec<T>, "decode">;
 } & (
   | { put(scope: StateStore, record: T, lastIndex: number): void }
-  | { putAll(scope: StateStore, records: readonly T[]): void }
+  | { putAll(scope: StateStore, records: readonly T[]): SlicedWork<void> }
 );
 /** Declares how a record is restored; erases its type. */
 export function restoreRecord<T>(declared: RestoreRecord<T>): RestoreRecord<never> {

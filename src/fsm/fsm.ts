@@ -6,8 +6,9 @@
  * lacks them is more useful than one that halts.
  * Source: protocol reference, FSM sections 1 and 3.
  */
+import { completeWork, forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { assert } from "../lib/assert.ts";
-import type { StateMachine } from "../ports/consensus.ts";
+import type { StateMachine, StateCheck } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
@@ -32,6 +33,8 @@ import { resumeLockDelays } from "../state/locks/lock-delays.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
+/** Bytes of a run of records that are decoded between two chances to yield. */
+const stepBytes = 8 * 1024;
 
 export class Fsm implements StateMachine {
   readonly #store: StateStore;
@@ -134,22 +137,14 @@ export class Fsm implements StateMachine {
     if (count === 0) this.#gapListener(type);
   }
 
-  prepare(state: Uint8Array): () => void {
+  /** Passes the decoded state to `check` as a `StateStore`. */
+  *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {
     const reader = new MsgpackReader(state);
     const { LastIndex } = SnapshotHeader.decode(reader);
-    const replace = this.#store.prepare((fresh) => {
-      while (!reader.atEnd) {
-        const type = reader.byte();
-        const record = this.#restores.get(type);
-        if (record === undefined && type === commandType.chunkingState) {
-          reader.skip();
-          continue;
-        }
-        if (record === undefined) throw this.#unknownRecords(type, reader);
-        if ("put" in record) record.put(fresh, record.codec.decode(reader), LastIndex);
-        else record.putAll(fresh, followingRecords(reader, record));
-      }
-      for (const scope of namespaceScopes(fresh)) markSnapshotLoaded(scope);
+    const load = (fresh: StateStore): SlicedWork<void> => this.#load(fresh, reader, LastIndex);
+    const replace = yield* this.#store.prepare(function* (fresh) {
+      yield* load(fresh);
+      if (check !== undefined) yield* check(fresh);
     });
     return () => {
       replace();
@@ -161,8 +156,22 @@ export class Fsm implements StateMachine {
     };
   }
 
+  *#load(fresh: StateStore, reader: MsgpackReader, lastIndex: number): SlicedWork<void> {
+    while (!reader.atEnd) {
+      const type = reader.byte();
+      const record = this.#restores.get(type);
+      if (record === undefined) {
+        if (type !== commandType.chunkingState) throw yield* this.#unknownRecords(type, reader);
+        reader.skip();
+      } else if ("put" in record) record.put(fresh, record.codec.decode(reader), lastIndex);
+      else yield* record.putAll(fresh, yield* followingRecords(reader, record));
+      yield;
+    }
+    yield* forEachSliced(namespaceScopes(fresh), markSnapshotLoaded);
+  }
+
   /** Builds the refusal of a snapshot. Reads past the `first` unknown record, to name all unknown types at once. */
-  #unknownRecords(first: number, reader: MsgpackReader): DecodeError {
+  *#unknownRecords(first: number, reader: MsgpackReader): SlicedWork<DecodeError> {
     const counts = new Map([[first, 1]]);
     const refusal = `Unrecognized msg type ${first}`;
     try {
@@ -170,6 +179,7 @@ export class Fsm implements StateMachine {
         const type = reader.byte();
         if (type !== commandType.chunkingState && !this.#restores.has(type))
           counts.set(type, (counts.get(type) ?? 0) + 1);
+        yield;
       }
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
@@ -178,16 +188,24 @@ export class Fsm implements StateMachine {
     return new DecodeError(`${refusal}: ${unknownRecordsText(counts)}`);
   }
 
-  /** Replaces all state. On `DecodeError` the state is unchanged. */
+  /** Replaces all state without a pause. On `DecodeError` the state is unchanged. */
   restore(state: Uint8Array): void {
-    this.prepare(state)();
+    completeWork(this.prepare(state))();
   }
 }
 
 /** Decodes the record whose type byte was just read, and all consecutive records of that type. */
-function followingRecords(reader: MsgpackReader, { type, codec }: RestoreRecord<never>): never[] {
+function* followingRecords(
+  reader: MsgpackReader,
+  { type, codec }: RestoreRecord<never>,
+): SlicedWork<never[]> {
   const records = [codec.decode(reader)];
-  while (reader.takeByte(type)) records.push(codec.decode(reader));
+  for (let stepStart = reader.position; reader.takeByte(type);) {
+    records.push(codec.decode(reader));
+    if (reader.position - stepStart < stepBytes) continue;
+    stepStart = reader.position;
+    yield;
+  }
   return records;
 }
 

@@ -1,4 +1,5 @@
 /** Raft command 31 and snapshot records for system metadata, the key-value pairs that servers share. */
+import { completeWork } from "../lib/async/sliced-work.ts";
 import { applyHealthRecording, healthHistoryKey } from "../state/catalog/health-history.ts";
 import { historyLimitsKey } from "../state/kv/history-limits.ts";
 import { applyHistoryLimits } from "../state/kv/history.ts";
@@ -41,7 +42,7 @@ export const systemMetadataPart: SnapshotPart = {
       type: commandType.systemMetadata,
       codec: SystemMetadataEntry,
       put: (store, entry) => {
-        systemMetadata.restore(store, [entry]);
+        completeWork(systemMetadata.restore(store, [entry]));
         if (entry.Key === historyLimitsKey)
           kvHistoryLog.write(store).limits = parseHistoryLimits(entry.Value);
       },

@@ -3,6 +3,7 @@
  *
  * Code above this interface does not depend on Raft, so the engine can be replaced.
  */
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { SizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -143,11 +144,15 @@ export interface Consensus {
   compactLog?(throughIndex: number): Promise<void>;
   /**
    * Replaces the state on every server, and resolves when a quorum has it. The log continues after `lastIndex`, the
-   * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted.
+   * last index that clients of the archive's cluster may have seen. In-flight proposals may be aborted. A state that
+   * is corrupt or fails `check` changes nothing.
    */
-  restore(state: Uint8Array, lastIndex?: number): Promise<void>;
+  restore(state: Uint8Array, lastIndex?: number, check?: StateCheck): Promise<void>;
   close(): Promise<void>;
 }
+
+/** Inspects a snapshot in the form to which the state machine has decoded it. Throws to refuse it. */
+export type StateCheck = (decoded: unknown) => SlicedWork<void>;
 
 /** Converts a state while it is read, so that only the result is in memory. May be called again after a failure. */
 export type PackSnapshot = (
@@ -175,6 +180,9 @@ export interface StateMachine {
   decode(command: Uint8Array): unknown;
   /** Returns the chunks of a point-in-time snapshot, unaffected by later applies. */
   snapshot(): Iterable<Uint8Array>;
-  /** Decodes a snapshot without touching the current state. The returned function installs it. Throws `DecodeError`. */
-  prepare(state: Uint8Array): () => void;
+  /**
+   * Decodes a snapshot without touching the current state, which may change meanwhile. The returned function installs
+   * it at once. Throws `DecodeError`, or the error of `check`.
+   */
+  prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void>;
 }

@@ -1,4 +1,7 @@
 /** Snapshot archive transfer: sent in chunks with backpressure, received up to a size limit. */
+import type { Clock } from "../lib/clock.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
+import { runSliced } from "../lib/async/sliced-work.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Connection } from "../lib/net.ts";
 
@@ -45,13 +48,7 @@ export class ArchiveBuffer {
   }
 
   /** Returns the whole archive. Call only once. */
-  take(): Uint8Array {
-    const archive = new Uint8Array(this.#byteCount);
-    let at = 0;
-    for (const chunk of this.#chunks.splice(0)) {
-      archive.set(chunk, at);
-      at += chunk.length;
-    }
-    return archive;
+  take(clock: Clock): Promise<Uint8Array> {
+    return runSliced(clock, joinBytesSliced(this.#chunks.splice(0)));
   }
 }

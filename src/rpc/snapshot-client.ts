@@ -44,7 +44,7 @@ export class SnapshotClient {
   async save(server: RpcServer, target: MonitoredTarget): Promise<SavedSnapshot> {
     const { response, archive } = await this.#exchange(server, target, undefined);
     return {
-      archive,
+      archive: await archive,
       index: response.Index,
       knownLeader: response.KnownLeader,
       lastContactMs: response.LastContact / millisecondNs,
@@ -125,7 +125,7 @@ function requestOf(
 
 interface SnapshotReply {
   readonly response: SnapshotResponse;
-  readonly archive: Uint8Array;
+  readonly archive: Promise<Uint8Array>;
 }
 
 /** Collects the response header and archive. */
@@ -201,7 +201,7 @@ class SnapshotResponseReader {
     if (this.#response === undefined) {
       return this.#fail(new RpcConnectionError("failed to decode response: EOF", arrived));
     }
-    this.#resolve({ response: this.#response, archive: this.#archive.take() });
+    this.#resolve({ response: this.#response, archive: this.#archive.take(this.#deps.clock) });
     this.#close();
   }
 

@@ -121,7 +121,7 @@ class SnapshotConnection {
   }
 
   async #execute(request: SnapshotRequest): Promise<Outcome> {
-    const { snapshots } = this.#serving;
+    const { snapshots, clock } = this.#serving;
     const { Op } = request;
     const target = targetOf(request);
     switch (Op) {
@@ -129,7 +129,9 @@ class SnapshotConnection {
         return { saved: await snapshots.save(target) };
       case snapshotOp.restore:
         await this.#authorized;
-        return { raise: await snapshots.restore(this.#archive?.take() ?? new Uint8Array(), target) };
+        return {
+          raise: await snapshots.restore((await this.#archive?.take(clock)) ?? new Uint8Array(), target),
+        };
       default:
         throw new RpcError(`unrecognized snapshot op '${Op}'`);
     }

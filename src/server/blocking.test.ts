@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { replaceState } from "../state/testing/replace-state.ts";
 import { allowAll } from "../acl/authorizer.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
@@ -40,7 +41,7 @@ test("a restore with equal indexes ends blocking queries, including those that a
   const clock = new ManualClock();
   const server = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
   const restore = (Flags: bigint): void =>
-    store.prepare((fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key, Flags })))();
+    replaceState(store, (fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key, Flags })));
   const seen: number[] = [];
   const wait = (): void => {
     const caller = { authorizer: allowAll, signal: undefined, scope: store };
@@ -82,7 +83,7 @@ test("a query with an index that a restore has discarded returns, however late i
   const server = { ...testContext(store, new InstantConsensus(stateMachine(store))), clock };
   kvSet(store, 9, DirEntry.make({ Key: key }));
   store.commit();
-  store.prepare((fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key })))();
+  replaceState(store, (fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key })));
   await clock.pass(60_000);
   const returned: number[] = [];
   const caller = { authorizer: allowAll, signal: undefined, scope: store };

@@ -1,3 +1,4 @@
+import { completeWork } from "../lib/async/sliced-work.ts";
 import { replicatedAdditions } from "./stored-additions.ts";
 import { expect, mock, test } from "bun:test";
 import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
@@ -192,9 +193,9 @@ test.each<[string, (log: Consensus) => Promise<unknown>]>([
   expect(
     ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
   ).toContain(clause);
-  expect(() => refuseSnapshotAdditions(store, { ...testContext(store, consensus), pool: mixedPool })).toThrow(
-    clause,
-  );
+  expect(() =>
+    completeWork(refuseSnapshotAdditions(store, { ...testContext(store, consensus), pool: mixedPool })),
+  ).toThrow(clause);
   expect(
     ClusterLevel.ofCandidate(self, "dc1").findLoss("join", () => replicatedAdditions(store)),
   ).toBeUndefined();

@@ -2,6 +2,7 @@
  * Keeps data out of the log that another server of the datacenter does not understand. Such a server drops unknown
  * fields silently, so its state would differ, and an inverted match or a templated policy would change its meaning.
  */
+import { forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import {
   type ClusterLevel,
   clusterLevel,
@@ -16,7 +17,7 @@ import type { Feature } from "../wire/gossip/agent-tags.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import type { ServerContext, RootContext } from "./context.ts";
 import { olderConsulError } from "./older-consul.ts";
-import { replicatedAdditions, storedAdditions } from "./stored-additions.ts";
+import { replicatedAdditions, scanAdditions, type StoredAddition } from "./stored-additions.ts";
 import type { Scope } from "../state/store/scope.ts";
 
 type Cluster = Pick<ServerContext, "settings"> & { readonly pool: ServerPool };
@@ -30,8 +31,10 @@ export function peerLevel(server: Cluster & Pick<ServerContext, "consensus">): C
 }
 
 /** Throws `RpcError` if an older server could not hold the state of a snapshot. */
-export function refuseSnapshotAdditions(restored: Scope, cluster: Cluster): void {
-  const loss = clusterLevel(cluster).findLoss("restore", () => storedAdditions(restored));
+export function* refuseSnapshotAdditions(restored: Scope, cluster: Cluster): SlicedWork<void> {
+  const additions: StoredAddition[] = [];
+  yield* forEachSliced(scanAdditions(restored), (addition) => additions.push(addition));
+  const loss = clusterLevel(cluster).findLoss("restore", () => additions);
   if (loss !== undefined) throw new RpcError(loss);
 }
 
@@ -83,7 +86,7 @@ export function delegateConsensus(consensus: Consensus & Proposer): Consensus & 
     transferLeadership: (id) => consensus.transferLeadership(id),
     snapshot: (pack) => consensus.snapshot(pack),
     compactLog: async (throughIndex) => consensus.compactLog?.(throughIndex),
-    restore: (state, lastIndex) => consensus.restore(state, lastIndex),
+    restore: (state, lastIndex, check) => consensus.restore(state, lastIndex, check),
     close: () => consensus.close(),
   };
 }

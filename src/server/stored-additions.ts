@@ -1,4 +1,5 @@
 /** Finds the stored fields and values that Consul 1.16 lacks. Scans the catalog, the ACLs and the config entries. */
+import type { SlicedItems } from "../lib/async/sliced-work.ts";
 import { addedBindTypes } from "../acl/login/bind.ts";
 import { PreparedQuery } from "../wire/structs/prepared-query.ts";
 import { preparedQueryList } from "../state/queries/prepared-queries.ts";
@@ -36,10 +37,13 @@ function* additionsIn<T>(
   rows: Iterable<T>,
   codec: Codec<T>,
   nameOf: (row: T) => string,
-): Iterable<RemovableAddition> {
+): SlicedItems<RemovableAddition> {
   for (const row of rows) {
     const addition = findAddition(codec, row);
-    if (addition === undefined) continue;
+    if (addition === undefined) {
+      yield undefined;
+      continue;
+    }
     const kind = `the ${additionText(addition)}`;
     yield { kind, clause: `${nameOf(row)} has ${kind}`, remedy: removeField, level: requiredLevel(addition) };
   }
@@ -47,6 +51,11 @@ function* additionsIn<T>(
 
 /** Yields at most one addition per row. */
 export function* storedAdditions(scope: Scope): Iterable<RemovableAddition> {
+  for (const addition of scanAdditions(scope)) if (addition !== undefined) yield addition;
+}
+
+/** Like `storedAdditions`, with a chance to pause after each row. The scope must not change meanwhile. */
+export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
   for (const { Name } of namespaces.scan(scope).values())
     yield {
       clause: `namespace ${quoteGo(Name)} exists`,

@@ -32,6 +32,7 @@ consensusContract(async () => {
     heal: () => {
       for (const { address } of servers) cluster.network.heal(address);
     },
+    spend: (ms) => cluster.clock.spend(ms),
     until: (condition) => until(cluster.clock, condition),
     settled: (promise) => cluster.settled(promise),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),

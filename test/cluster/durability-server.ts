@@ -6,6 +6,7 @@
  */
 import { writeSync } from "node:fs";
 import { join } from "node:path";
+import type { SlicedWork } from "../../src/lib/async/sliced-work.ts";
 import { DecodeError } from "../../src/lib/errors.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
 import { silentLog } from "../../src/lib/log.ts";
@@ -51,7 +52,8 @@ export class HalvesMachine implements StateMachine {
     const state = { left: [...this.left], right: [...this.right], repeated: [...this.repeated] };
     yield new TextEncoder().encode(JSON.stringify(state));
   }
-  prepare(bytes: Uint8Array): () => void {
+  *prepare(bytes: Uint8Array): SlicedWork<() => void> {
+    yield;
     type State = { left: [string, number][]; right: [string, number][]; repeated: string[] };
     let state: State;
     try {

@@ -1,5 +1,6 @@
 /** The behaviour that `src/ports/consensus.ts` promises. Every engine runs these tests. */
 import { expect, test } from "bun:test";
+import type { SlicedWork } from "../../src/lib/async/sliced-work.ts";
 import { LeadershipLostError, NotLeaderError, type Consensus } from "../../src/ports/consensus.ts";
 import { DecodeError } from "../../src/lib/errors.ts";
 import { rejection } from "../../src/lib/testing/rejection.ts";
@@ -22,6 +23,8 @@ export interface ContractCluster extends AsyncDisposable {
   /** Cuts a server off from everything, until `heal`. */
   isolate(server: ContractServer): void;
   heal(): void;
+  /** Charges the time of a computation to a simulated clock. */
+  spend?(ms: number): void;
   until(condition: () => boolean): Promise<void>;
   /** Lets time pass until the promise settles. */
   settled<T>(promise: Promise<T>): Promise<T>;
@@ -194,9 +197,80 @@ const snapshotCases: Readonly<Record<string, Case>> = {
   },
 };
 
+/** Makes a server's state machine decode snapshots without end, until the result is disposed. */
+function slowDown(cluster: ContractCluster, { machine }: ContractServer): Disposable {
+  machine.isSlow = () => {
+    cluster.spend?.(2);
+    return true;
+  };
+  return { [Symbol.dispose]: () => (machine.isSlow = undefined) };
+}
+
+const decodingCases: Readonly<Record<string, Case>> = {
+  "a leader that decodes a restore commits writes, and refuses a second restore": async (cluster, leader) => {
+    const { node, machine } = leader;
+    using slow = slowDown(cluster, leader);
+    const restoring = node.restore(text('["x"]'));
+    expect(await cluster.settled(node.propose(text("a")))).toBe(1);
+    expect(await rejection(node.restore(text('["y"]')))).toThrow("a snapshot is being restored");
+    slow[Symbol.dispose]();
+    await cluster.settled(restoring);
+    await expectEverywhere(cluster, ["x"]);
+    expect(machine.prepareCount).toBe(1);
+  },
+  "a restore that fails its check changes nothing": async (cluster, { node }) => {
+    const refuse = function* (): SlicedWork<void> {
+      yield;
+      throw new Error("too new");
+    };
+    expect(await rejection(cluster.settled(node.restore(text('["x"]'), 0, refuse)))).toThrow("too new");
+    await cluster.settled(node.propose(text("a")));
+    await expectEverywhere(cluster, ["a"]);
+  },
+  "a leader that steps down stops decoding a restore": async (cluster, leader) => {
+    using _slow = slowDown(cluster, leader);
+    const failure = rejection(leader.node.restore(text('["x"]')));
+    await cluster.settled(leader.node.transferLeadership());
+    expect(await cluster.settled(failure)).toThrow(LeadershipLostError);
+    await cluster.settled((await leaderOf(cluster, leader)).node.propose(text("a")));
+    await expectEverywhere(cluster, ["a"]);
+  },
+  "a follower that decodes a snapshot keeps its state, and ends with that of a later restore": async (
+    cluster,
+    leader,
+  ) => {
+    const follower = followersOf(cluster, leader)[0]!;
+    await cluster.settled(leader.node.propose(text("a")));
+    await expectEverywhere(cluster, ["a"]);
+    using slow = slowDown(cluster, follower);
+    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.until(() => follower.machine.prepareCount > 0);
+    await cluster.settled(leader.node.restore(text('["y"]')));
+    expect(follower.machine.items).toEqual(["a"]);
+    slow[Symbol.dispose]();
+    await expectEverywhere(cluster, ["y"]);
+  },
+  "servers close while they decode a snapshot, and install nothing": async (cluster, leader) => {
+    const follower = followersOf(cluster, leader)[0]!;
+    using _slowFollower = slowDown(cluster, follower);
+    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.until(() => follower.machine.prepareCount > 0);
+    using _slowLeader = slowDown(cluster, leader);
+    const failure = rejection(leader.node.restore(text('["y"]')));
+    await cluster.settled(Promise.all([follower.node.close(), leader.node.close()]));
+    expect(await cluster.settled(failure)).toThrow();
+    expect([follower.machine.items, leader.machine.items]).toEqual([[], ["x"]]);
+  },
+};
+
 /** Registers the tests. Each gets its own cluster. */
 export function consensusContract(start: () => Promise<ContractCluster>): void {
-  for (const [title, run] of Object.entries({ ...logCases, ...leadershipCases, ...snapshotCases })) {
+  for (const [title, run] of Object.entries({
+    ...logCases,
+    ...leadershipCases,
+    ...snapshotCases,
+    ...decodingCases,
+  })) {
     test(title, async () => {
       await using cluster = await start();
       await run(cluster, await leaderOf(cluster));

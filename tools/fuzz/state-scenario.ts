@@ -2,6 +2,7 @@
  * Fuzz scenario for the FSM with valid and corrupted commands. The same log must give the same results and snapshot,
  * and a restored FSM must continue like the original.
  */
+import { completeWork } from "../../src/lib/async/sliced-work.ts";
 import type { Fsm } from "../../src/fsm/fsm.ts";
 import { seededRng } from "../../src/lib/rng.ts";
 import { StateStore } from "../../src/state/store/store.ts";
@@ -59,7 +60,7 @@ export class StateScenario {
         words: [],
       });
       const [machine] = this.#machines;
-      refusable(() => machine?.prepare(spoiled));
+      refusable(() => machine && completeWork(machine.prepare(spoiled)));
       expect(same(this.#compare(), snapshot), "what is only prepared changes nothing");
       const other = fresh();
       if (refusable(() => (other.restore(spoiled), true)) === true) fresh().restore(bytesOf(other));

@@ -129,7 +129,7 @@ class MirrorsRun {
     return {
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),
-      prepare: (state) => machine.prepare(state),
+      prepare: (state, check) => machine.prepare(state, check),
       apply: (index, command, decoded) => {
         const result = machine.apply(index, command, decoded);
         const keys = keysOf(store);

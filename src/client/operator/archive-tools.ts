@@ -24,6 +24,7 @@ export const archiveTools: ArchiveTools = {
     return joined(packed);
   },
   gunzip,
+  join: joined,
   sha256: () => {
     const hash = createHash("sha256");
     return {

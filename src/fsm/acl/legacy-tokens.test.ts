@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
@@ -23,7 +24,7 @@ test("a restore reports the tokens that have only legacy permissions", () => {
   const store = new StateStore();
   const fsm = stateMachine(store);
   const counts: number[] = [];
-  fsm.onRestore(() => counts.push(countLegacyTokens(store)));
+  fsm.onRestore(() => counts.push(completeWork(countLegacyTokens(store))));
   fsm.restore(snapshot);
   expect(counts).toEqual([3]);
 });

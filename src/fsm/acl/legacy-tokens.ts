@@ -3,6 +3,7 @@
  *
  * Their rules and their management type never grant anything here. Only a revocation has an effect.
  */
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { findLegacyTokens, tokenRecordTypes } from "../../wire/acl/legacy-tokens.ts";
@@ -25,14 +26,16 @@ export const legacyAclCommand = encodedCommand(
   },
 );
 
-/** Counts the tokens whose only permissions are legacy rules or the legacy management type. */
-export function countLegacyTokens(scope: Scope): number {
-  const records = [
-    ...aclTokens.table.all(scope).map(({ bytes }) => ({ type: tokenRecordTypes.current, value: bytes })),
-    ...Object.values(tokenRecordTypes).flatMap((type) =>
-      opaqueBodies(scope, type).map((value) => ({ type, value })),
-    ),
-  ];
-  return findLegacyTokens(records).filter(({ grant, accessor }) => grant !== "links" || accessor === "")
-    .length;
+/** Counts the tokens whose only permissions are legacy rules or the legacy management type, as of the first step. */
+export function* countLegacyTokens(scope: Scope): SlicedWork<number> {
+  const tokens = aclTokens.table.scan(scope).clone();
+  const opaque = Object.values(tokenRecordTypes).map((type) => ({ type, bodies: opaqueBodies(scope, type) }));
+  let count = 0;
+  const add = (type: number, value: Uint8Array): void => {
+    const [token] = findLegacyTokens([{ type, value }]);
+    if (token !== undefined && (token.grant !== "links" || token.accessor === "")) count += 1;
+  };
+  yield* forEachSliced(tokens.values(), ({ bytes }) => add(tokenRecordTypes.current, bytes));
+  for (const { type, bodies } of opaque) yield* forEachSliced(bodies, (body) => add(type, body));
+  return count;
 }

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
@@ -52,7 +53,7 @@ describe("a snapshot written by Consul", () => {
       if (restore === undefined) continue;
       const record = restore.codec.decode(reader);
       if ("put" in restore) restore.put(store, record, lastIndex);
-      else restore.putAll(store, [record]);
+      else completeWork(restore.putAll(store, [record]));
       // Go writes maps in arbitrary order; we sort by key.
       expected.push(
         Buffer.from([type, ...encodeMsgpack(restore.codec as Codec<never>, record)]).toString("hex"),

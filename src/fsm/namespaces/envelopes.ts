@@ -1,4 +1,5 @@
 /** Log command and snapshot record 58, which apply any other one to a namespace. */
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { foldNamespace, namespaceNameProblem } from "../../domain/namespaces.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { namespaces, namespaceScopes, namespaceProblem } from "../../state/namespaces/table.ts";
@@ -127,7 +128,7 @@ export function namespacesPart(scoped: readonly SnapshotPart[]): SnapshotPart {
           if (record === undefined || !namespaces.has(root, namespace))
             throw new DecodeError(`Unrecognized msg type ${type} in namespace ${JSON.stringify(namespace)}`);
           if ("put" in record) record.put(root.storeOf(namespace), body as never, lastIndex);
-          else record.putAll(root.storeOf(namespace), [body as never]);
+          else completeWork(record.putAll(root.storeOf(namespace), [body as never]));
         },
       }),
     ],

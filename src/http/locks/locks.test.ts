@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { replicatedAdditions } from "../../server/stored-additions.ts";
 import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { describe, expect, test } from "bun:test";
@@ -346,7 +347,7 @@ describe("refusals", () => {
         ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
       ).toContain("coordination commands");
       world.members.push(older);
-      expect(() => refuseSnapshotAdditions(world.store, context)).not.toThrow();
+      expect(() => completeWork(refuseSnapshotAdditions(world.store, context))).not.toThrow();
       await ensureHistoryId({ ...context, uuid: () => "restored" }, { isRestored: true });
       expect(
         ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),

@@ -20,6 +20,16 @@ export function completeWork<T>(work: SlicedWork<T>): T {
   }
 }
 
+/** Calls `requireWanted` whenever the work continues. It throws to abandon the work. */
+export function* interruptible<T>(work: SlicedWork<T>, requireWanted: () => void): SlicedWork<T> {
+  for (;;) {
+    requireWanted();
+    const step = work.next();
+    if (step.done === true) return step.value;
+    yield;
+  }
+}
+
 /** The result of a time-sliced computation, complete or pending. */
 export class SlicedResult<T> {
   /** Set once the work is done. */
@@ -62,6 +72,11 @@ export class SlicedResult<T> {
     for (const use of this.#listeners.splice(0)) use(this.now.value);
     return this.now.value;
   }
+}
+
+/** Runs the work in time slices, the first one synchronously. */
+export async function runSliced<T>(clock: Clock, work: SlicedWork<T>): Promise<T> {
+  return new SlicedResult(clock, work).done();
 }
 
 function turn<T>(clock: Clock, work: SlicedWork<T>): { readonly value: T } | undefined {

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
+import { completeWork } from "../async/sliced-work.ts";
 import { OrderedMap } from "./ordered-map.ts";
 
 const key = fc.string({ unit: fc.constantFrom("a", "b", "\u0000", "\ufffe", "\uffff"), maxLength: 4 });
@@ -19,7 +20,7 @@ test("a prefix gives the rows whose keys start with it, in order", () => {
 test("a prefix is counted in a deep tree, after a load, writes and a clone", () => {
   const keys = Array.from({ length: 3_000 }, (_, at) => String(at)).sort();
   const loaded = new OrderedMap<string>();
-  loaded.load([...keys], [...keys]);
+  completeWork(loaded.load(keys, keys));
   const written = loaded.clone();
   for (const one of keys) if (Number(one) % 3 === 0 || one.startsWith("12")) written.delete(one);
   for (const one of keys) if (Number(one) % 2 === 0) written.set(`${one}\uffff`, one);
@@ -31,7 +32,7 @@ test("a prefix is counted in a deep tree, after a load, writes and a clone", () 
 test("clones and clones of clones stay independent, whichever is written first", () => {
   const first = new OrderedMap<number>();
   const empty = first.clone();
-  first.load(["a", "b"], [1, 2]);
+  completeWork(first.load(["a", "b"], [1, 2]));
   const second = first.clone();
   const third = second.clone();
   const fourth = first.clone();

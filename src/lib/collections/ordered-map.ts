@@ -4,6 +4,7 @@
  * Wraps `sorted-btree` (copy-on-write nodes), so that the B-tree can be replaced. Keys compare by UTF-16 units, which
  * is byte order for byte strings and ASCII.
  */
+import { stepsPerYield, type SlicedWork } from "../async/sliced-work.ts";
 import { bulkLoad, countBelow, SortedTree } from "./sorted-tree.ts";
 
 /** Tests for equality second, which is cheaper than another ordering comparison. */
@@ -37,12 +38,14 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Fills an empty map with ascending keys, about three times faster than `set`, and takes ownership of the arrays.
-   * Otherwise it changes nothing and returns false.
+   * Fills an empty map with ascending keys, about three times faster than `set`. Otherwise it changes nothing and
+   * returns false. Do not change the map meanwhile.
    */
-  load(keys: string[], values: V[]): boolean {
-    if (this.#tree.size > 0 || !isAscending(keys)) return false;
-    this.#tree = bulkLoad(keys, values, this.#tree.maxNodeSize, byUnits);
+  *load(keys: readonly string[], values: readonly V[]): SlicedWork<boolean> {
+    if (this.#tree.size > 0 || !(yield* isAscending(keys))) return false;
+    const tree = new SortedTree<string, V>(undefined, byUnits);
+    yield* bulkLoad(tree, keys, values);
+    this.#tree = tree;
     return true;
   }
 
@@ -143,9 +146,10 @@ export class OrderedMap<V> {
   }
 }
 
-function isAscending(keys: readonly string[]): boolean {
+function* isAscending(keys: readonly string[]): SlicedWork<boolean> {
   for (let at = 1; at < keys.length; at += 1) {
     if ((keys[at - 1] as string) >= (keys[at] as string)) return false;
+    if (at % stepsPerYield === 0) yield;
   }
   return true;
 }

@@ -49,7 +49,12 @@ export class ManualClock implements Clock {
   advance(ms: number): void {
     const endMs = this.#nowMs + ms;
     while (this.#fireNext(endMs));
-    this.#nowMs = endMs;
+    this.#nowMs = Math.max(this.#nowMs, endMs);
+  }
+
+  /** Advances time by `ms` without firing a timer, as work on the event loop does. */
+  spend(ms: number): void {
+    this.#nowMs += ms;
   }
 
   /** Like `advance`, but lets pending promises settle before each timer and at the end. */
@@ -57,7 +62,7 @@ export class ManualClock implements Clock {
     const endMs = this.#nowMs + ms;
     do await settled();
     while (this.#fireNext(endMs));
-    this.#nowMs = endMs;
+    this.#nowMs = Math.max(this.#nowMs, endMs);
     await settled();
   }
 

@@ -54,13 +54,11 @@ import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
 import { featureLevels, ownFeatureLevel, parseServer } from "../../wire/gossip/agent-tags.ts";
-import { StateStore } from "../../state/store/store.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
 import { checkRejoin } from "./rejoin.ts";
 import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
-import { stateMachine } from "../../fsm/state-machine.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -239,11 +237,7 @@ function usersSnapshots(
       }),
     stateCheck: () => {
       if (clusterLevel(context).supports(ownFeatureLevel)) return undefined;
-      return (state) => {
-        const restored = new StateStore();
-        stateMachine(restored).restore(state);
-        refuseSnapshotAdditions(restored, context);
-      };
+      return (restored) => refuseSnapshotAdditions(restored, context);
     },
   });
 }

@@ -1,4 +1,6 @@
 /** Builds a server: state, state machine, consensus, endpoints and the leader's duties. */
+import { messageOf } from "../../lib/errors.ts";
+import { runSliced } from "../../lib/async/sliced-work.ts";
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
@@ -174,8 +176,11 @@ async function openEngine(
   const fsm = stateMachine(store);
   fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
   fsm.onRestore(() => {
-    const count = countLegacyTokens(store);
-    if (count > 0) deps.log.named("server").warn(legacyTokensText, { count });
+    const log = deps.log.named("server");
+    runSliced(deps.clock, countLegacyTokens(store)).then(
+      (count) => count > 0 && log.warn(legacyTokensText, { count }),
+      (error: unknown) => log.error("failed to count legacy tokens", { error: messageOf(error) }),
+    );
   });
   fsm.onCheckpoint(checkpoints);
   const measured = instrumentFsm(fsm, deps);

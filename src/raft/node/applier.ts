@@ -43,6 +43,13 @@ export interface Capture {
   readonly chunks: Iterable<Uint8Array>;
 }
 
+/** A user's snapshot that is decoded and stored. `replace` swaps in its state. */
+export interface UserSnapshot {
+  readonly metadata: SnapshotMetadata;
+  readonly replace: () => void;
+  readonly sizeBytes: number;
+}
+
 interface CaptureWaiter {
   readonly resolve: (capture: Capture) => void;
   readonly reject: (error: unknown) => void;
@@ -102,18 +109,15 @@ export class Applier {
     this.#work.push({ kind: "install", metadata, replace });
   }
 
-  /**
-   * Replaces the state machine's state with a user snapshot and discards the queue. Throws `DecodeError` without
-   * changing anything.
-   */
-  completeRestore(metadata: SnapshotMetadata, state: Uint8Array): void {
-    this.#deps.machine.prepare(state)();
+  /** Replaces the state machine's state with a user snapshot and discards the queue. */
+  completeRestore({ metadata, replace, sizeBytes }: UserSnapshot): void {
+    replace();
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
     this.#deps.pending.lostThrough(metadata.index, () => new AbortedByRestoreError());
     this.#continueAfter(metadata);
-    this.#deps.log.info("restored user snapshot", { index: metadata.index, bytes: state.length });
+    this.#deps.log.info("restored user snapshot", { index: metadata.index, bytes: sizeBytes });
     this.#wake();
     this.#serveCaptures();
   }

@@ -19,7 +19,7 @@ import type { Effects, Input, Leadership, Outgoing } from "../core/effects.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import type { RaftOptions } from "../core/options.ts";
 import type { Rules } from "../core/rules.ts";
-import { Applier } from "./applier.ts";
+import { Applier, type UserSnapshot } from "./applier.ts";
 import type { Commands } from "./commands.ts";
 import { CommitQueue } from "./commit-queue.ts";
 import { ViolationReporter } from "./violation-reporter.ts";
@@ -225,15 +225,12 @@ export class Driver {
   }
 
   /**
-   * Installs a user snapshot stored under `metadata`. Returns false if the restore is no longer planned. Throws
-   * `DecodeError` without changing anything. Synchronous, because the next input could end the leadership.
+   * Installs a user snapshot. Returns false if the restore is no longer planned. Synchronous, because
+   * the next input could end the leadership.
    */
-  completeRestore(
-    proposalId: number,
-    user: { readonly metadata: SnapshotMetadata; readonly state: Uint8Array },
-  ): boolean {
+  completeRestore(proposalId: number, user: UserSnapshot): boolean {
     if (this.#isStopped || !this.#deps.core.isRestoring(proposalId)) return false;
-    this.applier.completeRestore(user.metadata, user.state);
+    this.applier.completeRestore(user);
     // Must precede the queued inputs, so that they are evaluated against the new log.
     this.#inputs.unshift({ kind: "restored", proposalId });
     this.#step();

@@ -5,6 +5,8 @@
  * storage failure or a state machine bug) the node stops as if it had crashed: its role becomes `shutdown`, waiting
  * callers are rejected and `onFailed` is called.
  */
+import { interruptible, runSliced } from "../../lib/async/sliced-work.ts";
+import type { UserSnapshot } from "./applier.ts";
 import {
   LeadershipLostError,
   NotLeaderError,
@@ -14,6 +16,7 @@ import {
   type PackSnapshot,
   type ConsensusStatus,
   type FoundDamage,
+  type StateCheck,
 } from "../../ports/consensus.ts";
 import { must } from "../../lib/assert.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
@@ -29,7 +32,7 @@ import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
 import type { EntryWaiter, Settled } from "./pending.ts";
-import { RaftDataError, RaftRefusedError, RaftShutdownError } from "./refusal.ts";
+import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
 
@@ -73,6 +76,7 @@ export class RaftNode implements Consensus {
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   readonly #damageAtStart: string | undefined;
   #leading = false;
+  #isDecoding = false;
   #term: number;
   #closing: Promise<void> | undefined;
   /** Taken before the store closes, because the core reads the last term from it. */
@@ -248,7 +252,8 @@ export class RaftNode implements Consensus {
    * Restores a user snapshot at an index past the end of the log, and resolves once a quorum has installed it.
    * Followers receive it through InstallSnapshot.
    */
-  async restore(state: Uint8Array, lastIndex = 0): Promise<void> {
+  async restore(state: Uint8Array, lastIndex = 0, check?: StateCheck): Promise<void> {
+    const replace = await this.#decode(state, check);
     // Apply all acknowledged writes before replacing the state.
     await this.verifyLeader();
     const { proposalId, metadata } = await this.#planRestore(logIndex(lastIndex));
@@ -256,7 +261,7 @@ export class RaftNode implements Consensus {
     let committed: Promise<unknown>;
     try {
       await snapshotter.storeUser(metadata, state);
-      committed = this.#completeRestore(proposalId, { metadata, state });
+      committed = this.#completeRestore(proposalId, { metadata, replace, sizeBytes: state.length });
     } catch (error) {
       this.#driver.input({ kind: "restoreFailed", proposalId });
       await snapshotter.removeUser(metadata);
@@ -301,6 +306,25 @@ export class RaftNode implements Consensus {
     return toChunks(data, { opNum }).map((piece) => ({ type: entryType.command, ...piece }));
   }
 
+  /** Decodes a user snapshot while writes continue. Takes one at a time, since each costs the memory of a state. */
+  async #decode(state: Uint8Array, check: StateCheck | undefined): Promise<() => void> {
+    if (this.#driver.isStopped) throw new RaftShutdownError();
+    if (!this.#leading) throw new NotLeaderError();
+    if (this.#isDecoding) throw refusalError("restoreInProgress");
+    const { clock, machine } = this.#deps;
+    const startTerm = this.#term;
+    const requireLeadership = (): void => {
+      if (this.#driver.isStopped) throw new RaftShutdownError();
+      if (!this.#leading || this.#term !== startTerm) throw new LeadershipLostError();
+    };
+    this.#isDecoding = true;
+    try {
+      return await runSliced(clock, interruptible(machine.prepare(state, check), requireLeadership));
+    } finally {
+      this.#isDecoding = false;
+    }
+  }
+
   #planRestore(
     index: LogIndex,
   ): Promise<{ readonly proposalId: number; readonly metadata: SnapshotMetadata }> {
@@ -318,10 +342,7 @@ export class RaftNode implements Consensus {
   }
 
   /** Installs the snapshot and settles with the no-op after it. Throws without changing anything if that fails. */
-  #completeRestore(
-    proposalId: number,
-    user: { readonly metadata: SnapshotMetadata; readonly state: Uint8Array },
-  ): Promise<unknown> {
+  #completeRestore(proposalId: number, user: UserSnapshot): Promise<unknown> {
     const { pending } = this.#driver;
     const { promise, waiter } = entryPromise();
     pending.follow(proposalId, waiter);

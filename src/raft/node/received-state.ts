@@ -4,7 +4,6 @@
  */
 import type { SnapshotEnd } from "../core/entry.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import type { Chunks } from "./snapshot-store.ts";
 
 /** Maximum size of one buffer. */
@@ -17,7 +16,7 @@ const stateBytesMax = 2 ** 32 - 1;
 export async function* checkedState(
   chunks: Chunks,
   sizeBytes: number,
-  check: (state: Uint8Array) => void,
+  check: (pieces: readonly Uint8Array[]) => Promise<void>,
 ): AsyncGenerator<Uint8Array> {
   if (sizeBytes > stateBytesMax)
     throw new StorageError("failed", `a snapshot of ${sizeBytes} bytes is too large`);
@@ -31,7 +30,7 @@ export async function* checkedState(
   }
   if (seen !== sizeBytes)
     throw new StorageError("failed", `received ${seen} bytes of a snapshot of ${sizeBytes}`);
-  check(joinBytes(pieces));
+  await check(pieces);
 }
 
 /** Decoded snapshots that await the core's decision in the next step. */

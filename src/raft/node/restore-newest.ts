@@ -1,4 +1,5 @@
 /** Restores a state machine from the latest snapshot. */
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import { RaftDataError } from "./refusal.ts";
@@ -25,7 +26,7 @@ export async function prepareNewest(
   try {
     return {
       metadata: { index, term, configuration, configurationIndex, checksums },
-      install: machine.prepare(state),
+      install: completeWork(machine.prepare(state)),
     };
   } catch (error) {
     throw new RaftDataError(`snapshot ${meta.id} cannot be restored: ${String(error)}`, { cause: error });

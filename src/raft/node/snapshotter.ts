@@ -1,4 +1,7 @@
 /** Takes snapshots as the log grows and receives the leader's. Serializes their access to the snapshot store. */
+import { RaftShutdownError } from "./refusal.ts";
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
+import { interruptible, runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
@@ -129,7 +132,7 @@ export class Snapshotter {
 
   /** Streams a leader's snapshot to the store, validates it and reports the result to the core. */
   receive(request: ReceiveSnapshot, transfer: SnapshotTransfer | undefined): void {
-    const { store, machine, input } = this.#deps;
+    const { store, machine, clock, input } = this.#deps;
     const { message, inboundId } = request;
     this.#receivedCount += 1;
     const number = this.#receivedCount;
@@ -139,8 +142,15 @@ export class Snapshotter {
       if (transfer === undefined) throw new StorageError("failed", "the snapshot's sender disconnected");
       const { message: announced } = transfer;
       // A slow or endless transfer must not block a later leader's snapshot.
-      const chunks = whileWanted(transfer.chunks, () => number === this.#receivedCount);
-      const check = (state: Uint8Array): void => void (replace = machine.prepare(state));
+      const requireWanted = (): void => {
+        if (this.#isStopped) throw new RaftShutdownError();
+        if (number !== this.#receivedCount)
+          throw new StorageError("failed", "superseded by another snapshot");
+      };
+      const chunks = whileWanted(transfer.chunks, requireWanted);
+      const check = async (received: readonly Uint8Array[]): Promise<void> => {
+        replace = await runSliced(clock, interruptible(decode(machine, received), requireWanted));
+      };
       return store.write(metadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
     });
     written.then(
@@ -160,7 +170,8 @@ export class Snapshotter {
     if (error instanceof DecodeError) {
       const problem = `a snapshot through ${message.lastLogIndex} that cannot be read: ${error.message}`;
       violations.add({ from, header: message.header, message: message.kind, problem });
-    } else log.error("failed to receive snapshot", { index: message.lastLogIndex, error: String(error) });
+    } else if (!this.#isStopped)
+      log.error("failed to receive snapshot", { index: message.lastLogIndex, error: String(error) });
   }
 
   /** Stops scheduling and waits for the snapshot in progress. */
@@ -195,12 +206,16 @@ function metadataOf(meta: SnapshotMeta): SnapshotMetadata {
   return { index, term, configuration, configurationIndex };
 }
 
+function* decode(machine: StateMachine, received: readonly Uint8Array[]): SlicedWork<() => void> {
+  return yield* machine.prepare(yield* joinBytesSliced(received));
+}
+
 async function* whileWanted(
   chunks: AsyncIterable<Uint8Array>,
-  isWanted: () => boolean,
+  requireWanted: () => void,
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    if (!isWanted()) throw new StorageError("failed", "superseded by another snapshot");
+    requireWanted();
     yield chunk;
   }
 }

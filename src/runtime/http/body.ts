@@ -4,6 +4,9 @@
  * Data that arrives before the handler reads is buffered up to a limit, then the connection pauses. An unread body is
  * discarded.
  */
+import { systemClock } from "../clock.ts";
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
+import { runSliced } from "../../lib/async/sliced-work.ts";
 import { BodyTooLargeError, DecodeError } from "../../lib/errors.ts";
 import { ChunkedDecoder } from "../../wire/http/chunked.ts";
 import type { BodyFraming } from "../../wire/http/header-fields.ts";
@@ -12,10 +15,12 @@ import type { BodyFraming } from "../../wire/http/header-fields.ts";
 const bufferedBytesMax = 64 * 1024;
 /** Maximum bytes discarded to keep the connection alive. Beyond that it is closed, as in Consul. */
 const discardedBytesMax = 256 * 1024;
+/** A larger body is copied into one buffer in time slices. */
+const joinedAtOnceBytesMax = 2 * 1024 * 1024;
 
 interface Reading {
   readonly bytesMax: number;
-  readonly resolve: (bytes: Uint8Array) => void;
+  readonly resolve: (bytes: Uint8Array | Promise<Uint8Array>) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -147,8 +152,14 @@ export class RequestBody {
   }
 
   #deliver(): void {
-    this.#reading?.resolve(this.#joined());
+    this.#reading?.resolve(this.#size > joinedAtOnceBytesMax ? this.#joinSliced() : this.#joined());
     this.#reading = undefined;
+  }
+
+  async #joinSliced(): Promise<Uint8Array> {
+    const joined = await runSliced(systemClock, joinBytesSliced(this.#parts));
+    if (!this.#isDiscarding) this.#parts = [joined];
+    return joined;
   }
 
   #joined(): Uint8Array {

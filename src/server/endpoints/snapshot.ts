@@ -1,4 +1,8 @@
 /** Saves and restores snapshot archives for users. Source: Consul's snapshot endpoint. */
+import { assert } from "../../lib/assert.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
@@ -7,6 +11,7 @@ import {
   type Consensus,
   type ConsensusStatus,
   type ConsensusSnapshot,
+  type StateCheck,
 } from "../../ports/consensus.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -44,7 +49,7 @@ export interface SnapshotOptions {
   /** Without it, followers reject requests that need the leader. */
   readonly forwarder?: SnapshotForwarder;
   /** Returns a check while a server of this datacenter cannot hold every state. The check throws `RpcError`. */
-  readonly stateCheck?: () => ((state: Uint8Array) => void) | undefined;
+  readonly stateCheck?: () => ((restored: Scope) => SlicedWork<void>) | undefined;
   /** Throws `RpcError` if a server of this datacenter would ignore `raiseIndexBy`. */
   readonly requireAmountSupport?: () => void;
 }
@@ -98,7 +103,8 @@ export class Snapshots {
 
   /** Replaces the cluster's state. Rejects with `RpcError` if the archive is truncated or corrupt. */
   async restore(archive: Uint8Array, target: SnapshotTarget): Promise<IndexRaise | undefined> {
-    const { tools, datacenter, stateCheck, requireAmountSupport, unpackedBytesMax } = this.#options;
+    const { tools, clock, store, consensus, datacenter, requireAmountSupport, unpackedBytesMax } =
+      this.#options;
     if (target.allowStale) {
       await this.authorize(target);
       throw new RpcError(codes.staleRestore.text);
@@ -107,28 +113,41 @@ export class Snapshots {
     const isLocal = target.datacenter === datacenter;
     if (leader !== undefined && isLocal && target.raiseIndexBy !== undefined) requireAmountSupport?.();
     // A follower checks too, since its leader may be the older server.
-    const check = isLocal ? stateCheck?.() : undefined;
+    const check = isLocal ? this.#stateCheck() : undefined;
     if (leader !== undefined && check === undefined) return leader.restore(archive, target);
     await this.#authorize(target);
+    const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
-    const plan = readFullArchive(tools, archive, unpackedBytesMax).then(({ meta, state }) => {
-      check?.(state);
-      const { store, consensus } = this.#options;
-      const { lastIndex } = consensus.status();
-      return leader ? undefined : planRestore({ store, lastIndex }, { state, index: meta.Index }, target);
+    const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state }) => {
+      if (leader === undefined)
+        return runSliced(clock, planRestore(cluster, { state, index: meta.Index }, target));
+      await runSliced(clock, stateMachine(new StateStore()).prepare(state, check));
+      return undefined;
     });
     try {
       const local = await plan;
-      return await (local === undefined ? leader?.restore(archive, target) : this.#install(local));
+      return await (local === undefined ? leader?.restore(archive, target) : this.#install(local, check));
     } catch (error) {
       if (error instanceof DecodeError) throw new RpcError(error.message, { cause: error });
       throw error;
     }
   }
 
-  async #install({ state, index, raise }: RestorePlan): Promise<IndexRaise | undefined> {
+  #stateCheck(): StateCheck | undefined {
+    const check = this.#options.stateCheck?.();
+    if (check === undefined) return undefined;
+    return (decoded) => {
+      assert(decoded instanceof StateStore, "the FSM decodes a snapshot into a store");
+      return check(decoded);
+    };
+  }
+
+  async #install(
+    { state, index, raise }: RestorePlan,
+    check: StateCheck | undefined,
+  ): Promise<IndexRaise | undefined> {
     const { consensus, log } = this.#options;
-    await consensus.restore(state, index);
+    await consensus.restore(state, index, check);
     if (raise === undefined) return undefined;
     log?.info("raised the index, so that fencing tokens keep rising", { ...raise });
     const warning = overflowWarning(raise);

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { replaceState } from "../../state/testing/replace-state.ts";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
 import { peeringTerminate } from "../../fsm/peering/peering-commands.ts";
@@ -309,7 +310,7 @@ test("a token request waits for the CA, up to the hold timeout", async () => {
   const east = await open("east", { clock });
   const machine = stateMachine(east.store);
   const initialized = Buffer.concat([...machine.snapshot()]);
-  east.store.prepare(() => undefined)();
+  replaceState(east.store);
   const early = east.token("west").catch(String);
   await clock.pass(60_000);
   expect(await early).toContain("CA has not finished initializing");

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { overflowWarning, type RestoreOptions } from "../../domain/index-raise.ts";
 import { historyIdKey, skippedIndexesKey } from "../../domain/well-known-names.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -26,7 +27,7 @@ interface Restore extends RestoreOptions {
 /** Plans the restore of a snapshot with the index 50. */
 function plan({ own, saved, lastIndex = 90, ...options }: Restore): RestorePlan {
   const state = Buffer.concat([...stateMachine(storeOf(saved)).snapshot()]);
-  return planRestore({ store: storeOf(own), lastIndex }, { state, index: 50 }, options);
+  return completeWork(planRestore(() => ({ store: storeOf(own), lastIndex }), { state, index: 50 }, options));
 }
 
 function restored({ state }: RestorePlan): StateStore {

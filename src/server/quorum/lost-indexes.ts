@@ -1,4 +1,5 @@
 /** Raises the index in a restore if the snapshot's cluster may have issued fencing tokens beyond this log. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import {
   defaultIndexRaise,
@@ -8,7 +9,7 @@ import {
 } from "../../domain/index-raise.ts";
 import { historyIdKey, skippedIndexesKey } from "../../domain/well-known-names.ts";
 import { commandType } from "../../fsm/command.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { formatSkippedIndexes } from "../../state/cluster/skipped-indexes.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
@@ -19,6 +20,9 @@ import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { SystemMetadataEntry } from "../../wire/structs/operator.ts";
 import { historyIdOf, originOf } from "../leader/history-id.ts";
 import { recoveryMarkerKey } from "./recovery-marker.ts";
+
+/** Bytes that are searched between two chances to yield. */
+const stepBytes = 32 * 1024;
 
 interface Cluster {
   readonly store: Scope;
@@ -44,8 +48,13 @@ interface MetadataRecord {
 type Metadata = ReadonlyMap<string, MetadataRecord>;
 
 /** A raise adds the mark of the skipped indexes to the state, so that both take effect at once. Throws `RpcError`. */
-export function planRestore(cluster: Cluster, backup: Backup, options: RestoreOptions): RestorePlan {
-  const metadata = readMetadata(backup.state);
+export function* planRestore(
+  current: () => Cluster,
+  backup: Backup,
+  options: RestoreOptions,
+): SlicedWork<RestorePlan> {
+  const metadata = yield* readMetadata(backup.state);
+  const cluster = current();
   // The restore reports a corrupt state.
   if (metadata === undefined) return { ...backup, raise: undefined };
   const isLost = options.raisesIndex === true || mayHaveLostIndexes(cluster, backup.index, metadata);
@@ -61,7 +70,7 @@ export function planRestore(cluster: Cluster, backup: Backup, options: RestoreOp
   const { start = 0, end = 0 } = metadata.get(skippedIndexesKey) ?? {};
   const record = [Uint8Array.of(commandType.systemMetadata), encodeMsgpack(SystemMetadataEntry, mark)];
   return {
-    state: joinBytes([state.subarray(0, start), state.subarray(end), ...record]),
+    state: yield* joinBytesSliced([state.subarray(0, start), state.subarray(end), ...record]),
     index: to,
     raise: { from, to },
   };
@@ -85,12 +94,17 @@ function mayHaveLostIndexes({ store, lastIndex }: Cluster, backupIndex: number, 
 }
 
 /** Returns `undefined` if the state is corrupt. */
-function readMetadata(state: Uint8Array): Metadata | undefined {
+function* readMetadata(state: Uint8Array): SlicedWork<Metadata | undefined> {
   const reader = new MsgpackReader(state);
   const records = new Map<string, MetadataRecord>();
+  let stepStart = 0;
   try {
     for (reader.skip(); !reader.atEnd;) {
       const start = reader.position;
+      if (start - stepStart >= stepBytes) {
+        stepStart = start;
+        yield;
+      }
       if (reader.byte() !== commandType.systemMetadata) {
         reader.skip();
         continue;

@@ -77,7 +77,7 @@ test.each(cases)(
     const machine = stateMachine(store);
     setSystemMetadata(store, 1, { Key: historyIdKey, Value: "history" });
     machine.apply(2, bytes);
-    stateMachine(restarted).prepare(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())))();
+    stateMachine(restarted).restore(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())));
     expect(Math.max(...Array.from(loggedAdditions(restarted), ({ level }) => level))).toBe(
       featureLevels[feature],
     );

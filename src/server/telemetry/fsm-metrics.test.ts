@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import { labelledMetrics, noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
@@ -18,13 +19,16 @@ test("commands are timed by their kind, and by operation where it is known", () 
     apply: (index) => index * 2,
     decode: () => undefined,
     snapshot: () => [],
-    prepare: () => () => undefined,
+    *prepare() {
+      yield;
+      return () => undefined;
+    },
   };
   const measured = instrumentFsm(machine, { clock: new ManualClock(), metrics });
   expect(measured.apply(3, Uint8Array.of(2), { Op: "set" })).toBe(6);
   measured.apply(4, Uint8Array.of(0x80 | 6));
   measured.apply(5, Uint8Array.of(99), null);
-  measured.prepare(new Uint8Array())();
+  completeWork(measured.prepare(new Uint8Array()))();
   expect(seen).toEqual([
     "raft.fsm.apply dc1",
     "fsm.kvs dc1 set",

@@ -47,9 +47,9 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Machine
     },
     decode: (command) => machine.decode(command),
     snapshot: () => machine.snapshot(),
-    prepare: (state) => {
+    *prepare(state, check) {
       const startMs = clock.monotonicMs();
-      const replace = machine.prepare(state);
+      const replace = yield* machine.prepare(state, check);
       metrics.timer("raft.fsm.restore", clock.monotonicMs() - startMs);
       return replace;
     },

@@ -1,4 +1,5 @@
 /** Test fixture: an in-memory server with single-member consensus that commits immediately. */
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
@@ -8,6 +9,7 @@ import type {
   ConsensusStatus,
   PackSnapshot,
   StateMachine,
+  StateCheck,
 } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
@@ -107,8 +109,8 @@ export class InstantConsensus implements Consensus {
     return { ...metadata, state: (await pack?.(metadata, sizedChunks(chunks))) ?? joinBytes(chunks) };
   }
 
-  restore(state: Uint8Array): Promise<void> {
-    this.#machine.prepare(state)();
+  restore(state: Uint8Array, _lastIndex?: number, check?: StateCheck): Promise<void> {
+    completeWork(this.#machine.prepare(state, check))();
     this.#index += 1;
     return Promise.resolve();
   }

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
+import { replaceState } from "../testing/replace-state.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { HealthCheck, Node, type CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { ChangeLog } from "../store/change-log.ts";
@@ -87,7 +88,7 @@ test("a change joins only the instances of its node again, and a restore all", (
   writes["nodeCheck"]?.(store, 2, { node: "b", id: "x" });
   store.commit();
   expect(readIncrementally(store).map((one) => first.includes(one))).toEqual([true, false, true]);
-  store.prepare(registerAll)();
+  replaceState(store, registerAll);
   expect(readIncrementally(store)).toEqual(first);
 });
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { PreparedQuery, ServiceQuery } from "../../wire/structs/prepared-query.ts";
 import { Session } from "../../wire/sessions/structs.ts";
 import {
@@ -299,7 +300,8 @@ describe("templates", () => {
       PreparedQuery,
       queryOf(0, { name: "t-", template: true, service: { Near: "${y}" } }),
     );
-    preparedQueries.restore(store, [preparedQueries.spec.record!.codec.decode(new MsgpackReader(snapshot))]);
+    const row = preparedQueries.spec.record!.codec.decode(new MsgpackReader(snapshot));
+    completeWork(preparedQueries.restore(store, [row]));
     expect(serviceFor(store, "t-x")).toContain("unknown variable accessed: y");
     expect(preparedQueryList(store)).toHaveLength(1);
   });

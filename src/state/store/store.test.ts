@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { replaceState } from "../testing/replace-state.ts";
 import type { Cloneable } from "./slot.ts";
 import { keySeparator, Table } from "./table.ts";
 import { StateStore } from "./store.ts";
@@ -15,11 +16,11 @@ test("fires on each restore, but not on commits", () => {
   store.fire(nodes.topic);
   store.commit();
   expect(count).toBe(0);
-  store.prepare(() => undefined)();
-  store.prepare(() => undefined)();
+  replaceState(store);
+  replaceState(store);
   expect(count).toBe(2);
   listening[Symbol.dispose]();
-  store.prepare(() => undefined)();
+  replaceState(store);
   expect(count).toBe(2);
 });
 

@@ -5,6 +5,7 @@
  * command. A mutation takes a scope and the command's log index, sets `ModifyIndex` on each row that it changes, and
  * either changes nothing when it refuses, or runs within `atomically`.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { Retention } from "../../lib/retention/retention.ts";
 import { ChangeLog, PendingChanges } from "./change-log.ts";
 import { Scope } from "./scope.ts";
@@ -79,10 +80,10 @@ export class StateStore extends Scope {
    * Builds a replacement state on the side, for a snapshot restore. The returned function swaps it in and fires every
    * watch. Nothing changes until then, or if `build` throws.
    */
-  prepare(build: (fresh: StateStore) => void): () => void {
+  *prepare(build: (fresh: StateStore) => SlicedWork<void>): SlicedWork<() => void> {
     const fresh = new StateStore();
     fresh.#storage.pending = undefined;
-    build(fresh);
+    yield* build(fresh);
     return () => {
       this.#storage.copyFrom(fresh.#storage);
       this.changes.restart(this.#storage.index);

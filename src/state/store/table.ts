@@ -13,6 +13,7 @@
  *
  * Rows are immutable, so readers, caches and snapshots share them: a change stores a new object.
  */
+import { forEachSliced, mapSliced, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { assert } from "../../lib/assert.ts";
 import { OrderedMap, type ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
@@ -349,20 +350,19 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   }
 
   /** Stores the rows of a snapshot. Sorted rows enter an empty table about three times faster than by `put`. */
-  restore(scope: Scope, rows: readonly Row[]): void {
+  *restore(scope: Scope, rows: readonly Row[]): SlicedWork<void> {
     const { key, level, unique, onChange, record } = this.spec;
     const owner = scope.owning(level);
     const data = owner.writeSlot(this.#slot);
-    const keys = rows.map(key);
+    const keys = yield* mapSliced(rows, key);
     const isPlain = unique === undefined && onChange === undefined;
-    if (!isPlain || !data.rows.load(keys, [...rows])) {
-      for (const row of rows) this.put(owner, record?.indexOf?.(row) ?? 0, row);
-      return;
-    }
+    if (!isPlain || !(yield* data.rows.load(keys, rows)))
+      return yield* forEachSliced(rows, (row) => this.put(owner, record?.indexOf?.(row) ?? 0, row));
     let index = 0;
     for (const [at, after] of rows.entries()) {
       this.#reindex(owner, data, { key: keys[at] as string, index, before: undefined, after });
       index = Math.max(index, record?.indexOf?.(after) ?? 0);
+      if ((at + 1) % stepsPerYield === 0) yield;
     }
     this.touch(owner, index);
   }

@@ -41,6 +41,8 @@ export interface ArchiveTools {
   /** Fails with `DecodeError` unless the input is a complete gzip stream. Propagates source errors. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   sha256(): IncrementalHash;
+  /** Concatenates buffers. */
+  join(pieces: readonly Uint8Array[]): Promise<Uint8Array>;
 }
 
 export interface IncrementalHash {
@@ -153,7 +155,7 @@ export async function readFullArchive(
     if (bytes > bytesMax) throw new DecodeError(`the unpacked snapshot is larger than ${bytesMax} bytes`);
   };
   const meta = await readArchive(tools, source, { onFile, onState: (chunk) => void pieces.push(chunk) });
-  return { meta, state: joinBytes(pieces) };
+  return { meta, state: await tools.join(pieces) };
 }
 
 /** Checks the gzip magic bytes and returns the complete stream. */

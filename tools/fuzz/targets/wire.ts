@@ -1,6 +1,7 @@
 /** Fuzz targets for wire protocols and on-disk formats. */
 import { createHash } from "node:crypto";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { joinBytes } from "../../../src/lib/bytes/join-bytes.ts";
 import { configurationCodec } from "../../../src/raft/node/configuration-codec.ts";
 import { decodeEntry, entryCodec } from "../../../src/raft/node/entry-codec.ts";
 import {
@@ -52,6 +53,7 @@ const plainTools = {
   gunzip: async function* (packed: AsyncIterable<Uint8Array>) {
     yield new Uint8Array(gunzipSync(Buffer.concat(await Array.fromAsync(packed))));
   },
+  join: async (pieces: readonly Uint8Array[]) => joinBytes(pieces),
   sha256: () => {
     const hash = createHash("sha256");
     return { add: async (bytes: Uint8Array) => void hash.update(bytes), hex: () => hash.digest("hex") };

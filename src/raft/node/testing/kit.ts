@@ -1,6 +1,7 @@
 /** Test helpers for the node: a manual clock, a simple state machine and an in-process cluster. */
+import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
-import type { ConsensusServer, StateMachine } from "../../../ports/consensus.ts";
+import type { ConsensusServer, StateMachine, StateCheck } from "../../../ports/consensus.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { noMetrics } from "../../../lib/metrics.ts";
@@ -57,6 +58,9 @@ export class ListMachine implements StateMachine {
   items: string[] = [];
   /** Decoded values passed to `apply`, by index. */
   readonly decoded = new Map<number, unknown>();
+  prepareCount = 0;
+  /** Called at each step of `prepare`, which continues until this returns false. */
+  isSlow: (() => boolean) | undefined;
 
   apply(index: number, command: Uint8Array, decoded?: unknown): unknown {
     if (decoded !== undefined) this.decoded.set(index, decoded);
@@ -75,7 +79,10 @@ export class ListMachine implements StateMachine {
       yield utf8.encode(`${at === 0 ? "" : ","}${JSON.stringify(item)}`);
     yield utf8.encode("]");
   }
-  prepare(state: Uint8Array): () => void {
+  *prepare(state: Uint8Array, check?: StateCheck): SlicedWork<() => void> {
+    this.prepareCount += 1;
+    while (this.isSlow?.() === true) yield;
+    if (check !== undefined) yield* check(state);
     try {
       const items = JSON.parse(fromUtf8.decode(state)) as string[];
       return () => void (this.items = items);
