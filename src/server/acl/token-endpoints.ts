@@ -1,4 +1,5 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
+import { mapSliced, SlicedResult } from "../../lib/async/sliced-work.ts";
 import { anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
@@ -106,10 +107,13 @@ const list = endpoint({
     return callPrimary({ server, caller }, methods.aclTokenList, wanted);
   },
   handle: async (server, request, caller) => {
-    const { value: Tokens, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: indexWithLinks(scope, "tokens"),
-      value: listedTokens(server, request, scope).map((token) => redacted(token, caller.authorizer)),
-    }));
+    const { value: Tokens, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const index = indexWithLinks(scope, "tokens");
+      const work = mapSliced(listedTokens(server, request, scope), (token) =>
+        redacted(token, caller.authorizer),
+      );
+      return new SlicedResult(server.clock, work).with((value) => ({ index, value }));
+    });
     return { Tokens, ...meta };
   },
 });

@@ -1,4 +1,6 @@
 /** Lists tokens, optionally filtered by policy, role, service or auth method. */
+import { forEachSliced, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { StateStore } from "../../state/store/store.ts";
 import { nameVariable, serviceTemplateName } from "../../acl/rules/templates.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
@@ -15,23 +17,25 @@ import type { Scope } from "../../state/store/scope.ts";
 type Wanted = Infer<typeof AclTokenListRequest>;
 type Test = (token: AclToken) => boolean;
 
-/** Returns the unexpired tokens that match the request. Throws `RpcError`. */
-export function listedTokens(
-  server: ServerContext,
+/** Returns the unexpired tokens that match the request, as they are at the first step. Throws `RpcError`. */
+export function* listedTokens(
+  { clock }: Pick<ServerContext, "clock">,
   wanted: Wanted,
   scope: Scope,
-): readonly AclTokenListStub[] {
-  const { clock } = server;
+): SlicedWork<readonly AclTokenListStub[]> {
   const isWanted = testOf(wanted);
   const nowMs = clock.wallMs();
-  return aclTokens
-    .all(scope)
-    .filter((token) => !isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token))
-    .map((token) =>
-      AclTokenListStub.make(
-        withTokenLinkNames(scope.coveredBy(aclPolicies.table.topic, aclRoles.table.topic), token),
-      ),
-    );
+  const live = scope.coveredBy(aclTokens.table.topic, aclPolicies.table.topic, aclRoles.table.topic);
+  // A short list ends before it yields.
+  const view =
+    aclTokens.table.scan(live).size < stepsPerYield ? live : StateStore.copyOf(scope).in(scope.namespace);
+  const listed: AclTokenListStub[] = [];
+  yield* forEachSliced(aclTokens.table.scanIndex(view, "byAlias").values(), (row) => {
+    const token = row.decode();
+    if (!isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token))
+      listed.push(AclTokenListStub.make(withTokenLinkNames(view, token)));
+  });
+  return listed;
 }
 
 /** Setting neither flag is the same as setting both. */

@@ -7,7 +7,7 @@ import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
-import { forEachSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachSliced, runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -230,7 +230,7 @@ export class MirrorRun {
 
   /** Runs the first slice before it returns, so the work starts from the state that its caller has read. */
   #sliced<T>(work: SlicedWork<T>): Promise<T> {
-    return new SlicedResult(this.#context.clock, work).done();
+    return runSliced(this.#context.clock, work);
   }
 
   /** A source chooses the text, and may repeat the token in it. Logs only the first failure in a row. */

@@ -1,4 +1,5 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
+import { mapSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespaceFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
@@ -13,7 +14,7 @@ import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { listServices } from "../../state/catalog/reads.ts";
+import { collectServices } from "../../state/catalog/reads.ts";
 import { findRouteInto } from "../../state/mesh/namespace-mesh.ts";
 import { listDeletions } from "../../state/namespaces/deletions.ts";
 import { countObjects, objectsIndex } from "../../state/namespaces/object-quota.ts";
@@ -196,20 +197,28 @@ const list = endpoint({
   },
 });
 
+function* namespacedServices(
+  scope: Scope,
+): SlicedWork<{ Namespace: string; Name: string; Tags: readonly string[] }[]> {
+  const Namespace = namespaceText(scope.namespace);
+  const tagsByName = yield* collectServices(scope, null);
+  return yield* mapSliced(Object.entries(tagsByName), ([Name, Tags]) => ({ Namespace, Name, Tags }));
+}
+
 const services = endpoint({
   method: namespaceServices,
   merge: concatLists,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex(servicesIndex),
-      value: scope.cached("namespaced services", null, (scope) =>
-        Object.entries(listServices(scope, null)).map(([Name, Tags]) => ({
-          Namespace: namespaceText(scope.namespace),
-          Name,
-          Tags,
-        })),
-      ),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const index = scope.maxIndex(servicesIndex);
+      return scope
+        .cached(
+          "namespaced services",
+          null,
+          (scope) => new SlicedResult(server.clock, namespacedServices(scope)),
+        )
+        .with((value) => ({ index, value }));
+    });
     const aclFilter = new AclFilter(caller);
     const Services = aclFilter.rows(value, (authorizer, { Name }) => permits(authorizer, serviceRead, Name));
     return { Services, ...aclFilter.markFiltered(meta) };
