@@ -81,3 +81,29 @@ test("the JSON is right after any changes", async () => {
   );
   await fc.assert(property, { numRuns: 100 });
 });
+
+test.each([
+  [false, false],
+  [false, true],
+  [true, false],
+  [true, true],
+])("a list is rendered within an object; gzip: %s, pretty: %s", async (isGzip, isPretty) => {
+  const value = { Rows: rowsOf(40), Empty: [], Long: "x".repeat(300) };
+  const parts = new ListPieces(new Retention(), () => undefined, {
+    lengthMax: 80,
+    lengthMin: 20,
+    listBytesMax: 1e6,
+  }).render<Row>({
+    key: "k",
+    rows: value.Rows,
+    write: (writer, row) => writer.raw(JSON.stringify(row)),
+    isPretty,
+    cursorOf: ({ n }) => String(n),
+    deflate: isGzip ? deflate : undefined,
+    enclosure: { before: '{"Rows":', after: `,"Empty":[],"Long":"${value.Long}"}` },
+  });
+  const body = Buffer.concat(await Array.fromAsync(parts));
+  expect((isGzip ? gunzipSync(body) : body).toString()).toBe(
+    isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value),
+  );
+});

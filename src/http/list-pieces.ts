@@ -29,8 +29,6 @@ const defaultLimits: PieceLimits = {
 
 /** RFC 1952 section 2.3: DEFLATE, without name or time, from an unknown system. */
 const gzipHeader = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
-const compactClosing = utf8.encode("]");
-const prettyClosing = utf8.encode("\n]\n");
 
 export interface PiecedList<T> {
   /** Names the list, its rendering and its encoding, across changes. */
@@ -40,6 +38,8 @@ export interface PiecedList<T> {
   readonly write: WriteJson<T>;
   readonly isPretty: boolean;
   readonly cursorOf: (row: T) => string;
+  /** The compact JSON around the array, if that is a member of an object. `before` is the same for each `key`. */
+  readonly enclosure?: { readonly before: string; readonly after: string };
   /** Returns DEFLATE blocks that end at a byte boundary and are not final. Absent for plain JSON. */
   readonly deflate: ((bytes: Uint8Array) => Uint8Array) | undefined;
 }
@@ -78,7 +78,7 @@ export class ListPieces {
       size += piece.plainSize;
       yield piece.bytes;
     }
-    const closing = list.isPretty ? prettyClosing : compactClosing;
+    const closing = closingOf(list);
     yield list.deflate === undefined ? closing : gzipEnd(closing, crc, size);
   }
 
@@ -114,13 +114,14 @@ export class ListPieces {
     let end = start;
     const writePiece = (writer: JsonWriter): void => {
       do {
+        if (end === 0 && list.enclosure !== undefined) writer.raw(list.enclosure.before);
         writer.punctuation(end === 0 ? "[" : ",");
         write(writer, rows[end] as T);
         end += 1;
         if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
       } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
     };
-    const writeAsSent = isPretty ? indenting(writePiece, start === 0 ? 0 : 1) : writePiece;
+    const writeAsSent = isPretty ? indenting(writePiece, start === 0 ? 0 : depthOf(list)) : writePiece;
     return JsonWriter.render(writeAsSent, undefined, (plain) => ({
       rows: rows.slice(start, end),
       opensList: start === 0,
@@ -129,6 +130,21 @@ export class ListPieces {
       crc: deflate === undefined ? 0 : crc32(plain),
     }));
   }
+}
+
+/** Returns the nesting depth of the rows. */
+function depthOf<T>({ enclosure }: PiecedList<T>): number {
+  return enclosure === undefined ? 1 : 2;
+}
+
+function closingOf<T>(list: PiecedList<T>): Uint8Array {
+  const compact = utf8.encode(`]${list.enclosure?.after ?? ""}`);
+  if (!list.isPretty) return compact;
+  const write = (writer: JsonWriter): void => {
+    writer.indented(compact, depthOf(list));
+    writer.raw("\n");
+  };
+  return JsonWriter.render(write, undefined, (indented) => indented.slice());
 }
 
 function reusable(piece: Piece | undefined, rows: readonly unknown[], at: number): Piece | undefined {
@@ -144,7 +160,8 @@ function costOf({ bytes, plainSize }: Piece): number {
 /** Ends a gzip stream with `closing`. `crc` and `size` cover the text before it. */
 function gzipEnd(closing: Uint8Array, crc: number, size: number): Uint8Array {
   // RFC 1951 section 3.2.4: a final stored block, with its length and the complement of that.
-  const closingBlock = [1, closing.length, 0, 0xff - closing.length, 0xff, ...closing];
+  const [low, high] = [closing.length & 0xff, closing.length >> 8];
+  const closingBlock = [1, low, high, 0xff - low, 0xff - high, ...closing];
   const end = new Uint8Array(closingBlock.length + 8);
   const trailer = new DataView(end.buffer, closingBlock.length);
   end.set(closingBlock);

@@ -1,4 +1,5 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
+import type { PiecedList } from "./list-pieces.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { JsonWriter, pretty, type WriteJson } from "../wire/schema/json-writer.ts";
@@ -8,7 +9,7 @@ import { tokenOf } from "./read-params.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 
 /** Lists of at least this length are rendered in pieces. */
-const piecedRowsMin = 256;
+export const piecedRowsMin = 256;
 /** Lists of at least this length are streamed: a million rows take seconds and a lot of memory. */
 const streamedRowsMin = 5_000;
 /** Parameters that differ between the requests of one watcher. */
@@ -109,6 +110,26 @@ async function piecedResponse<T>(
     headers,
     body: await retention.derive(shared, `${encoding} pieces`, () => collect(render())),
   };
+}
+
+/** Responds with an object around a list of at least `piecedRowsMin` rows that no other reader shares. */
+export async function enclosedListResponse<T>(
+  request: RoutedRequest,
+  list: Required<Pick<PiecedList<T>, "rows" | "write" | "cursorOf" | "enclosure">>,
+  givenHeaders: Readonly<Record<string, string>>,
+): Promise<HttpResponse> {
+  const { gzip, pieces } = request.context.renderings;
+  const { isPretty, path, namespace } = request;
+  const deflate = gzip?.isAccepted(request.header("accept-encoding")) === true ? gzip.deflate : undefined;
+  const headers = {
+    "Content-Type": "application/json",
+    ...givenHeaders,
+    ...(deflate && { "Content-Encoding": "gzip" }),
+  };
+  const first = list.cursorOf(list.rows[0] as T);
+  const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
+  const parts = pieces.render({ ...list, key, isPretty, deflate });
+  return { status: 200, headers, body: list.rows.length >= streamedRowsMin ? parts : await collect(parts) };
 }
 
 async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

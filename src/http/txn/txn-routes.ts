@@ -1,4 +1,5 @@
 /** `/v1/txn`. Read-only transactions use the read RPC, which needs no Raft log entry. */
+import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
@@ -6,6 +7,7 @@ import { Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import {
   isExtendedTxn,
   TxnResponse,
+  TxnResult,
   type TxnOp,
   type TxnOperations,
   type TxnReadResponse,
@@ -41,7 +43,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
       args: { ...params, Ops, Branches },
       signal: request.signal,
     }).catch(rethrowRefusal);
-    return respond(request, { reply, json: readJson(reply), headers: contactHeaders(reply) });
+    return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
   const reply = await callTxn(request, {
@@ -57,7 +59,11 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
       Idempotency: null,
     },
   }).catch(rethrowRefusal);
-  return respond(request, { reply, json: TxnResponse.json(reply), headers: indexHeader(reply.Index) });
+  return respond(request, {
+    reply,
+    json: (shown) => TxnResponse.json(shown),
+    headers: indexHeader(reply.Index),
+  });
 }
 
 async function givenOps(request: RoutedRequest, context: HttpContext): Promise<Addressed<TxnOperations>> {
@@ -79,16 +85,29 @@ function isWrite({ KV, Node, Service, Check }: TxnOp): boolean {
   return (Node ?? Service ?? Check)?.Verb !== "get";
 }
 
-interface TxnOutcome {
-  readonly reply: TxnResponse;
-  readonly json: string;
+interface TxnOutcome<Reply> {
+  readonly reply: Reply;
+  readonly json: (reply: Reply) => string;
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Responds with 409 if the transaction was rolled back. */
-function respond(request: RoutedRequest, { reply, json, headers }: TxnOutcome): HttpResponse {
-  const response = jsonResponse(request, json, headers);
-  return (reply.Errors ?? []).length > 0 ? { ...response, status: 409 } : response;
+const beforeResults = '{"Results":';
+
+/** Responds with 409 if the transaction was rolled back. Renders many results in pieces. */
+function respond<Reply extends TxnResponse>(
+  request: RoutedRequest,
+  { reply, json, headers }: TxnOutcome<Reply>,
+): HttpResponse | Promise<HttpResponse> {
+  const rows = reply.Results ?? [];
+  const hasFailed = (reply.Errors ?? []).length > 0;
+  if (hasFailed || rows.length < piecedRowsMin) {
+    const response = jsonResponse(request, json(reply), headers);
+    return hasFailed ? { ...response, status: 409 } : response;
+  }
+  const after = json({ ...reply, Results: [] }).slice(`${beforeResults}[]`.length);
+  const enclosure = { before: beforeResults, after };
+  const cursorOf = ({ KV }: TxnResult): string => KV?.Key ?? "";
+  return enclosedListResponse(request, { rows, write: TxnResult.writeJson, cursorOf, enclosure }, headers);
 }
 
 /** This reply repeats its query metadata in the body. */
