@@ -2,15 +2,17 @@
  * Encodes commands for the log. Each is read back first, as strictly as any server of the cluster will read it: an
  * entry that one server cannot decode stops that server at every start.
  */
+import { encodeSliced } from "../wire/schema/encode-sliced.ts";
+import { decodeSliced } from "../wire/schema/decode-sliced.ts";
 import type { CommandFeature } from "./features.ts";
 import { featureOf } from "../wire/rpc/additions.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
-import { SlicedResult, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { runSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
-import { MsgpackWriter, type AddedField, type OmittedList } from "../wire/msgpack/writer.ts";
+import { MsgpackWriter, type AddedField } from "../wire/msgpack/writer.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { ignoreUnknownTypeFlag, type Command } from "./command.ts";
 
@@ -46,19 +48,17 @@ export function propose<Body, Result>(
 }
 
 /**
- * Like `propose`, for a command of many megabytes. Encodes it in time slices, into a buffer of `capacity` bytes, since
- * one long stall would cost the server its leadership.
+ * Like `propose`, for a command of many megabytes. Encodes it into a buffer of `capacity` bytes and reads it back in
+ * time slices, since one long stall would cost the server its leadership.
  */
 export async function proposeLarge<Body, Result>(
   proposer: Proposer,
   command: Command<Body, Result>,
   { body, capacity, clock }: { readonly body: Body; readonly capacity: number; readonly clock: Clock },
 ): Promise<Result> {
-  const writer = new MsgpackWriter(capacity);
-  await new SlicedResult(clock, writeSliced(writer, command, body)).done();
+  const { bytes, decoded, addedField } = await runSliced(clock, encodeLarge(command, body, capacity));
   const feature = command.feature?.(body);
   if (feature !== undefined) proposer.admit?.(feature);
-  const { bytes, decoded, addedField } = readBack(command, writer, "input");
   if (addedField !== undefined) proposer.admit?.(featureOf(addedField));
   return proposer.propose(bytes, decoded) as Promise<Result>;
 }
@@ -111,24 +111,16 @@ function writeCommand<Body>(writer: MsgpackWriter, command: Format<Body>, body: 
   command.codec.encode(writer, body);
 }
 
-/** Writes the command without the elements of its lists, and then inserts them one by one. */
-function* writeSliced<Body>(writer: MsgpackWriter, command: Format<Body>, body: Body): SlicedWork<void> {
-  const lists: OmittedList[] = [];
-  const frame = Object.assign(new MsgpackWriter(), { omittedLists: lists, omittedLengthMin: 1 });
-  writeCommand(frame, command, body);
-  writer.recordAddition(frame.addedField);
-  const bytes = frame.take();
-  let from = 0;
-  for (const { at, isSparse, elements, codec } of lists) {
-    writer.raw(bytes.subarray(from, at));
-    writer.isSparse = isSparse;
-    for (const element of elements) {
-      codec.encode(writer, element);
-      yield;
-    }
-    from = at;
+function* encodeLarge<Body>(command: Format<Body>, body: Body, capacity: number): SlicedWork<Encoded<Body>> {
+  const writer = new MsgpackWriter(capacity);
+  yield* encodeSliced(writer, (frame) => writeCommand(frame, command, body));
+  const bytes = writer.take();
+  try {
+    const decoded = yield* decodeSliced(command.codec, new MsgpackReader(bytes, 1, "input"));
+    return { bytes, decoded, addedField: writer.addedField };
+  } catch (error) {
+    throw toUnstorable(error);
   }
-  writer.raw(bytes.subarray(from));
 }
 
 function readBack<Body>(command: Format<Body>, writer: MsgpackWriter, origin: CommandOrigin): Encoded<Body> {
@@ -137,7 +129,12 @@ function readBack<Body>(command: Format<Body>, writer: MsgpackWriter, origin: Co
     const decoded = command.codec.decode(new MsgpackReader(bytes, 1, origin));
     return { bytes, decoded, addedField: writer.addedField };
   } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new RpcError(`${codes.unstorable.text}: ${error.message}`, { cause: error });
+    throw toUnstorable(error);
   }
+}
+
+/** Converts a `DecodeError`, and returns any other error unchanged. */
+function toUnstorable(error: unknown): unknown {
+  if (!(error instanceof DecodeError)) return error;
+  return new RpcError(`${codes.unstorable.text}: ${error.message}`, { cause: error });
 }

@@ -1,9 +1,11 @@
 /** Client side of one pooled stream, which carries one RPC at a time. */
+import { interruptible, runSliced } from "../lib/async/sliced-work.ts";
+import { encodeSliced } from "../wire/schema/encode-sliced.ts";
 import { makingCallPrefix } from "../domain/errors/code.ts";
 import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import type { MsgpackWriter } from "../wire/msgpack/writer.ts";
+import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import {
   relayedError,
   RpcAbandonedError,
@@ -56,6 +58,9 @@ interface Pending {
   readonly unlisten: () => void;
 }
 
+/** A request that may be larger is encoded in time slices. */
+const encodedAtOnceBytesMax = 256 * 1024;
+
 const nothing = (): void => undefined;
 
 export class ClientStream implements YamuxStreamHandler {
@@ -85,15 +90,9 @@ export class ClientStream implements YamuxStreamHandler {
   /** Sends an RPC; the stream must be idle. Rejects with the server's error, or an error from `error-text.ts`. */
   call<Q, R>(call: ClientCall<Q, R>): Promise<R> {
     return new Promise<unknown>((resolve, reject) => {
-      const { writer, clock } = this.#deps;
-      let bytes: Uint8Array;
-      try {
-        writer.raw(frameHeadroom);
-        writeRequest(writer, call.onTicket === undefined ? call : { ...call, retains: true });
-      } finally {
-        // Drain the writer even if encoding throws, so that no partial output precedes the next message.
-        bytes = writer.take();
-      }
+      const { clock } = this.#deps;
+      const capacity = call.method.encodedBytesMax?.(call.request as never) ?? 0;
+      const bytes = capacity > encodedAtOnceBytesMax ? undefined : this.#encode(call);
       const { signal } = call;
       const abort = (): void => this.#abort(new RpcConnectionError(`${makingCallPrefix}canceled`, arrived));
       signal?.addEventListener("abort", abort);
@@ -106,9 +105,36 @@ export class ClientStream implements YamuxStreamHandler {
         timer: clock.after(call.timeoutMs, () => this.#abort(timeout())),
         unlisten: signal === undefined ? nothing : () => signal.removeEventListener("abort", abort),
       };
-      this.#stream.send(bytes);
+      if (bytes === undefined) this.#sendLarge(call, capacity);
+      else this.#stream.send(bytes);
       if (signal?.aborted === true) abort();
     }) as Promise<R>;
+  }
+
+  #encode<Q, R>(call: ClientCall<Q, R>): Uint8Array {
+    const { writer } = this.#deps;
+    try {
+      writeFrame(writer, call);
+      return writer.take();
+    } catch (error) {
+      // No partial output may precede the next message.
+      writer.take();
+      throw error;
+    }
+  }
+
+  /** Sends nothing if the pending RPC ends during the encoding. */
+  #sendLarge<Q, R>(call: ClientCall<Q, R>, capacity: number): void {
+    const pending = this.#pending;
+    const requirePending = (): void => {
+      if (this.#pending !== pending) throw new RpcAbandonedError({ mayHaveArrived: false });
+    };
+    const writer = new MsgpackWriter(capacity);
+    const encoding = encodeSliced(writer, (frame) => writeFrame(frame, call));
+    runSliced(this.#deps.clock, interruptible(encoding, requirePending)).then(
+      () => this.#pending === pending && this.#stream.send(writer.take()),
+      (error: Error) => this.#pending === pending && this.#abort(error),
+    );
   }
 
   /** Fails the RPC with this sequence number, if it is still in flight. */
@@ -193,6 +219,11 @@ export class ClientStream implements YamuxStreamHandler {
     pending?.unlisten();
     return pending;
   }
+}
+
+function writeFrame<Q, R>(writer: MsgpackWriter, call: ClientCall<Q, R>): void {
+  writer.raw(frameHeadroom);
+  writeRequest(writer, call.onTicket === undefined ? call : { ...call, retains: true });
 }
 
 const arrived = { mayHaveArrived: true } as const;

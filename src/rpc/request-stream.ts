@@ -5,6 +5,9 @@
  * An error from the method leaves the stream open. If the peer closes or resets the stream, the in-flight request is
  * aborted and its response dropped. Source: protocol reference, RPC section 3.
  */
+import type { Clock } from "../lib/clock.ts";
+import { runSliced } from "../lib/async/sliced-work.ts";
+import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { BufferBudget } from "../lib/async/buffer-budget.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
@@ -40,6 +43,15 @@ export const frameHeadroom = new Uint8Array(frameHeaderBytes);
 /** A request is decoded before its token is known. The largest HTTP body stays below these. */
 const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
 const unsentLimits = { totalBytes: 64 * 1024 * 1024, chargeBytesMax: 16 * 1024 * 1024, exemptBytes: 1024 };
+
+/** A request whose header is read. `reader` is at its argument. */
+interface Received {
+  readonly pair: Uint8Array;
+  readonly reader: MsgpackReader;
+  readonly header: RequestHeader;
+  readonly method: RpcMethod<unknown, unknown>;
+  readonly run: "first" | "repeated";
+}
 
 export interface RequestStreamOutput {
   /** Sends bytes that start with `frameHeaderBytes` of headroom. On `false`, wait for `drained`. */
@@ -185,16 +197,45 @@ export class RequestStream {
   }
 
   #serve(pair: Uint8Array, run: "first" | "repeated" = "first"): void {
-    const { service, metrics, budget, tickets } = this.#deps;
+    const { service, metrics, longLists } = this.#deps;
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
     const method = this.#methodOf(header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
+    const received = { pair, reader, header, method, run };
+    const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
+    if (isLarge && longLists !== undefined) void this.#serveLarge(received, longLists.clock);
+    else this.#dispatch(received);
+  }
+
+  /** Counts as a request in progress while it decodes. Never rejects. */
+  async #serveLarge(received: Received, clock: Clock): Promise<void> {
+    const { budget } = this.#deps;
+    const { header, method, reader } = received;
+    if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
+    this.#isBusy = true;
+    budget.begin();
+    let request: unknown;
+    try {
+      request = await runSliced(clock, decodeSliced(method.request, reader));
+    } catch (error) {
+      if (!(error instanceof DecodeError)) return this.#failed(header, error);
+      if (!this.#isClosed) this.#refuse(header, error.message);
+      return this.#done();
+    }
+    this.#isBusy = false;
+    budget.end();
+    if (!this.#isClosed) this.#dispatch(received, request);
+    this.#next();
+  }
+
+  #dispatch({ pair, reader, header, method, run }: Received, decoded?: unknown): void {
+    const { service, budget, tickets } = this.#deps;
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
     try {
-      request = method.request.decode(reader);
+      request = decoded ?? method.request.decode(reader);
       filter = reader.unknownFields && this.#serveUnknownFields(method.name, reader.unknownFields, pair);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

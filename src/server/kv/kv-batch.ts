@@ -8,7 +8,7 @@ import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvsApplyBatch } from "../../wire/txn/methods.ts";
+import { kvsApplyBatch, encodedBatchBytesMax } from "../../wire/txn/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   TxnRequest,
@@ -25,9 +25,6 @@ import { bindTxn } from "../txn/txn-tenants.ts";
 import { kvVerb, listKvVerbs } from "../../domain/kv-verbs.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeKeyWrite } from "./key-write.ts";
-
-/** Upper bound of an operation's encoding beyond its key and value. */
-const opBytesMax = 160;
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.
@@ -64,7 +61,7 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
       command: txnCommand,
       body: TxnRequest.make({ Datacenter, Ops }),
       author: { kind: "caller", caller },
-      largeBytes: ops.reduce((sum, op) => sum + opBytesMax + sizeOf(op), opBytesMax),
+      largeBytes: encodedBatchBytesMax(ops),
     },
   ).catch(mirroredKeysResponse);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);

@@ -33,7 +33,17 @@ const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Type of a value, determined by its first byte. */
 export type MsgpackKind = "nil" | "bool" | "int" | "float" | "raw" | "bin" | "array" | "map" | "ext";
 
+/** An offset, and the nesting depth there. */
+export interface ReaderPlace {
+  readonly position: number;
+  readonly depth: number;
+}
+
 export class MsgpackReader {
+  /** Set by `decodeSliced`. Consumes and returns the elements of a long list, or leaves that to the caller. */
+  readLongList:
+    | ((count: number, item: { decode(reader: MsgpackReader): unknown }) => readonly unknown[] | undefined)
+    | undefined;
   readonly #bytes: Uint8Array;
   #at: number;
   #depth = 0;
@@ -52,6 +62,15 @@ export class MsgpackReader {
   /** Offset of the next byte. */
   get position(): number {
     return this.#at;
+  }
+
+  get place(): ReaderPlace {
+    return { position: this.#at, depth: this.#depth };
+  }
+
+  moveTo({ position, depth }: ReaderPlace): void {
+    this.#at = position;
+    this.#depth = depth;
   }
 
   get atEnd(): boolean {
@@ -322,6 +341,12 @@ export class MsgpackReader {
 
   /** Consumes a scalar or the header of a collection, and returns the number of values inside. */
   #skipHead(): number {
+    // Field names and unsigned numbers make up most of a snapshot, which a restore skips through.
+    const size = sizeOfTag(this.#bytes[this.#at] ?? 0xc1);
+    if (size > 0 && this.#at + size <= this.#bytes.length) {
+      this.#at += size;
+      return 0;
+    }
     switch (this.peek()) {
       case "nil":
       case "bool":
@@ -459,3 +484,10 @@ const kindOfTag: readonly (MsgpackKind | undefined)[] = [
   "map",
   "map",
 ];
+
+/** Returns the size of a short string or an unsigned number by its first byte, and 0 for any other value. */
+function sizeOfTag(tag: number): number {
+  if (tag >= 0xa0 && tag <= 0xbf) return 1 + (tag & 0x1f);
+  if (tag >= 0xcc && tag <= 0xcf) return 1 + (1 << (tag - 0xcc));
+  return tag <= 0x7f ? 1 : 0;
+}

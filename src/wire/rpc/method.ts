@@ -43,6 +43,8 @@ interface Traits<Q, R> {
 }
 
 interface Declaration<Q, R> extends Traits<Q, R> {
+  /** Bounds the encoded size of a request that may have many megabytes. Both ends then work in time slices. */
+  readonly encodedBytesMax?: (request: NoInfer<Q>) => number;
   readonly access: DeclaredAccess<NoInfer<Q>>;
   /**
    * Overrides the kind's class where Consul's differs (agent/consul/rate). `exempt` lets operators reach an overloaded
@@ -58,6 +60,7 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly rateClass: RateClass;
   /** The request's type is erased, so that registries can hold any method. */
   readonly access: Access<never>;
+  readonly encodedBytesMax?: (request: never) => number;
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */

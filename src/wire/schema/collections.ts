@@ -12,6 +12,9 @@ import {
 import { sortedKeys } from "./json-text.ts";
 import type { WriteJson } from "./json-writer.ts";
 
+/** Length from which `decodeSliced` reads a list in steps. */
+const longListMin = 256;
+
 export { emptyRecord, isJsonArray } from "./codec.ts";
 export { any } from "./free-form.ts";
 
@@ -40,6 +43,8 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     decode: (reader) => {
       const count = reader.arrayHeader();
       if (count === null) return null;
+      const long = count >= longListMin ? reader.readLongList?.(count, item) : undefined;
+      if (long !== undefined) return long as readonly T[];
       const items: T[] = [];
       reader.enter();
       for (let i = 0; i < count; i += 1) items.push(item.decode(reader));

@@ -9,6 +9,7 @@ import {
   TxnReadResponse,
   TxnRequest,
   TxnResponse,
+  type KVBatchOp,
 } from "./structs.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
@@ -24,6 +25,17 @@ export const txnReadExtended = read("Txn.ReadExtended", {
   tenancy: "namespace",
 });
 
+/** Upper bound of an operation's encoding beyond its key and value. */
+const opBytesMax = 160;
+
+/** Bounds the encoding of a batch's operations, in its request and in its log command. */
+export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
+  return ops.reduce(
+    (sum, { Key, Value }) => sum + opBytesMax + Key.length + (Value?.length ?? 0),
+    opBytesMax,
+  );
+}
+
 /**
  * Ends in log command 8, so followers need not know it. Without operations, it only checks `requires`: an agent does
  * that before it reads a body.
@@ -33,6 +45,7 @@ export const kvsApplyBatch = write("KVS.ApplyBatch", {
   reply: KVBatchResponse,
   access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },
   tenancy: "namespace",
+  encodedBytesMax: ({ Ops }) => encodedBatchBytesMax(Ops ?? []),
 });
 
 export const batchRefusals = {

@@ -1,0 +1,26 @@
+/** Encodes a value of many megabytes in time slices, although codecs cannot pause. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { MsgpackWriter, type OmittedList } from "../msgpack/writer.ts";
+
+/** Runs `write` without the elements of its lists, and then inserts them one by one. */
+export function* encodeSliced(
+  writer: MsgpackWriter,
+  write: (frame: MsgpackWriter) => void,
+): SlicedWork<void> {
+  const lists: OmittedList[] = [];
+  const frame = Object.assign(new MsgpackWriter(), { omittedLists: lists, omittedLengthMin: 1 });
+  write(frame);
+  writer.recordAddition(frame.addedField);
+  const bytes = frame.take();
+  let from = 0;
+  for (const { at, isSparse, elements, codec } of lists) {
+    writer.raw(bytes.subarray(from, at));
+    writer.isSparse = isSparse;
+    for (const element of elements) {
+      codec.encode(writer, element);
+      yield;
+    }
+    from = at;
+  }
+  writer.raw(bytes.subarray(from));
+}
