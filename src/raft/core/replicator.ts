@@ -17,6 +17,12 @@ import { rpcTimeoutMs, type RaftOptions } from "./options.ts";
 import { Progress } from "./progress.ts";
 import type { RaftState } from "./state.ts";
 
+/**
+ * Data bytes after which a step sends a follower no more. Encoding a full pipeline at once would stall the leader. Each
+ * response causes another step, so the pipeline still fills.
+ */
+const stepBytesMax = 2 * 1024 * 1024;
+
 /** Record of an in-flight request. */
 type Sent = {
   readonly to: ServerId;
@@ -127,7 +133,11 @@ export class Replicator {
       if (progress.unconfirmedAfter !== undefined && this.#isConfirmedSince(progress.unconfirmedAfter))
         progress.unconfirmedAfter = undefined;
       try {
-        while (this.#sendNext(id, progress, round));
+        for (let bytes = 0; bytes < stepBytesMax;) {
+          const entries = this.#sendNext(id, progress, round);
+          if (entries === undefined) break;
+          for (const { data } of entries) bytes += data.length;
+        }
       } catch (error) {
         if (!isDamage(error)) throw error;
         // The driver replaces the damaged entries by a snapshot, which a later attempt sends.
@@ -280,19 +290,19 @@ export class Replicator {
   }
 
   /**
-   * Sends the follower's next request and returns true if another may follow. An empty AppendEntries is sent only to
+   * Sends the follower's next request and returns its entries if another may follow. An empty AppendEntries is sent only to
    * probe for the match index or to deliver the commit index. Falls back to a snapshot if the next entry, or the term
    * of the previous one, has been compacted (§5.1).
    */
-  #sendNext(id: ServerId, progress: Progress, round: number): boolean {
+  #sendNext(id: ServerId, progress: Progress, round: number): readonly Entry[] | undefined {
     const { log, nowMs, options, commitIndex } = this.#state;
-    if (!progress.maySend(nowMs, options.appendInflightMax)) return false;
+    if (!progress.maySend(nowMs, options.appendInflightMax)) return undefined;
     const previous = logIndex(progress.nextIndex - 1);
     const isEmpty = progress.nextIndex > log.lastIndex;
     const mustFindMatch = progress.mode === "probe" && progress.matchIndex < previous;
     const hasNewCommit = progress.sentCommit < commitIndex;
     const isUpdateDue = nowMs >= (hasNewCommit ? progress.commitDueMs : progress.reminderDueMs);
-    if (isEmpty && !mustFindMatch && !isUpdateDue) return false;
+    if (isEmpty && !mustFindMatch && !isUpdateDue) return undefined;
     if (log.termAt(previous) === undefined || progress.nextIndex < log.firstIndex)
       return this.#sendSnapshot(id, progress);
     const through = logIndex(Math.min(log.lastIndex, previous + options.appendEntriesMax));
@@ -316,7 +326,7 @@ export class Replicator {
     progress.sent(logIndex(previous + entries.length), commitIndex);
     progress.commitDueMs = (nowMs + this.#state.jitteredMs(options.commitTimeoutMs)) as MonotonicMs;
     progress.reminderDueMs = (nowMs + options.heartbeatTimeoutMs) as MonotonicMs;
-    return true;
+    return entries;
   }
 
   #appendRequest(
@@ -341,8 +351,8 @@ export class Replicator {
     };
   }
 
-  /** Sends the latest snapshot. Always returns false, because appends pause until it completes. */
-  #sendSnapshot(id: ServerId, progress: Progress): boolean {
+  /** Sends the latest snapshot. Appends pause until it completes. */
+  #sendSnapshot(id: ServerId, progress: Progress): undefined {
     const { header, address, term: current } = this.#state;
     const snapshot = must(this.#state.snapshot, "entries are compacted under a snapshot only");
     const server = this.#server(id);
@@ -370,6 +380,6 @@ export class Replicator {
       round: 0,
       index: snapshot.index,
     });
-    return false;
+    return undefined;
   }
 }
