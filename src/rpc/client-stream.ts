@@ -1,4 +1,5 @@
 /** Client side of one pooled stream, which carries one RPC at a time. */
+import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import { interruptible, runSliced } from "../lib/async/sliced-work.ts";
 import { encodeSliced } from "../wire/schema/encode-sliced.ts";
 import { makingCallPrefix } from "../domain/errors/code.ts";
@@ -157,9 +158,7 @@ export class ClientStream implements YamuxStreamHandler {
       if (pair !== undefined) this.#handleResponse(pair);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#abort(
-        new RpcConnectionError(`${makingCallPrefix}${error.message}`, { ...arrived, cause: error }),
-      );
+      this.#abort(undecodable(error));
     }
   }
 
@@ -190,7 +189,13 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    const { replies } = this.#deps;
+    const { replies, clock } = this.#deps;
+    if (method.hasLongReply === true && pair.length >= slicedDecodeBytesMin) {
+      const decoding = runSliced(clock, decodeSliced(method.reply, reader)).catch((error: unknown) => {
+        throw error instanceof DecodeError ? undecodable(error) : error;
+      });
+      return this.#finish(this.#reader.heldBytes === 0)?.resolve(decoding);
+    }
     const reply =
       replies === undefined
         ? method.reply.decode(reader)
@@ -227,6 +232,10 @@ function writeFrame<Q, R>(writer: MsgpackWriter, call: ClientCall<Q, R>): void {
 }
 
 const arrived = { mayHaveArrived: true } as const;
+
+function undecodable(cause: DecodeError): RpcConnectionError {
+  return new RpcConnectionError(`${makingCallPrefix}${cause.message}`, { ...arrived, cause });
+}
 
 /** Uses yamux's deadline error message. */
 function timeout(): RpcTimeoutError {

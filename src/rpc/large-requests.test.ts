@@ -1,4 +1,7 @@
 import { expect, test } from "bun:test";
+import { RpcConnectionError } from "../wire/rpc/error-text.ts";
+import { DirEntry } from "../wire/kv/structs.ts";
+import { txnRead } from "../wire/rpc/methods.ts";
 import { str } from "../wire/schema/scalars.ts";
 import { list } from "../wire/schema/collections.ts";
 import { struct } from "../wire/schema/struct.ts";
@@ -6,7 +9,13 @@ import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { kvsApplyBatch } from "../wire/txn/methods.ts";
-import { KVBatchOp, KVBatchRequest } from "../wire/txn/structs.ts";
+import {
+  KVBatchOp,
+  KVBatchRequest,
+  TxnReadRequest,
+  TxnReadResponse,
+  TxnResult,
+} from "../wire/txn/structs.ts";
 import { startTestRpcServer, testMethod } from "./testing/kit.ts";
 
 const Ops = Array.from({ length: 2_000 }, (_, at) =>
@@ -41,4 +50,16 @@ test("a large request that cannot be decoded or encoded fails alone", async () =
   );
   await pool.call(server, large);
   expect(received).toEqual([large.request]);
+});
+
+test("a long reply to a transaction arrives whole, or fails like a short one", async () => {
+  const Results = Ops.map(({ Key, Value }) => TxnResult.make({ KV: DirEntry.make({ Key, Value }) }));
+  const reply = TxnReadResponse.make({ Results, Index: 7 });
+  const { pool, server } = await startTestRpcServer({
+    methods: [testMethod(txnRead, () => Promise.resolve(reply))],
+  });
+  const request = TxnReadRequest.make({});
+  expect(await pool.call(server, { method: txnRead, request })).toEqual(reply);
+  const method = { ...txnRead, reply: struct("TxnReadResponse", { Results: list(str) }) };
+  expect(await rejection(pool.call(server, { method, request }))).toThrow(RpcConnectionError);
 });
