@@ -16,3 +16,11 @@ test("timers are counted until they fire or are disposed of, once each", async (
   never[Symbol.dispose]();
   expect(pendingTimers() - before).toBe(0);
 });
+
+test("a timer with a fractional delay does not fire early", async () => {
+  for (let round = 0; round < 10; round += 1) {
+    const startMs = systemClock.monotonicMs();
+    await new Promise<void>((resolve) => void systemClock.after(1.99, resolve));
+    expect(systemClock.monotonicMs() - startMs).toBeGreaterThanOrEqual(1.99);
+  }
+});

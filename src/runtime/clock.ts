@@ -14,8 +14,9 @@ export const systemClock: Clock = withSlicer({
   utcOffsetMinutes,
   after: (delayMs, fn) => {
     // `setTimeout` fires immediately for delays above 2^31 - 1 ms, so long timers wait in steps.
-    let timer = setTimeout(step, Math.min(delayMs, longestTimerMs));
-    let leftMs = delayMs;
+    // It also drops a fraction, and a caller that wakes before its deadline must wake again.
+    let leftMs = Math.ceil(delayMs);
+    let timer = setTimeout(step, Math.min(leftMs, longestTimerMs));
     let isPending = true;
     timers.pending += 1;
     const end = (): void => {

@@ -45,3 +45,23 @@ test("a follower that just acknowledged entries gets no extra heartbeat", () => 
   }
   expect(heartbeats).toBe(0);
 });
+
+test("an idle leader sends the heartbeats of all followers in one step, 50 to 100 ms apart", () => {
+  const server = new TestServer({ members: ["n1", "n2", "n3"] });
+  server.elect();
+  server.sync();
+  server.acknowledge();
+  const roundsMs: number[] = [];
+  for (let ms = 0; ms < 900; ms += 1) {
+    server.nowMs += 1;
+    server.step();
+    const heartbeats = server.takeRequests().filter(({ lane }) => lane === "heartbeat");
+    if (heartbeats.length === 0) continue;
+    expect(heartbeats.map(({ to }) => String(to))).toEqual(["n2", "n3"]);
+    roundsMs.push(ms);
+    for (const { requestId, to } of heartbeats) server.respond(requestId, { to, success: true });
+  }
+  const gapsMs = roundsMs.slice(1).map((ms, at) => ms - roundsMs[at]!);
+  expect(gapsMs.length).toBeGreaterThan(7);
+  expect(gapsMs.filter((ms) => ms < 50 || ms > 100)).toEqual([]);
+});

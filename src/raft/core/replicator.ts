@@ -109,12 +109,16 @@ export class Replicator {
     return true;
   }
 
-  /** Sends the heartbeats that are due, or one to every follower if `all`. Tags them with ReadIndex round `round`. */
-  sendHeartbeats(round: number, all: boolean): void {
-    const { nowMs, options } = this.#state;
+  /**
+   * Sends a heartbeat to every follower if one is due, or if `isForced`. Tags them with ReadIndex round `round`. The
+   * followers share the next deadline, so an idle leader wakes once per interval, however many it has.
+   */
+  sendHeartbeats(round: number, isForced: boolean): void {
+    if (!isForced && !this.#isHeartbeatDue()) return;
+    const { options } = this.#state;
+    const dueMs = this.#nextHeartbeatMs();
     for (const [id, progress] of this.#progress) {
-      if (!all && nowMs < progress.heartbeatDueMs) continue;
-      progress.heartbeatDueMs = this.#nextHeartbeatMs();
+      progress.heartbeatDueMs = dueMs;
       if (progress.heartbeatsInflight >= options.heartbeatInflightMax) continue;
       progress.heartbeatsInflight += 1;
       const requestId = this.#state.outbox.request({
@@ -201,6 +205,12 @@ export class Replicator {
       timeoutMs: options.requestTimeoutMs,
       message: this.#appendRequest(progress, { previous, entries, isHeartbeat: false }),
     });
+  }
+
+  #isHeartbeatDue(): boolean {
+    for (const { heartbeatDueMs } of this.#progress.values())
+      if (heartbeatDueMs <= this.#state.nowMs) return true;
+    return false;
   }
 
   #nextHeartbeatMs(): MonotonicMs {
