@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { runtimeSettings } from "../../src/runtime/host/runtime-settings.ts";
 import description from "../../package.json" with { type: "json" };
 import { usedPackages } from "./bill-of-materials.ts";
 import { thirdPartyLicenses } from "./licenses.ts";
@@ -44,7 +45,7 @@ test.each([
   ["deploy/docker/Dockerfile", "ENV ", 2],
 ])("%s has the launcher's runtime settings", (path, keyword, count) => {
   const settings = Array.from(read("bin/proconsul").matchAll(/^ {2}setting (\w+) (\w+)$/gmu));
-  expect(settings).not.toEqual([]);
+  expect(settings.map(([, name, value]) => [name, value])).toEqual(Object.entries(runtimeSettings));
   const values = settings.map(([, name, value]) => `${name}=${value}`).join(" ");
   const names = settings.map(([, name]) => name).join(" ");
   const lines = read(path)
