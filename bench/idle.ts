@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ProductionCluster } from "./production/cluster.ts";
 import { memoryMibOf, threadSecondsOf } from "../tools/harness/process-usage.ts";
+import { installPackage } from "./support/installed-package.ts";
 import { printHead, printRow } from "./support/table.ts";
 
 /** Seconds since a cluster's first write. In the first window, an agent still compiles code and releases memory. */
@@ -58,7 +59,7 @@ await using stack = new AsyncDisposableStack();
 const bareAgent = [process.execPath, join(root, "bench/floor/idle-agent.ts")];
 const clusters = {
   executable: stack.use(new ProductionCluster(executable, 0)),
-  launcher: stack.use(new ProductionCluster(join(root, "bin/proconsul"), 0)),
+  "npm package": stack.use(new ProductionCluster(installPackage(), 0)),
   ...(values.peer !== undefined && { peer: stack.use(new ProductionCluster(resolve(values.peer), 0)) }),
   floor: stack.use(new ProductionCluster(executable, 0, { agent: bareAgent })),
 };

@@ -5,11 +5,10 @@
  *
  * Prints medians. The programs take turns, so that other load on the machine affects them alike.
  */
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { measureStartup, type Startup } from "../tools/harness/measured-agent.ts";
+import { installPackage } from "./support/installed-package.ts";
 
 const { values } = parseArgs({
   options: { peer: { type: "string" }, rounds: { type: "string", default: "9" } },
@@ -23,16 +22,9 @@ interface Row {
   readonly samples: Startup[];
 }
 
-/** The package without `src`, as npm installs it. In a checkout, the launcher first looks for newer sources. */
-const installed = mkdtempSync(join(tmpdir(), "proconsul-bench-package-"));
-process.on("exit", () => rmSync(installed, { recursive: true }));
-for (const path of ["bin", "dist/app", "package.json"])
-  cpSync(join(root, path), join(installed, path), { recursive: true });
-symlinkSync(join(root, "node_modules"), join(installed, "node_modules"));
-
 const ours = Object.entries({
   executable: join(root, "dist/proconsul"),
-  "npm package": join(installed, "bin/proconsul"),
+  "npm package": installPackage(),
   checkout: join(root, "bin/proconsul"),
 }).flatMap(([name, program]): Row[] => [
   { name: `${name}, server`, program, extra: [], samples: [] },

@@ -65,11 +65,11 @@ function npm(
   });
 }
 
-test("every script installs first, except the one that the installation runs", () => {
+test("every script installs first, except those that the installation runs", () => {
   const others = Object.entries(description.scripts).filter(
     ([, command]) => !command.startsWith("node tools/install.mjs "),
   );
-  expect(others.map(([name]) => name)).toEqual(["prepare"]);
+  expect(others.map(([name]) => name)).toEqual(["prepare", "postinstall"]);
 });
 
 test("two commands in a fresh clone install once, and again only after the lockfile changes", async () => {

@@ -202,6 +202,21 @@ describe("installed into a project", () => {
     });
   });
 
+  test("only an agent runs the compiled executable, with the runtime settings", async () => {
+    installBun("project/node_modules/bun/bin/bun.exe");
+    const executable = `${installed}/dist/app/build-1/proconsul`;
+    put(executable, `#!/bin/sh\necho "[$$, \\"$*\\", $MIMALLOC_PURGE_HOLES_MIN_INTERVAL]"\n`);
+    chmodSync(inTree(executable), 0o755);
+    const launcher = inTree(`${installed}/bin/proconsul`);
+    const agent = await run(launcher, { args: ["agent", "-server"] });
+    expect(agent.said).toEqual([agent.pid, "agent -server", 2000]);
+    for (const other of [
+      { args: ["kv", "get", "agent"] },
+      { args: ["agent"], env: { COMP_LINE: "consul " } },
+    ])
+      expect((await run(launcher, other)).said).toMatchObject({ runtime: "bun" });
+  });
+
   test("without bun it says what to do", async () => {
     const { code, stderr } = await start();
     expect(stderr).toContain("install the package again");

@@ -7,6 +7,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -77,6 +78,7 @@ beforeAll(async () => {
   run(project, "npm", "install", "--prefer-offline", "--no-audit", "--no-fund", file);
   agent = await startAgent([join(project, "node_modules/.bin/proconsul")], {
     dataDir: join(project, "data"),
+    extra: ["-ui"],
   });
 }, slowMs);
 
@@ -112,6 +114,7 @@ test("the package holds one build of the program, its manual, and nothing else",
     "dist/sdk",
     "examples/seed-flow.ts",
     "package.json",
+    "tools/compile.mjs",
     "tools/install.mjs",
   ]);
   expect(names.filter((name) => name.endsWith("/main.js"))).toHaveLength(1);
@@ -138,6 +141,14 @@ test("installed into a project, it runs an agent with persistent data", () => {
   // Runtime warnings, such as for a missing source map.
   expect(agent.output()).not.toContain("warn:");
 });
+
+test.skipIf(process.platform !== "linux")(
+  "the agent runs as the compiled executable, with the web UI",
+  async () => {
+    expect(readlinkSync(`/proc/${agent.pid}/exe`)).toMatch(/\/dist\/app\/build-\w+\/proconsul$/u);
+    expect(await (await fetch(`${agent.httpUrl}/ui/`)).text()).toContain("<script");
+  },
+);
 
 test(
   "installed from a git URL, it contains the program and the client",

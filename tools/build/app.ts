@@ -7,6 +7,7 @@
  *     dist/app/build-HASH/      one build, named by content hash; the previous one stays for running agents
  *         main.js, ...          all commands, in chunks that load lazily
  *         agent.js, .js.jsc     the `agent` command in one file with its bytecode, for `-dev`
+ *         proconsul             an executable of main.js, only in an installed package; see tools/compile.mjs
  *         package.json          a copy; a different version or dependencies invalidate the build
  *         begun                 empty timestamp file; any newer source makes the build stale
  */
