@@ -16,7 +16,7 @@ export function wallMs(value: number): WallMs {
 }
 
 /** A kind of long work with a queue of its own, so that its backlog does not delay the other kinds. */
-export type SlicerQueue = "queries" | "computations" | "renderings" | "proxies";
+export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings" | "proxies";
 
 /** Schedules the steps of long work. See `async/time-slicer.ts`. */
 export interface Slicer {

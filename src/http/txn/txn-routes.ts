@@ -1,5 +1,6 @@
 /** `/v1/txn`. Read-only transactions use the read RPC, which needs no Raft log entry. */
 import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
@@ -27,6 +28,8 @@ import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
+/** A larger body has more than a few operations, so parsing, checking and encoding it is a step of the slicer. */
+const unslicedBytesMax = 2_048;
 
 async function handle(received: RoutedRequest): Promise<HttpResponse> {
   refuseTtl(received);
@@ -70,6 +73,8 @@ async function givenOps(request: RoutedRequest, context: HttpContext): Promise<A
   const bytesMax = Math.max(context.txnBytesMax, context.kvValueBytesMax);
   checkBodyLength(request, bytesMax, limitHelp);
   const body = await request.body(bytesMax);
+  if (body.length > unslicedBytesMax && context.clock !== undefined)
+    await slicerOf(context.clock).next("transactions");
   try {
     const json = parseJson(body);
     const given = isJsonObject(json) ? takeNamespace(request, json) : new Addressed(request, json);
