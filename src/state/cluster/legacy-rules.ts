@@ -7,8 +7,9 @@
  * - a change of any member of a service or check is stored;
  * - a `cas` of a node or check whose write is refused fails its transaction.
  *
- * The encoding of each registration tells which rules its leader had (`src/fsm/catalog/catalog-commands.ts`). They hold until
- * the next registration, so the log alone decides, on every server alike. Rows stored under them stay afterwards.
+ * The encoding of each registration tells which rules its leader had (`src/fsm/catalog/catalog-commands.ts`).
+ * They hold until the next registration, so the log alone decides, on every server alike. Rows stored under them
+ * stay afterwards.
  */
 import { Table } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
