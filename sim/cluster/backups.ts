@@ -2,7 +2,7 @@
  * Takes backups from random servers during the faults, and checks that each one, restored, equals the state at its
  * index: the state that the committed log up to that index gives in an empty state machine.
  */
-import type { ConsensusSnapshot } from "../../src/ports/consensus.ts";
+import { type ConsensusSnapshot, completeCommand } from "../../src/ports/consensus.ts";
 import { ProconsulError } from "../../src/lib/errors.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { StateStore } from "../../src/state/store/store.ts";
@@ -41,7 +41,7 @@ export class BackupScenario {
     const reference = stateMachine(new StateStore());
     for (const [name, { index, state }] of [...this.#backups].toSorted(([, a], [, b]) => a.index - b.index)) {
       for (let next = log.at(-1); next !== undefined && next[0] <= index; next = log.at(-1)) {
-        reference.apply(next[0], Buffer.from(next[1], "latin1"));
+        completeCommand(reference.apply(next[0], Buffer.from(next[1], "latin1")));
         log.pop();
       }
       const restored = stateMachine(new StateStore());

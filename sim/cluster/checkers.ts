@@ -5,7 +5,7 @@
  * and that autopilot removes only dead servers.
  */
 import { createHash } from "node:crypto";
-import type { StateMachine } from "../../src/ports/consensus.ts";
+import { type StateMachine, onCommandEnd } from "../../src/ports/consensus.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
 
@@ -63,9 +63,9 @@ export class ClusterCheckers {
         if (index <= before) throw new Violation(`order: ${host.name} applies ${index} after ${before}`);
         before = index;
         this.#applied(host, index, command);
-        const response = machine.apply(index, command, decoded);
-        if (index % digestEvery === 0) this.#compare(host, index, machine);
-        return response;
+        return onCommandEnd(machine.apply(index, command, decoded), () => {
+          if (index % digestEvery === 0) this.#compare(host, index, machine);
+        });
       },
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),

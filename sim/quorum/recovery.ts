@@ -21,6 +21,7 @@ import { Violation } from "../raft/checkers.ts";
 import { healMsMax, type QuorumWorld } from "./world.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { kvs } from "../../src/state/kv/tables.ts";
+import { completeCommand } from "../../src/ports/consensus.ts";
 
 const partitionCount = 3;
 const burstMax = 60;
@@ -94,7 +95,7 @@ async function keysOnDisk({ disk }: SimHost): Promise<string[]> {
     disk.data.log.lastIndex,
     Infinity,
   ))
-    if (entry.type === entryType.command) machine.apply(entry.index, entry.data);
+    if (entry.type === entryType.command) completeCommand(machine.apply(entry.index, entry.data));
   return keysOf(store);
 }
 

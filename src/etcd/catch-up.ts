@@ -59,6 +59,8 @@ async function applyPage({ space, replica }: EngineDeps, lastIndex: number, limi
     if (stored.key !== keys.record(replica.position.index + 1)) break;
     replica.apply(decodeValue(recordCodec, stored));
   }
+  // Bounds the records in memory.
+  await replica.commands.applied();
   return replica.position.index > index;
 }
 

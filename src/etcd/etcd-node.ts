@@ -65,12 +65,18 @@ export class EtcdNode implements Consensus {
     this.#schedule = schedule;
     this.#onFailed = onFailed;
     this.#peerPositions = peerPositions;
-    this.#deps = { ...deps, replica: new Replica(machine), schedule: () => this.#schedule };
+    const failed = (error: unknown): void => {
+      this.#stop.abort();
+      onFailed(error);
+    };
+    const replica = new Replica(machine, { clock: deps.clock, defer: deps.defer, failed });
+    this.#deps = { ...deps, replica, schedule: () => this.#schedule };
   }
 
   /** Loads the state, and starts the loop. Rejects with `EtcdError`, and may then be called again. */
   async start(): Promise<void> {
     await this.#catchUp();
+    await this.#deps.replica.commands.applied();
     this.#run().catch((error: unknown) => {
       this.#stop.abort();
       this.#onFailed(error);
@@ -89,7 +95,7 @@ export class EtcdNode implements Consensus {
       lastIndex: position.index,
       lastTerm: position.term,
       commitIndex: position.index,
-      appliedIndex: position.index,
+      appliedIndex: replica.commands.appliedIndex,
       lastSnapshotIndex: manifest?.position.index ?? 0,
       lastSnapshotTerm: manifest?.position.term ?? 0,
       compactedIndex: manifest?.position.index ?? 0,
@@ -133,6 +139,7 @@ export class EtcdNode implements Consensus {
   async verifyLeader(): Promise<void> {
     this.#deps.metrics.count("raft.verify_leader");
     await this.#leading().verify();
+    await this.#deps.replica.commands.applied();
   }
 
   onLeadership(listener: (leading: boolean, term: number) => void): Disposable {
@@ -174,6 +181,7 @@ export class EtcdNode implements Consensus {
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */
   async snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
     const { clock, replica, defer } = this.#deps;
+    while (!replica.commands.isEmpty) await replica.commands.applied();
     const { position, configuration, chunks } = replica.capture();
     const { index, term } = position;
     if (index === 0) throw new EtcdRefusedError("nothing new to snapshot");

@@ -132,6 +132,7 @@ export class Leadership {
         operations: this.#snapshots.publication(manifest, position.index),
         apply: () => replica.install(manifest, replace),
       });
+      await replica.commands.applied();
       log.info("restored user snapshot", { index: position.index, bytes: state.length });
     });
   }

@@ -12,6 +12,7 @@ import {
   type Position,
 } from "../wire/etcd/layout.ts";
 import { origin, rollbackError } from "./log-space.ts";
+import { ApplyQueue, type ApplyQueueDeps } from "./apply-queue.ts";
 
 /** The proposer of an entry. */
 export interface Waiter {
@@ -30,6 +31,8 @@ export interface Capture {
 
 export class Replica {
   readonly machine: StateMachine;
+  readonly commands: ApplyQueue;
+  /** The state follows it through `commands`. */
   position: Position = origin;
   configuration: Configuration = { index: 0, servers: [] };
   /** The newest snapshot known to be published. */
@@ -41,13 +44,14 @@ export class Replica {
   /** Fragments of a large command. */
   #parts: Uint8Array[] = [];
 
-  constructor(machine: StateMachine) {
+  constructor(machine: StateMachine, deps: ApplyQueueDeps) {
     this.machine = machine;
+    this.commands = new ApplyQueue(deps);
   }
 
-  /** False between the fragments of a command, where no snapshot may be published. */
+  /** False between the fragments of a command and while one is paused, where no snapshot may be published. */
   get isAtCommandEnd(): boolean {
-    return this.#parts.length === 0;
+    return this.#parts.length === 0 && this.commands.isEmpty;
   }
 
   /**
@@ -63,16 +67,16 @@ export class Replica {
     for (const [at, { kind, data }] of entries.entries()) {
       const index = previous.index + 1 + at;
       const waiter = waiters[at];
-      let result: unknown;
+      let apply = (): unknown => undefined;
       this.chains.add({ index, term, data });
       this.logBytes += data.length;
       if (kind === entryKind.part) this.#parts.push(data);
       else if (kind === entryKind.servers) this.configuration = { index, servers: serversCodec.decode(data) };
       else {
-        const command = this.isAtCommandEnd ? data : joinBytes([...this.#parts.splice(0), data]);
-        result = this.machine.apply(index, command, waiter?.decoded);
+        const command = this.#parts.length === 0 ? data : joinBytes([...this.#parts.splice(0), data]);
+        apply = () => this.machine.apply(index, command, waiter?.decoded);
       }
-      waiter?.resolve(result);
+      this.commands.push({ index, apply, waiter });
     }
     this.position = endOf(record);
   }
@@ -84,7 +88,7 @@ export class Replica {
     this.chains = new LogChains(manifest.position);
     this.configuration = manifest.configuration;
     this.recordManifest(manifest);
-    replace();
+    this.commands.push({ index: manifest.position.index, apply: replace });
   }
 
   recordManifest(manifest: Manifest | undefined): void {
@@ -93,6 +97,7 @@ export class Replica {
     this.logBytes = 0;
   }
 
+  /** No command may be paused. */
   capture(): Capture {
     const iterator = this.machine.snapshot()[Symbol.iterator]();
     // A generator captures its state only at the first step.

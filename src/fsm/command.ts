@@ -14,6 +14,7 @@ import { Encoded, rawValueCodec } from "../wire/schema/encoded.ts";
 import type { StructCodec } from "../wire/schema/struct.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import type { Scope } from "../state/store/scope.ts";
+import type { MaybeSliced } from "../lib/async/sliced-work.ts";
 
 /** Command types, which double as snapshot record types. */
 export const commandType = {
@@ -68,14 +69,20 @@ export interface Command<Body, Result> {
   readonly keys?: never;
   /** Tests if the command may exceed its namespace's quota of checks. */
   readonly isMaintenance?: (body: Body) => boolean;
+  /**
+   * Tests if the command may touch many rows, and so should pause where its work yields. A wrong answer changes no
+   * result: `true` costs a few microseconds, and `false` risks a stall.
+   */
+  readonly isLong?: (scope: Scope, body: Body) => boolean;
   /** Mutates the store at `index` and returns its result or a `Refusal`. Does not fire watches. */
-  readonly apply: (scope: StateStore, index: number, body: Body) => Result;
+  readonly apply: (scope: StateStore, index: number, body: Body) => MaybeSliced<Result>;
 }
 /** Type-erased command, for the registry. */
 export interface AnyCommand {
   readonly type: number;
   readonly codec: Pick<Codec<unknown>, "decode">;
   readonly isMaintenance?: (body: never) => boolean;
+  readonly isLong?: (scope: Scope, body: never) => boolean;
   readonly apply: (scope: StateStore, index: number, body: never) => unknown;
 }
 

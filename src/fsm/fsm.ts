@@ -6,9 +6,8 @@
  * lacks them is more useful than one that halts.
  * Source: protocol reference, FSM sections 1 and 3.
  */
-import { completeWork, forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { assert } from "../lib/assert.ts";
-import type { StateMachine, StateCheck } from "../ports/consensus.ts";
+import { PausedCommand, type StateCheck, type StateMachine } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
@@ -30,6 +29,13 @@ import { checkpointTypeByte, type CheckpointListener } from "./checksums/checkpo
 import { indexPart } from "./index-records.ts";
 import { handOverLocks } from "../state/locks/handover.ts";
 import { resumeLockDelays } from "../state/locks/lock-delays.ts";
+import {
+  type SlicedWork,
+  completeWork,
+  isSliced,
+  stepsPerYield,
+  forEachSliced,
+} from "../lib/async/sliced-work.ts";
 
 /** Approximate size of snapshot chunks. */
 const chunkBytes = 64 * 1024;
@@ -48,6 +54,8 @@ export class Fsm implements StateMachine {
   #appliedIndex = 0;
   /** True from a restore until the next command. */
   #isRestored = false;
+  #paused: SlicedWork<unknown> | undefined;
+  #stepsPerTurn = stepsPerYield;
 
   constructor(store: StateStore, commands: readonly AnyCommand[], parts: readonly SnapshotPart[]) {
     this.#store = store;
@@ -63,12 +71,14 @@ export class Fsm implements StateMachine {
   }
 
   /**
-   * Applies one command, fires the affected watches and returns the command's result.
+   * Applies one command, fires the affected watches and returns the command's result. A long command that does not end
+   * within a turn returns a `PausedCommand` instead.
    *
    * A user-restored snapshot may come from a log that is ahead of ours. Row indexes then continue from the snapshot's
    * index, identically on every server, until the log catches up. So an index that a client has seen is never reused.
    */
   apply(logIndex: number, bytes: Uint8Array, decoded?: unknown): unknown {
+    assert(this.#paused === undefined, "a paused command ends before the next begins");
     const index = Math.max(logIndex, this.#appliedIndex + 1);
     this.#appliedIndex = index;
     if (this.#isRestored) for (const scope of namespaceScopes(this.#store)) markLogResumed(scope, index);
@@ -80,12 +90,51 @@ export class Fsm implements StateMachine {
       if ((type & ignoreUnknownTypeFlag) === 0) this.#addGap(type);
       return undefined;
     }
-    const body = decoded ?? this.decode(bytes);
-    const result = command.apply(this.#store, index, body as never);
-    handOverLocks(this.#store, index);
-    this.#store.commit();
-    if (result === notUnderstood) this.#addGap(type & ~ignoreUnknownTypeFlag);
+    const body = (decoded ?? this.decode(bytes)) as never;
+    const work = this.#run(command, index, body);
+    if (command.isLong?.(this.#store, body) !== true) return this.#commit(command, completeWork(work));
+    this.#store.beginLong();
+    return this.#turn(command, work);
+  }
+
+  *#run(command: AnyCommand, index: number, body: never): SlicedWork<unknown> {
+    const store = this.#store;
+    const outcome = command.apply(store, index, body);
+    const result = isSliced(outcome) ? yield* outcome : outcome;
+    const handover = handOverLocks(store, index);
+    if (isSliced(handover)) yield* handover;
+    const rest = store.settle();
+    if (isSliced(rest)) yield* rest;
     return result;
+  }
+
+  #turn(command: AnyCommand, work: SlicedWork<unknown>): unknown {
+    for (let steps = 0; steps < this.#stepsPerTurn; steps += 1) {
+      const step = work.next();
+      if (step.done === true) return this.#commit(command, step.value);
+    }
+    this.#store.pause();
+    this.#paused = work;
+    return new PausedCommand(() => {
+      assert(this.#paused === work, "a restore ends a paused command for good");
+      this.#paused = undefined;
+      this.#store.resume();
+      return this.#turn(command, work);
+    });
+  }
+
+  #commit({ type }: AnyCommand, result: unknown): unknown {
+    this.#store.commit();
+    if (result === notUnderstood) this.#addGap(type);
+    return result;
+  }
+
+  /** Unwinds a paused command. The caller replaces the whole state. */
+  #abandon(): void {
+    if (this.#paused === undefined) return;
+    this.#store.resume();
+    this.#paused.return(undefined);
+    this.#paused = undefined;
   }
 
   decode(bytes: Uint8Array): unknown {
@@ -99,6 +148,12 @@ export class Fsm implements StateMachine {
    */
   get gaps(): ReadonlyMap<number, number> {
     return this.#gaps;
+  }
+
+  /** Sets the number of yields after which a long command pauses. A simulation pauses at each. */
+  pauseEvery(steps: number): this {
+    this.#stepsPerTurn = steps;
+    return this;
   }
 
   /** Calls `listener` the first time that each command type is skipped. */
@@ -122,6 +177,7 @@ export class Fsm implements StateMachine {
 
   /** Returns the records of the present state, unaffected by later commands. */
   #capture(): Iterable<SnapshotRecord> {
+    assert(this.#paused === undefined, "a snapshot waits for a paused command");
     return recordsOf(this.#parts, StateStore.copyOf(this.#store), this.#appliedIndex);
   }
 
@@ -147,6 +203,7 @@ export class Fsm implements StateMachine {
       if (check !== undefined) yield* check(fresh);
     });
     return () => {
+      this.#abandon();
       replace();
       for (const scope of namespaceScopes(this.#store)) resumeLockDelays(scope);
       this.#appliedIndex = LastIndex;

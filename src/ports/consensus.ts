@@ -169,16 +169,44 @@ export interface ConsensusSnapshot {
   readonly state: Uint8Array;
 }
 
+/** A long command between two of its turns. Readers see the state before it, and no other command may begin. */
+export class PausedCommand {
+  /** Runs a turn of well under a millisecond. Returns like `StateMachine.apply`. */
+  readonly resume: () => unknown;
+
+  constructor(resume: () => unknown) {
+    this.resume = resume;
+  }
+}
+
+/** Returns the result of `StateMachine.apply`, and runs a paused command to its end for that. */
+export function completeCommand(outcome: unknown): unknown {
+  let last = outcome;
+  while (last instanceof PausedCommand) last = last.resume();
+  return last;
+}
+
+/** Passes on the outcome of `StateMachine.apply`, and calls `listener` with the result once the command has ended. */
+export function onCommandEnd(outcome: unknown, listener: (result: unknown) => void): unknown {
+  if (outcome instanceof PausedCommand)
+    return new PausedCommand(() => onCommandEnd(outcome.resume(), listener));
+  listener(outcome);
+  return outcome;
+}
+
 /** The deterministic state machine that the log drives. */
 export interface StateMachine {
-  /** Applies one command. Throws only on a bug: rejections are part of the result. */
+  /**
+   * Applies one command, and returns its result or a `PausedCommand`. Throws only on a bug: rejections are part of the
+   * result.
+   */
   apply(index: number, command: Uint8Array, decoded?: unknown): unknown;
   /**
    * Decodes a command for `apply`. Returns `undefined` for an ignored command type. Throws `DecodeError` if it is
    * invalid.
    */
   decode(command: Uint8Array): unknown;
-  /** Returns the chunks of a point-in-time snapshot, unaffected by later applies. */
+  /** Returns the chunks of a point-in-time snapshot, unaffected by later applies. No command may be paused. */
   snapshot(): Iterable<Uint8Array>;
   /**
    * Decodes a snapshot without touching the current state, which may change meanwhile. The returned function installs

@@ -7,7 +7,7 @@ import {
   type ConsensusStatus,
 } from "../ports/consensus.ts";
 import { rejection } from "../lib/testing/rejection.ts";
-import { ensureNode } from "../state/catalog/nodes.ts";
+import { ensureNode } from "../state/testing/at-once.ts";
 import { StateStore } from "../state/store/store.ts";
 import { catalogNodes, catalogNodeServices, catalogRegister, statusLeader } from "../wire/rpc/methods.ts";
 import { Node, RegisterRequest } from "../wire/structs/catalog.ts";

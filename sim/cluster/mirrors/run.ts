@@ -8,7 +8,7 @@ import { stateMachine } from "../../../src/fsm/state-machine.ts";
 import { must } from "../../../src/lib/assert.ts";
 import { messageOf } from "../../../src/lib/errors.ts";
 import { seededRng, type Rng } from "../../../src/lib/rng.ts";
-import type { StateMachine } from "../../../src/ports/consensus.ts";
+import { type StateMachine, onCommandEnd } from "../../../src/ports/consensus.ts";
 import type { OpenMirrorSource } from "../../../src/ports/mirror-source.ts";
 import { kvs } from "../../../src/state/kv/tables.ts";
 import { StateStore } from "../../../src/state/store/store.ts";
@@ -130,14 +130,13 @@ class MirrorsRun {
       decode: (command) => machine.decode(command),
       snapshot: () => machine.snapshot(),
       prepare: (state, check) => machine.prepare(state, check),
-      apply: (index, command, decoded) => {
-        const result = machine.apply(index, command, decoded);
-        const keys = keysOf(store);
-        const violation = observe(keys);
-        if (violation !== undefined) this.#failures.push(`${name} at index ${index}: ${violation}`);
-        this.#shownSteps.add(stepOf(keys));
-        return result;
-      },
+      apply: (index, command, decoded) =>
+        onCommandEnd(machine.apply(index, command, decoded), () => {
+          const keys = keysOf(store);
+          const violation = observe(keys);
+          if (violation !== undefined) this.#failures.push(`${name} at index ${index}: ${violation}`);
+          this.#shownSteps.add(stepOf(keys));
+        }),
     };
   }
 

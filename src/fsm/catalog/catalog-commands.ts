@@ -1,6 +1,6 @@
 /** Log commands 0 and 1, and the catalog's snapshot records. */
 import * as codes from "../../domain/errors/codes.ts";
-import { deleteNode, register, restoreRegistration } from "../../state/catalog/nodes.ts";
+import { deleteNode, register, restoreRegistration, isLongRegistration } from "../../state/catalog/nodes.ts";
 import { nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
@@ -32,6 +32,9 @@ import { Refusal } from "../../state/store/refusal.ts";
 import { stampMember, type Stamped } from "../../wire/structs/activity/records.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { afterWork } from "../../lib/async/sliced-work.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { sessions } from "../../state/sessions/table.ts";
 
 /**
  * A registration in the log or in a snapshot. Consul always writes `PeerName`, and so do we. Data format 1 omits an
@@ -63,6 +66,10 @@ export const registerCommand: Command<LoggedRegistration, Refusal | undefined> =
   codec: LoggedRegistration,
   isSparse: true,
   isMaintenance: ({ IsMaintenance }) => IsMaintenance === true,
+  isLong: (scope, logged) => {
+    const PeerName = logged.PeerName ?? "";
+    return isLongRegistration(scope.peer(PeerName), { ...logged, PeerName });
+  },
   apply: (store, index, logged) => {
     if (logged.IsMaintenance === true) recordLogUse(store, index, "quota-exemption");
     const request = admit(store, logged);
@@ -76,16 +83,17 @@ export const deregisterCommand: Command<Stamped<DeregisterRequest>, Refusal | un
   type: commandType.deregister,
   codec: LoggedDeregistration,
   isSparse: true,
+  isLong: (scope, { Node, ServiceID }) =>
+    ServiceID === "" || sessions.first(scope, ["byNode", foldName(Node)]) !== undefined,
   apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp }) => {
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0)
       return new Refusal(codes.missingService.text);
-    store.withStamp({ stamp: Stamp ?? null }, () => {
-      if (ServiceID !== "") deleteService(rows, index, node, ServiceID);
-      else if (CheckID !== "") deleteCheck(rows, index, node, CheckID);
-      else deleteNode(rows, index, node);
+    const removal = store.withStamp({ stamp: Stamp ?? null }, () => {
+      if (ServiceID !== "") return deleteService(rows, index, node, ServiceID);
+      return CheckID === "" ? deleteNode(rows, index, node) : deleteCheck(rows, index, node, CheckID);
     });
-    return undefined;
+    return afterWork(removal, () => undefined);
   },
 };
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { Node } from "../../wire/structs/catalog.ts";

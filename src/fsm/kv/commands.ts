@@ -11,8 +11,13 @@ import { commandType, restoreRecord, snapshotRecord, type Command, type Snapshot
 import { kvs } from "../../state/kv/tables.ts";
 import { keyCommand } from "./key-command.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
+import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 
-function applyKv(store: StateStore, index: number, { Op, DirEnt, Stamp }: KVSRequest): boolean | Refusal {
+function applyKv(
+  store: StateStore,
+  index: number,
+  { Op, DirEnt, Stamp }: KVSRequest,
+): MaybeSliced<boolean | Refusal> {
   switch (Op) {
     case "set":
       kvSet(store, index, DirEnt);
@@ -21,8 +26,7 @@ function applyKv(store: StateStore, index: number, { Op, DirEnt, Stamp }: KVSReq
       kvDelete(store, index, DirEnt.Key);
       return true;
     case "delete-tree":
-      kvDeleteTree(store, index, DirEnt.Key);
-      return true;
+      return afterWork(kvDeleteTree(store, index, DirEnt.Key), () => true);
     case "delete-cas":
       if (Stamp?.Cause === "expire" && isRenewed(store, DirEnt)) return false;
       return kvDeleteCas(store, index, DirEnt);
@@ -63,10 +67,9 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
     responseOf: (Index) => (typeof Index === "number" ? TxnResponse.make({ Index }) : undefined),
     resultOf: ({ Index }) => Index,
   },
-  apply: (store, index, request) => {
-    const outcome = applyKv(store, index, request);
-    return outcome === true ? index : outcome;
-  },
+  isLong: (_scope, { Op }) => Op === "delete-tree",
+  apply: (store, index, request) =>
+    afterWork(applyKv(store, index, request), (outcome) => (outcome === true ? index : outcome)),
 });
 
 /** Converts the TTL of an operation. Clears an expiry of the caller's, which would come from another clock. */

@@ -16,6 +16,7 @@ import { systemMetadataCommand } from "../system-commands.ts";
 import { txnCommand } from "../txn/commands.ts";
 import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 import { stateMachine } from "../state-machine.ts";
+import { completeCommand } from "../../ports/consensus.ts";
 
 const mebibyte = 1 << 20;
 const keys = ["a/1", "a/2", "b"] as readonly string[] as readonly ByteString[];
@@ -127,7 +128,7 @@ test("a recursive delete stays within the total, and keeps its last keys", () =>
   const { store, fsm } = machine();
   fsm.apply(1, limits());
   for (let at = 1000; at < 1400; at += 1) fsm.apply(at, write("set", entryOf(`k/${at}`, 10_000)));
-  fsm.apply(2000, write("delete-tree", entryOf("k/")));
+  completeCommand(fsm.apply(2000, write("delete-tree", entryOf("k/"))));
   const { bytes } = kvHistoryLog.read(store);
   expect([bytes > mebibyte * 0.45, bytes <= mebibyte]).toEqual([true, true]);
   expect(

@@ -15,6 +15,7 @@ import { Scope } from "../../state/store/scope.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { recordReceipt } from "../../state/txn/receipts.ts";
 import { recordingKeys } from "../../state/kv/history.ts";
+import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
 export interface Touch {
@@ -59,12 +60,18 @@ export interface KeyCommand<Body extends LeaderFields, Result> extends Omit<
 }
 
 interface Declaration<Body, Result>
-  extends Pick<Command<Body, Result>, "type" | "codec" | "isSparse" | "apply">, KeyRules<Body, Result> {
+  extends
+    Pick<Command<Body, Result>, "type" | "codec" | "isSparse" | "isLong" | "apply">,
+    KeyRules<Body, Result> {
   /**
    * Calls `write` with the namespaces whose keys the command writes, or refuses it. The first keeps the receipt. By
    * default, that is the namespace of the command.
    */
-  enter?(store: StateStore, body: Body, write: (keysOf: readonly Scope[]) => Result): Result;
+  enter?(
+    store: StateStore,
+    body: Body,
+    write: (keysOf: readonly Scope[]) => MaybeSliced<Result>,
+  ): MaybeSliced<Result>;
 }
 
 /** Declares a key command. Its `apply` runs with the stamp, between the record of its feature and its receipt. */
@@ -72,6 +79,7 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
   type,
   codec,
   isSparse = false,
+  isLong = () => false,
   apply,
   enter,
   ...keys
@@ -80,19 +88,23 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
     type,
     codec,
     isSparse,
+    isLong,
     keys,
     apply: (store, index, body) => {
       const loggedAs = keys.feature?.(body)?.loggedAs;
       if (loggedAs !== undefined) recordLogUse(store, index, loggedAs);
       if (keys.isKeyless?.(body) === true) return apply(store, index, body);
-      const write = (keysOf: readonly Scope[]): Result => {
-        const result = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>
+      const write = (keysOf: readonly Scope[]): MaybeSliced<Result> => {
+        const outcome = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>
           apply(store, index, body),
         );
         const { Idempotency = null, Ops = null } = body;
-        const response = Idempotency === null ? undefined : keys.receipt?.responseOf(result);
-        if (response !== undefined) recordReceipt(keysOf[0] ?? store, { Idempotency, Ops }, response);
-        return result;
+        if (Idempotency === null) return outcome;
+        return afterWork(outcome, (result: Result) => {
+          const response = keys.receipt?.responseOf(result);
+          if (response !== undefined) recordReceipt(keysOf[0] ?? store, { Idempotency, Ops }, response);
+          return result;
+        });
       };
       return enter === undefined ? write([store]) : enter(store, body, write);
     },

@@ -31,6 +31,7 @@ import { indexPart } from "../index-records.ts";
 import { openNamespace } from "./namespace-command.ts";
 import { assert } from "../../lib/assert.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
+import { afterWork } from "../../lib/async/sliced-work.ts";
 
 /** A refusal by the envelope. The proposer throws it, since the inner command's result may be of any type. */
 export class NamespaceRefusal extends Refusal {}
@@ -53,6 +54,8 @@ export function envelopeCommand(commands: readonly AnyCommand[]): AnyCommand {
   return {
     type: envelopeType,
     codec: { decode: (reader) => decodeEnvelope(byType, reader) },
+    isLong: (root, { namespace, type, body }: Envelope) =>
+      byType.get(type & ~ignoreUnknownTypeFlag)?.isLong?.(root.in(namespace), body as never) === true,
     apply: (root, index, { namespace, type, body }: Envelope) => {
       const command = byType.get(type & ~ignoreUnknownTypeFlag);
       if (command === undefined) return (type & ignoreUnknownTypeFlag) === 0 ? notUnderstood : undefined;
@@ -85,16 +88,18 @@ export function withinQuota(
       ? { ...quota, Checks: quota.Checks + surplusChecksMax * before.Instances }
       : quota;
   const outcome = store.atomically(
-    () => {
-      const result = apply();
-      const problem = quotaProblem(store, limits, { before, after: usageOf(store) });
-      return problem === undefined ? result : new NamespaceRefusal(problem);
-    },
+    (): unknown =>
+      afterWork(apply(), (result) => {
+        const problem = quotaProblem(store, limits, { before, after: usageOf(store) });
+        return problem === undefined ? result : new NamespaceRefusal(problem);
+      }),
     (result) => result instanceof NamespaceRefusal,
   );
-  if (outcome instanceof NamespaceRefusal)
-    assert(isSameValue(usageOf(store), before), "a refused write uses no quota");
-  return outcome;
+  return afterWork(outcome, (result) => {
+    if (result instanceof NamespaceRefusal)
+      assert(isSameValue(usageOf(store), before), "a refused write uses no quota");
+    return result;
+  });
 }
 
 /** Returns the part with all namespaces and, for each, the records of `scoped`. It must follow the shared data. */

@@ -9,6 +9,7 @@ import { commandType } from "../command.ts";
 import { NamespaceRefusal, withinQuota } from "./envelopes.ts";
 import { applyTxn, txnRules } from "../txn/commands.ts";
 import { keyCommand } from "../kv/key-command.ts";
+import type { MaybeSliced } from "../../lib/async/sliced-work.ts";
 
 /** A transaction, and the namespace that keeps its receipt. */
 type Body = TxnRequest & Pick<CrossNamespaceTxn, "ReceiptNamespace">;
@@ -38,7 +39,7 @@ export const crossNamespaceTxnCommand = keyCommand<Body, TxnResponse | Namespace
       (inner, store) => () => withinQuota(store, inner),
       () => write(stores),
     );
-    return withinAllQuotas() as TxnResponse | NamespaceRefusal;
+    return withinAllQuotas() as MaybeSliced<TxnResponse | NamespaceRefusal>;
   },
   apply: (root, index, txn) =>
     applyTxn(root, index, { txn, scopes: (op) => namedScope(root, op), run: txnApplyAcross }),

@@ -5,16 +5,20 @@ import type { StateStore } from "../../state/store/store.ts";
 import { SessionRequest } from "../../wire/sessions/structs.ts";
 import { commandType } from "../command.ts";
 import { keyCommand } from "../kv/key-command.ts";
+import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 
-function apply(store: StateStore, index: number, request: SessionRequest): string | Refusal | undefined {
+function apply(
+  store: StateStore,
+  index: number,
+  request: SessionRequest,
+): MaybeSliced<string | Refusal | undefined> {
   switch (request.Op) {
     case "create": {
       const made = sessionCreate(store, index, request.Session);
       return made instanceof Refusal ? made : made.ID;
     }
     case "destroy":
-      sessionDestroy(store, index, request.Session.ID);
-      return undefined;
+      return afterWork(sessionDestroy(store, index, request.Session.ID), () => undefined);
     default:
       return new Refusal(`Invalid Session operation '${request.Op}'`);
   }
@@ -26,5 +30,6 @@ export const sessionCommand = keyCommand<SessionRequest, string | Refusal | unde
   codec: SessionRequest,
   touches: () => [],
   isKeyless: ({ Op }) => Op !== "destroy",
+  isLong: (_scope, { Op }) => Op === "destroy",
   apply,
 });

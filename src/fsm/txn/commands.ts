@@ -17,6 +17,7 @@ import { StateStore } from "../../state/store/store.ts";
 import { assert } from "../../lib/assert.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { withExpiry } from "../kv/commands.ts";
+import { type SlicedWork, asSliced } from "../../lib/async/sliced-work.ts";
 
 /** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
 function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
@@ -28,6 +29,8 @@ function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[])
 
 /** The rules that all transactions share. */
 export const txnRules = {
+  // Its savepoint clones the same data anyway.
+  isLong: (): boolean => true,
   touches: ({ Ops }: TxnOperations): readonly Touch[] =>
     (Ops ?? []).flatMap(({ KV, Namespace }, opIndex) => {
       if (KV === null) return [];
@@ -49,7 +52,7 @@ export const txnRules = {
 };
 
 /** Runs the branch that the conditions select. The response's errors identify the rejected operations. */
-export function applyTxn(
+export function* applyTxn(
   store: StateStore,
   index: number,
   {
@@ -57,10 +60,10 @@ export function applyTxn(
     scopes,
     run,
   }: { readonly txn: TxnOperations; readonly scopes: Scopes; readonly run: typeof txnApply },
-): TxnResponse {
-  const { Results, Errors, Succeeded } = runBranch(scopes, txn, (branch) => run(store, index, branch));
+): SlicedWork<TxnResponse> {
+  const { Results, Errors, Succeeded } = yield* runBranch(scopes, txn, (branch) => run(store, index, branch));
   // A waiter recreates a deleted key, and the check of the quota must see that.
-  handOverLocks(store, index);
+  yield* asSliced(handOverLocks(store, index));
   return { Results, Errors, Succeeded, Index: Errors === null ? index : 0 };
 }
 

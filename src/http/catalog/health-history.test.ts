@@ -9,7 +9,7 @@ import { HealthCheck } from "../../wire/structs/catalog.ts";
 import { StreamRequest } from "../../wire/structs/stream.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { HttpWorld } from "../testing/world.ts";
-import { ensureCheck } from "../../state/catalog/checks.ts";
+import { ensureCheck } from "../../state/testing/at-once.ts";
 import { healthHistoryLog } from "../../state/catalog/health-history.ts";
 
 type Row = Readonly<Record<"Node" | "CheckID" | "From" | "To" | "Output" | "Time", string>>;

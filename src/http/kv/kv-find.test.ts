@@ -6,7 +6,7 @@ import { kvFindEndpoints } from "../../server/kv/kv-find.ts";
 import { kvEndpoints } from "../../server/kv/kv.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext } from "../../server/testing/kit.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { kvLock } from "../../state/kv/kv.ts";
 import { sessionCreate } from "../../state/sessions/session.ts";
 import { StateStore } from "../../state/store/store.ts";

@@ -6,7 +6,7 @@ import { settled } from "../../lib/testing/manual-clock.ts";
 import { removeExpired } from "../../server/kv/kv-expiry.ts";
 import { kvHistoryTrim } from "../../server/kv/kv-history-trim.ts";
 import { testPool, testServer } from "../../server/testing/kit.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, Node } from "../../wire/structs/catalog.ts";
 import type { Answer } from "../testing/in-process.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { testPool } from "../../server/testing/kit.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { HttpWorld } from "../testing/world.ts";

@@ -12,8 +12,7 @@ import { Server } from "../../server/server.ts";
 import { sessionEndpoints } from "../../server/sessions/session.ts";
 import { createSessionTimers } from "../../server/sessions/session-timers.ts";
 import { txnEndpoints } from "../../server/txn/txn.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
-import { sessionDestroy } from "../../state/sessions/session.ts";
+import { ensureNode, sessionDestroy, ensureCheck } from "../../state/testing/at-once.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
@@ -22,7 +21,6 @@ import { kvRoutes } from "./kv-routes.ts";
 import { sessionRoutes } from "../sessions/session-routes.ts";
 import { txnRoutes } from "../txn/txn-routes.ts";
 import type { HttpResponse } from "../types.ts";
-import { ensureCheck } from "../../state/catalog/checks.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
 

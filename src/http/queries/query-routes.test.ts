@@ -4,7 +4,7 @@ import { noMetrics } from "../../lib/metrics.ts";
 import { preparedQueryEndpoints } from "../../server/queries/prepared-query.ts";
 import { Server } from "../../server/server.ts";
 import { InstantConsensus, testContext } from "../../server/testing/kit.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { StateStore } from "../../state/store/store.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { Node } from "../../wire/structs/catalog.ts";

@@ -12,8 +12,34 @@ const turnMs = 2;
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */
 export type SlicedWork<T> = Generator<undefined, T, undefined>;
 
+/** A result, or the work that computes it. The short case then costs no generator. */
+export type MaybeSliced<T> = T | SlicedWork<T>;
+
+export function isSliced<T>(outcome: MaybeSliced<T>): outcome is SlicedWork<T> {
+  return (
+    typeof outcome === "object" &&
+    outcome !== null &&
+    Reflect.get(outcome, Symbol.toStringTag) === "Generator"
+  );
+}
+
+/** Returns work that ends with the outcome's result. */
+export function* asSliced<T>(outcome: MaybeSliced<T>): SlicedWork<T> {
+  return isSliced(outcome) ? yield* outcome : outcome;
+}
+
+/** Maps a result, synchronously if it is available. */
+export function afterWork<T, U>(outcome: MaybeSliced<T>, map: (value: T) => U): MaybeSliced<U> {
+  return isSliced(outcome) ? mapResult(outcome, map) : map(outcome);
+}
+
+function* mapResult<T, U>(work: SlicedWork<T>, map: (value: T) => U): SlicedWork<U> {
+  return map(yield* work);
+}
+
 /** Runs the work without a break. */
-export function completeWork<T>(work: SlicedWork<T>): T {
+export function completeWork<T>(work: MaybeSliced<T>): T {
+  if (!isSliced(work)) return work;
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

@@ -10,6 +10,9 @@ import { bulkLoad, countBelow, SortedTree } from "./sorted-tree.ts";
 /** Tests for equality second, which is cheaper than another ordering comparison. */
 const byUnits = (a: string, b: string): number => (a < b ? -1 : a === b ? 0 : 1);
 
+/** A walk copies this many values rather than clone the map, which makes its next write copy a path of the tree. */
+const copiedMax = 32;
+
 export type ReadonlyOrderedMap<V> = Omit<OrderedMap<V>, "set" | "load" | "delete">;
 
 export class OrderedMap<V> {
@@ -93,6 +96,20 @@ export class OrderedMap<V> {
   countWithPrefix(prefix: string): number {
     const end = afterPrefix(prefix);
     return (end === undefined ? this.size : countBelow(this.#tree, end)) - countBelow(this.#tree, prefix);
+  }
+
+  /** Returns the present values whose key starts with `prefix`, in order. O(log n). The map may change meanwhile. */
+  walk(prefix: string): Iterable<V> {
+    const few: V[] = [];
+    this.scanPrefix(prefix, prefix, (value) => few.push(value) <= copiedMax);
+    return few.length <= copiedMax ? few : this.clone().#valuesOf(prefix);
+  }
+
+  *#valuesOf(prefix: string): Iterable<V> {
+    for (const [key, value] of this.#tree.entries(prefix, [])) {
+      if (!key.startsWith(prefix)) return;
+      yield value;
+    }
   }
 
   /** Returns the value of the first key that is not less than `key`. O(log n). */

@@ -2,19 +2,22 @@
  * Applies committed entries to the state machine in order, in time slices that keep the event loop responsive.
  *
  *     core ─▶ queue of entries and received snapshots ─▶ slices of a few ms ─▶ machine ─▶ waiting proposals
+ *
+ * A long command may pause at the end of a slice. It counts as applied only once it has ended, so snapshots, installs
+ * and consistent reads wait for it.
  */
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { StateMachine } from "../../ports/consensus.ts";
+import { type StateMachine, PausedCommand } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
-import { entryType, type Configuration, type Entry, type SnapshotMetadata } from "../core/entry.ts";
+import { entryType, type Entry, type SnapshotMetadata } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
 import type { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
-import type { Pending } from "./pending.ts";
+import type { Pending, EntryWaiter } from "./pending.ts";
 import { AbortedByRestoreError, NothingToSnapshotError, RaftShutdownError } from "./refusal.ts";
 
 export interface ApplierDeps {
@@ -75,6 +78,8 @@ export class Applier {
     readonly reject: (error: unknown) => void;
   }[] = [];
   #captures: CaptureWaiter[] = [];
+  /** The command of the entry at `#at`, if it has begun, and its proposer. */
+  #paused: { readonly command: PausedCommand; readonly settle: EntryWaiter | undefined } | undefined;
 
   constructor(deps: ApplierDeps, metadata: SnapshotMetadata) {
     this.#deps = deps;
@@ -112,6 +117,8 @@ export class Applier {
   /** Replaces the state machine's state with a user snapshot and discards the queue. */
   completeRestore({ metadata, replace, sizeBytes }: UserSnapshot): void {
     replace();
+    this.#paused?.settle?.reject(new AbortedByRestoreError());
+    this.#paused = undefined;
     this.#work.length = 0;
     this.#at = 0;
     this.#queued = 0;
@@ -147,7 +154,7 @@ export class Applier {
     return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));
   }
 
-  /** Captures a snapshot as soon as no chunked command is incomplete. Rejects with `NothingToSnapshotError`. */
+  /** Captures a snapshot as soon as no command is incomplete or paused. Rejects with `NothingToSnapshotError`. */
   capture(): Promise<Capture> {
     if (this.#isStopped) return Promise.reject(this.#stopError);
     return new Promise((resolve, reject) => {
@@ -160,6 +167,7 @@ export class Applier {
   stop(error: unknown): void {
     this.#isStopped = true;
     this.#stopError = error;
+    this.#paused?.settle?.reject(error);
     for (const waiter of [...this.#waiters, ...this.#captures]) waiter.reject(error);
     this.#waiters = [];
     this.#captures = [];
@@ -176,10 +184,11 @@ export class Applier {
         continue;
       }
       while (this.#at < work.entries.length) {
-        this.#apply(must(work.entries[this.#at], "the index must be within the list"));
-        this.#at += 1;
-        this.#queued -= 1;
-        if (this.#captures.length > 0) this.#serveCaptures();
+        if (this.#advance(must(work.entries[this.#at], "the index must be within the list"))) {
+          this.#at += 1;
+          this.#queued -= 1;
+          if (this.#captures.length > 0) this.#serveCaptures();
+        }
         if (clock.monotonicMs() >= endMs) break;
       }
       if (this.#at < work.entries.length) return;
@@ -189,43 +198,46 @@ export class Applier {
     }
   }
 
-  #apply(entry: Entry): void {
+  /** Begins or resumes an entry. Returns false if its command has paused. */
+  #advance(entry: Entry): boolean {
+    const paused = this.#paused;
+    this.#paused = undefined;
     this.#assembler.enter(entry.term);
-    this.#chains.add(entry);
-    this.#appliedBytes += entry.data.length;
-    const metadata = this.#metadata;
-    if (entry.type === entryType.configuration) {
-      const configuration: Configuration = configurationCodec.decode(entry.data);
-      this.#metadata = {
-        index: entry.index,
-        term: entry.term,
-        configuration,
-        configurationIndex: entry.index,
-      };
-    } else {
-      // Avoid object spread, which would cost more than the rest of the per-entry work here.
-      const { configuration, configurationIndex } = metadata;
-      this.#metadata = { index: entry.index, term: entry.term, configuration, configurationIndex };
-    }
-    const settle = this.#deps.pending.take(entry.index, entry.term);
+    const settle = paused === undefined ? this.#deps.pending.take(entry.index, entry.term) : paused.settle;
+    // The watches that a commit fires must find its index applied.
+    const before = this.#metadata;
+    this.#metadata = this.#metadataAt(entry);
     try {
-      const value =
-        entry.type === entryType.command
-          ? this.#command(entry, settle?.decoded ?? this.#deps.commands.take(entry))
-          : undefined;
-      settle?.resolve(value);
+      let outcome: unknown;
+      if (paused !== undefined) outcome = paused.command.resume();
+      else if (entry.type === entryType.command)
+        outcome = this.#command(entry, settle?.decoded ?? this.#deps.commands.take(entry));
+      if (outcome instanceof PausedCommand) {
+        this.#metadata = before;
+        this.#paused = { command: outcome, settle };
+        return false;
+      }
+      settle?.resolve(outcome);
     } catch (error) {
       // An invalid chunked command fails identically on every server. Any other error is a bug.
       if (!(error instanceof DecodeError) || entry.extensions === undefined) {
         settle?.reject(new RaftShutdownError());
         throw error;
       }
-      this.#deps.log.error("failed to apply a chunked command", {
-        index: entry.index,
-        error: error.message,
-      });
+      this.#deps.log.error("failed to apply a chunked command", { index: entry.index, error: error.message });
       settle?.reject(error);
     }
+    this.#chains.add(entry);
+    this.#appliedBytes += entry.data.length;
+    return true;
+  }
+
+  #metadataAt({ index, term, type, data }: Entry): SnapshotMetadata {
+    if (type === entryType.configuration)
+      return { index, term, configuration: configurationCodec.decode(data), configurationIndex: index };
+    // Avoid object spread, which would cost more than the rest of the per-entry work here.
+    const { configuration, configurationIndex } = this.#metadata;
+    return { index, term, configuration, configurationIndex };
   }
 
   #command(entry: Entry, decoded: unknown): unknown {
@@ -250,7 +262,7 @@ export class Applier {
   }
 
   #serveCaptures(): void {
-    if (this.#captures.length === 0 || !this.#assembler.isEmpty) return;
+    if (this.#captures.length === 0 || !this.#assembler.isEmpty || this.#paused !== undefined) return;
     for (const waiter of this.#captures.splice(0)) {
       if (this.#metadata.index === logIndex(0)) waiter.reject(new NothingToSnapshotError());
       else

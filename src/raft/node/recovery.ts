@@ -7,7 +7,7 @@
  * file. `operator recover` adds a plan, which also makes their states equal (`src/cli/recovery/plan.ts`). A crash
  * leaves the file in place, and recovery runs again. Source: protocol/raft.md §6.
  */
-import type { StateMachine } from "../../ports/consensus.ts";
+import { type StateMachine, completeCommand } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
@@ -168,9 +168,9 @@ function applyOne(machine: StateMachine, assembler: ChunkAssembler, entry: Entry
   assembler.enter(entry.term);
   if (entry.type !== entryType.command) return;
   if (entry.extensions === undefined) {
-    machine.apply(entry.index, entry.data);
+    completeCommand(machine.apply(entry.index, entry.data));
     return;
   }
   const assembled = assembler.add(entry);
-  if (assembled !== undefined) machine.apply(entry.index, assembled.data);
+  if (assembled !== undefined) completeCommand(machine.apply(entry.index, assembled.data));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";

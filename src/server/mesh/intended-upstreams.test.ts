@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { secondNs } from "../../lib/duration.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { configEntryApply } from "../../wire/rpc/config-entry-methods.ts";

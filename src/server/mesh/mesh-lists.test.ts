@@ -4,7 +4,7 @@ import type { Authorizer } from "../../acl/authorizer.ts";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { virtualIpsKey } from "../../state/mesh/virtual-ips.ts";
 import { NodeService } from "../../wire/definitions/service.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode } from "../../state/testing/at-once.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { ConnectProxyConfig, Upstream } from "../../wire/definitions/proxy.ts";
 import { NodeService } from "../../wire/definitions/service.ts";

@@ -36,7 +36,7 @@ class Driver {
   }
 
   apply(command: MirrorCommand): StoredMirror | Refusal {
-    const result = mirrorCommand.apply(this.store, (this.#index += 1), command);
+    const result = completeWork(mirrorCommand.apply(this.store, (this.#index += 1), command));
     this.store.commit();
     return result;
   }

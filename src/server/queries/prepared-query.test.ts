@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { seededRng } from "../../lib/rng.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { ensureNode, register } from "../../state/catalog/nodes.ts";
+import { ensureNode, register, ensureCheck } from "../../state/testing/at-once.ts";
 import { updateCoordinates } from "../../state/catalog/coordinates.ts";
 import { StateStore } from "../../state/store/store.ts";
 import * as methods from "../../wire/rpc/prepared-query-methods.ts";
@@ -23,7 +23,6 @@ import { preparedQueryEndpoints } from "./prepared-query.ts";
 import { redactedToken } from "./prepared-query-access.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { ensureCheck } from "../../state/catalog/checks.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 

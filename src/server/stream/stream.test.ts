@@ -6,7 +6,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { skippedIndexesKey } from "../../domain/well-known-names.ts";
 import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
-import { ensureNode } from "../../state/catalog/nodes.ts";
+import { ensureNode, deleteService } from "../../state/testing/at-once.ts";
 import { ChangeLog } from "../../state/store/change-log.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { kvsApply } from "../../wire/rpc/methods.ts";
@@ -19,7 +19,7 @@ import { kvEndpoints } from "../kv/kv.ts";
 import { Server } from "../server.ts";
 import { streamEndpoints } from "./stream.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { deleteService, ensureService } from "../../state/catalog/services.ts";
+import { ensureService } from "../../state/catalog/services.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
 /** A small change log, so that tests overflow it quickly. */

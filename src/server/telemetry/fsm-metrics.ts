@@ -1,7 +1,7 @@
 /** FSM wrapper that times each command, using Consul's metric names. */
 import { commandType, ignoreUnknownTypeFlag } from "../../fsm/command.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { StateMachine } from "../../ports/consensus.ts";
+import { type StateMachine, onCommandEnd } from "../../ports/consensus.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 
 const names: ReadonlyMap<number, string> = new Map([
@@ -36,14 +36,12 @@ export function instrumentFsm(machine: StateMachine, { clock, metrics }: Machine
   return {
     apply: (index, command, decoded) => {
       const startMs = clock.monotonicMs();
-      try {
-        return machine.apply(index, command, decoded);
-      } finally {
+      return onCommandEnd(machine.apply(index, command, decoded), () => {
         const tookMs = clock.monotonicMs() - startMs;
         metrics.timer("raft.fsm.apply", tookMs);
         const name = names.get((command[0] ?? 0) & ~ignoreUnknownTypeFlag);
         if (name !== undefined) metrics.timer(name, tookMs, labelsOf(decoded));
-      }
+      });
     },
     decode: (command) => machine.decode(command),
     snapshot: () => machine.snapshot(),

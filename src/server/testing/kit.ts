@@ -3,13 +3,14 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
-import type {
-  Consensus,
-  ConsensusServer,
-  ConsensusStatus,
-  PackSnapshot,
-  StateMachine,
-  StateCheck,
+import {
+  type Consensus,
+  type ConsensusServer,
+  type ConsensusStatus,
+  type PackSnapshot,
+  type StateMachine,
+  type StateCheck,
+  completeCommand,
 } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
@@ -63,7 +64,7 @@ export class InstantConsensus implements Consensus {
 
   propose(command: Uint8Array): Promise<unknown> {
     this.#index += 1;
-    return Promise.resolve(this.#machine.apply(this.#index, command));
+    return Promise.resolve(completeCommand(this.#machine.apply(this.#index, command)));
   }
 
   barrier(): Promise<void> {

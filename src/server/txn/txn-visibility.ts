@@ -3,6 +3,7 @@ import { peerAuthorizer, type Authorizer } from "../../acl/authorizer.ts";
 import { isTxnWrite, txnRead } from "../../state/txn/txn.ts";
 import type { TxnOp, TxnResult } from "../../wire/txn/structs.ts";
 import type { BoundTxn } from "./txn-tenants.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 /** No peering can have this name, so its catalog is empty on every server. */
 const emptyCatalog = { PeerName: "(hidden)" } as const;
@@ -37,7 +38,7 @@ export function hideUnreadableRows({ caller, tenantOf }: BoundTxn, ops: readonly
     const { KV, Node, Service, Check } = op;
     if (KV !== null || isTxnWrite(op)) return op;
     const { authorizer, scope } = tenantOf(op).caller;
-    const row = txnRead(scope, [op]).Results?.[0];
+    const row = completeWork(txnRead(scope, [op])).Results?.[0];
     if (row === undefined || mayRead(authorizer, row)) return op;
     return {
       ...op,

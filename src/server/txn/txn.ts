@@ -21,6 +21,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeTxn } from "./propose-txn.ts";
 import { txnIdempotency } from "./idempotency-gate.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const txn = bindTxn({ server, caller }, request);
@@ -65,7 +66,9 @@ async function read(
       Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
     };
     const result = TxnResponse.make(
-      refused ? { Errors: errors } : runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch)),
+      refused
+        ? { Errors: errors }
+        : completeWork(runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch))),
     );
     return { index: 1, value: { result, refused } };
   });

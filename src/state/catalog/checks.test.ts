@@ -2,13 +2,12 @@ import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { deleteNode, ensureNode } from "./nodes.ts";
+import { deleteNode, ensureNode, deleteCheck, ensureCheck, deleteService } from "../testing/at-once.ts";
 import { checksOfService, checks } from "./tables.ts";
 import { serviceChecks } from "./health.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
-import { deleteCheck, ensureCheck } from "./checks.ts";
-import { deleteService, ensureService } from "./services.ts";
+import { ensureService } from "./services.ts";
 import { LastIndex } from "../store/last-index.ts";
 
 const name = fc.constantFrom("a", "b", "B");

@@ -19,12 +19,17 @@ import { invalidateCheckSessions } from "../sessions/session.ts";
 import { putCheck } from "./health-history.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /**
  * Upserts a check. An identical write is a no-op, except that a critical check always invalidates its sessions. Refuses
  * it if the node or the check's service does not exist.
  */
-export function ensureCheck(addressed: Scope, index: number, check: HealthCheck): Refusal | undefined {
+export function* ensureCheck(
+  addressed: Scope,
+  index: number,
+  check: HealthCheck,
+): SlicedWork<Refusal | undefined> {
   const scope = scopeOfCheck(addressed, check);
   const problem = checkKeyProblem(scope, check);
   if (problem !== undefined) return new Refusal(problem);
@@ -44,7 +49,7 @@ export function ensureCheck(addressed: Scope, index: number, check: HealthCheck)
     CreateIndex: existing?.CreateIndex ?? index,
     ModifyIndex: index,
   };
-  if (row.Status === "critical") invalidateSessions(scope, index, row);
+  if (row.Status === "critical") yield* invalidateSessions(scope, index, row);
   if (existing !== undefined && isSameCheck(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.CheckID !== row.CheckID)
     checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
@@ -60,19 +65,29 @@ export function checkKeyProblem(scope: Scope, { Node, CheckID }: HealthCheck): s
 
 /** Removes a check, if present, and invalidates the sessions that depend on it. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
-export function deleteCheck(addressed: Scope, index: number, node: string, checkId: string): void {
+export function* deleteCheck(
+  addressed: Scope,
+  index: number,
+  node: string,
+  checkId: string,
+): SlicedWork<void> {
   const existing = getCheck(addressed, node, checkId);
   if (existing === undefined) return;
   const scope = scopeOfCheck(addressed, existing);
   // Consul also raises the services index when a node-level check is removed.
   if (existing.ServiceID === "") scope.raiseIndex(servicesIndex, index);
   checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
-  invalidateSessions(scope, index, existing);
+  yield* invalidateSessions(scope, index, existing);
 }
 
 /** Sessions of every namespace may depend on a node's own check. */
-function invalidateSessions(scope: Scope, index: number, { Node, CheckID, ServiceID }: HealthCheck): void {
-  invalidateCheckSessions(scope, index, Node, CheckID);
+function* invalidateSessions(
+  scope: Scope,
+  index: number,
+  { Node, CheckID, ServiceID }: HealthCheck,
+): SlicedWork<void> {
+  yield* invalidateCheckSessions(scope, index, Node, CheckID);
   if (ServiceID === "")
-    for (const tenant of tenantsOf(scope, Node)) invalidateCheckSessions(tenant, index, Node, CheckID);
+    for (const tenant of tenantsOf(scope, Node)) yield* invalidateCheckSessions(tenant, index, Node, CheckID);
+  yield;
 }

@@ -6,11 +6,10 @@ import { HealthCheck, Node, type CheckServiceNode } from "../../wire/structs/cat
 import { ChangeLog } from "../store/change-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { StateStore } from "../store/store.ts";
-import { deleteCheck, ensureCheck } from "./checks.ts";
+import { deleteCheck, ensureCheck, deleteNode, ensureNode, deleteService } from "../testing/at-once.ts";
 import { checkServiceNodes } from "./health.ts";
-import { deleteNode, ensureNode } from "./nodes.ts";
 import { instancesAtAddress } from "./reads.ts";
-import { deleteService, ensureService } from "./services.ts";
+import { ensureService } from "./services.ts";
 import { listInstances } from "./testing/instances.ts";
 
 const query = { service: "web", connect: false, tags: undefined };

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
-import { deleteNode, register } from "./nodes.ts";
+import { deleteNode, register } from "../testing/at-once.ts";
 import { listNodes, listServices } from "./reads.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";

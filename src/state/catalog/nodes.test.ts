@@ -2,7 +2,14 @@ import { describe, expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { deleteNode, ensureNode, register } from "./nodes.ts";
+import {
+  deleteNode,
+  ensureNode,
+  register,
+  deleteCheck,
+  ensureCheck,
+  deleteService,
+} from "../testing/at-once.ts";
 import { findInstances, instancesIndex, listNodes, listServices, nodeServices } from "./reads.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./health.ts";
 import {
@@ -15,8 +22,7 @@ import {
 } from "./tables.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
-import { deleteCheck, ensureCheck } from "./checks.ts";
-import { deleteService, ensureService } from "./services.ts";
+import { ensureService } from "./services.ts";
 import { getNode, getNodeById, getService, nodeChecks, services, checks } from "./tables.ts";
 
 const idA = "aaaaaaaa-0000-4000-8000-000000000001";

@@ -8,18 +8,7 @@ import { gossipCheckId } from "../../domain/well-known-names.ts";
 import type { HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
 import { checkKeyProblem, deleteCheck, ensureCheck } from "./checks.ts";
-import {
-  getCheck,
-  getNode,
-  getNodeById,
-  getService,
-  isCheckOf,
-  nodes,
-  services,
-  checks,
-  servicesOfNode,
-  nodeChecks,
-} from "./tables.ts";
+import { getCheck, getNode, getNodeById, getService, isCheckOf, nodes, services, checks } from "./tables.ts";
 import {
   deleteService,
   ensureService,
@@ -36,6 +25,8 @@ import { virtualIpProblem } from "../mesh/virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
 import { deleteCoordinates } from "./coordinates.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { sessions } from "../sessions/table.ts";
 
 export const nullCheckText = "Checks must not contain null";
 
@@ -43,11 +34,12 @@ export const nullCheckText = "Checks must not contain null";
  * Upserts a node. An identical write is a no-op. A known id with a new name renames the node, which drops everything
  * registered under the old name.
  */
-export function ensureNode(scope: Scope, index: number, node: Node): Refusal | undefined {
+export function* ensureNode(scope: Scope, index: number, node: Node): SlicedWork<Refusal | undefined> {
   const problem = nodeProblem(scope, node);
   if (problem !== undefined) return new Refusal(problem);
   const sameId = node.ID === "" ? undefined : getNodeById(scope, node.ID);
-  if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) deleteNode(scope, index, sameId.Node);
+  if (sameId !== undefined && !isSameName(sameId.Node, node.Node))
+    yield* deleteNode(scope, index, sameId.Node);
   const existing = sameId ?? getNode(scope, node.Node);
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
   if (existing !== undefined && isSameNode(scope, existing, row)) return undefined;
@@ -56,22 +48,50 @@ export function ensureNode(scope: Scope, index: number, node: Node): Refusal | u
 }
 
 /** Removes a node, if present, with its services, checks, coordinates and sessions in all namespaces. */
-export function deleteNode({ partition: scope }: Scope, index: number, name: string): void {
+export function* deleteNode({ partition: scope }: Scope, index: number, name: string): SlicedWork<void> {
   const existing = getNode(scope, name);
   if (existing === undefined) return;
   for (const tenant of tenantsOf(scope, name)) {
-    for (const { ID } of servicesOfNode(tenant, name)) deleteService(tenant, index, name, ID);
-    invalidateNodeSessions(tenant, index, name);
+    yield* deleteServices(tenant, index, name);
+    yield* invalidateNodeSessions(tenant, index, name);
   }
-  for (const { ID } of servicesOfNode(scope, name)) deleteService(scope, index, name, ID);
-  for (const { CheckID } of nodeChecks(scope, name)) deleteCheck(scope, index, name, CheckID);
+  yield* deleteServices(scope, index, name);
+  for (const { CheckID } of checks.walkOwned(scope, foldName(name)))
+    yield* deleteCheck(scope, index, name, CheckID);
   deleteCoordinates(scope, index, name);
   nodes.delete(scope, index, foldName(name));
-  invalidateNodeSessions(scope, index, existing.Node);
+  yield* invalidateNodeSessions(scope, index, existing.Node);
+}
+
+function* deleteServices(scope: Scope, index: number, node: string): SlicedWork<void> {
+  for (const { row } of services.walkOwned(scope, foldName(node)))
+    yield* deleteService(scope, index, node, row.ID);
+}
+
+/** Checks that a registration stores within a turn. */
+const shortChecksMax = 256;
+
+/** Tests if a registration may touch many rows: it changes the node or its own checks, or may end sessions. */
+export function isLongRegistration(scope: Scope, request: RegisterRequest): boolean {
+  const node = foldName(request.Node);
+  const sameId = request.ID === "" ? undefined : getNodeById(scope, request.ID);
+  if (sameId !== undefined && foldName(sameId.Node) !== node) return true;
+  const given = checksOf(request);
+  const existing = getNode(scope, request.Node);
+  const changesAll =
+    given.some(({ ServiceID }) => ServiceID === "") ||
+    (existing !== undefined && !request.SkipNodeUpdate && !isSameNode(scope, existing, nodeOf(request)));
+  const endsSessions = given.some(({ Status }) => Status === "critical" || Status === "");
+  if (given.length > shortChecksMax || changesAll) return true;
+  return endsSessions && sessions.first(scope, ["byNode", node]) !== undefined;
 }
 
 /** Registers a node, service and checks atomically. */
-export function register(scope: Scope, index: number, request: RegisterRequest): Refusal | undefined {
+export function* register(
+  scope: Scope,
+  index: number,
+  request: RegisterRequest,
+): SlicedWork<Refusal | undefined> {
   const existing = getNode(scope, request.Node);
   const node = nodeOf(request);
   const changesNode =
@@ -84,10 +104,13 @@ export function register(scope: Scope, index: number, request: RegisterRequest):
   if (problem !== undefined) return new Refusal(problem);
 
   // Everything is validated above, so none of these can fail partway.
-  if (changesNode) ensureNode(scope, index, node);
+  if (changesNode) yield* ensureNode(scope, index, node);
   if (request.Service !== null && !isRegistered(scope, request.Node, request.Service))
     ensureService(scope, index, request.Node, request.Service);
-  for (const check of given) ensureCheck(scope, index, check);
+  for (const check of given) {
+    yield* ensureCheck(scope, index, check);
+    yield;
+  }
   return undefined;
 }
 

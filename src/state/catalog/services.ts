@@ -10,6 +10,7 @@ import { releaseVirtualIps, virtualIpProblem, withVirtualIps } from "../mesh/vir
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 const defaultWeights: Weights = { Passing: 1, Warning: 1 };
 /** DNS carries weights in 16 bits. */
@@ -60,15 +61,21 @@ export function invalidMetaText(scope: Scope, node: string, service: NodeService
 
 /** Removes a service instance, if present, with its checks. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
-export function deleteService(scope: Scope, index: number, node: string, serviceId: string): void {
+export function* deleteService(
+  scope: Scope,
+  index: number,
+  node: string,
+  serviceId: string,
+): SlicedWork<void> {
   const existing = getService(scope, node, serviceId);
   if (existing === undefined) return;
   for (const check of checksOfService(scope, node, existing.ID))
-    deleteCheck(scope, index, node, check.CheckID);
+    yield* deleteCheck(scope, index, node, check.CheckID);
   scope.raiseIndex(checks.index, index);
   services.delete(scope, index, rowKey(node, existing.ID));
 
   releaseVirtualIps(scope, index, existing);
+  yield;
 }
 
 /** Normalizes a registration for storage: valid weights and the given indexes. */

@@ -19,6 +19,7 @@ import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
 import { countInstance } from "./service-counts.ts";
 import { LastIndex } from "../store/last-index.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 export const missingCheckIdText = "index error: object is missing a value for this index";
 
@@ -71,12 +72,8 @@ export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
   onChange: (scope, change) => {
     const { key, index } = change;
     recordRowChange(scope, change, ({ Node }) => ({ Kind: "node", Name: Node, Node }));
-    for (const tenant of [scope, ...tenantsOf(scope, key)]) {
-      for (const { row } of services.ownedBy(tenant, key)) {
-        touchService(tenant, index, row);
-        tenant.fire(catalogTopics.nodesOf(row.Service));
-      }
-    }
+    for (const tenant of [scope, ...tenantsOf(scope, key)])
+      tenant.defer(touchNodeServices(tenant, { index, node: key, topicOf: catalogTopics.nodesOf }));
   },
 });
 
@@ -282,13 +279,28 @@ function touchOwners(scope: Scope, index: number, check: HealthCheck): void {
   scope.fire(catalogTopics.checksIn(check.Status));
   // A node-level check can have a service name too, and is listed under it.
   scope.fire(catalogTopics.checksOf(check.ServiceName));
-  const owners =
-    check.ServiceID === ""
-      ? servicesOfNode(scope, check.Node)
-      : [getService(scope, check.Node, check.ServiceID)];
-  for (const owner of owners) {
-    if (owner !== undefined) touchService(scope, index, owner);
-    scope.fire(catalogTopics.healthOf(owner?.Service ?? check.ServiceName));
+  if (check.ServiceID === "")
+    return scope.defer(
+      touchNodeServices(scope, { index, node: check.Node, topicOf: catalogTopics.healthOf }),
+    );
+  const owner = getService(scope, check.Node, check.ServiceID);
+  if (owner !== undefined) touchService(scope, index, owner);
+  scope.fire(catalogTopics.healthOf(owner?.Service ?? check.ServiceName));
+}
+
+/** Marks the instances of a node at the end of the command. One that comes or goes before then marks itself. */
+function* touchNodeServices(
+  scope: Scope,
+  {
+    index,
+    node,
+    topicOf,
+  }: { readonly index: number; readonly node: string; readonly topicOf: (service: string) => WatchTopic },
+): SlicedWork<void> {
+  for (const { row } of services.walkOwned(scope, foldName(node))) {
+    touchService(scope, index, row);
+    scope.fire(topicOf(row.Service));
+    yield;
   }
 }
 

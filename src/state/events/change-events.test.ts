@@ -9,14 +9,21 @@ import { nodeState } from "../../wire/summaries/nodes.ts";
 import { serviceState } from "../../wire/summaries/services.ts";
 import { Session } from "../../wire/sessions/structs.ts";
 import { ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
-import { deleteNode, ensureNode } from "../catalog/nodes.ts";
+import {
+  deleteNode,
+  ensureNode,
+  kvDeleteTree,
+  sessionDestroy,
+  deleteCheck,
+  ensureCheck,
+  deleteService,
+} from "../testing/at-once.ts";
 import { ChangeLog, type Commit } from "../store/change-log.ts";
 import { eventsOfTopics, topicRows, type Topic, type TopicEvent, type TopicRow } from "./change-events.ts";
-import { kvDelete, kvDeleteTree, kvLock, kvSet, kvUnlock } from "../kv/kv.ts";
-import { sessionCreate, sessionDestroy } from "../sessions/session.ts";
+import { kvDelete, kvLock, kvSet, kvUnlock } from "../kv/kv.ts";
+import { sessionCreate } from "../sessions/session.ts";
 import { StateStore } from "../store/store.ts";
-import { deleteCheck, ensureCheck } from "../catalog/checks.ts";
-import { deleteService, ensureService } from "../catalog/services.ts";
+import { ensureService } from "../catalog/services.ts";
 
 function topicEvents(store: StateStore, commits: readonly Commit[], topic: Topic): readonly TopicEvent[] {
   // Health topics share one pass, in which they must not affect each other.

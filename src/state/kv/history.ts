@@ -157,8 +157,11 @@ export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryL
 function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
   const log = kvMetadataLog.write(scope);
   log.replace(log.filter(({ Key }) => !matches(Key)));
-  scope.changes.erase(
-    (entry) => (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
+  scope.onCommit(() =>
+    scope.changes.erase(
+      (entry) =>
+        (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
+    ),
   );
 }
 

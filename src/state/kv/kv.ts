@@ -21,6 +21,7 @@ import { markSequence } from "./sequence-marks.ts";
 import { noteKeyChange } from "../mirrors/mirrors.ts";
 import { recordLogUse } from "../cluster/log-use.ts";
 import { failedItem, pushedItem, released, sessionEnded } from "../queues/attempts.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Entries below a prefix. */
 export interface KvListing {
@@ -169,11 +170,14 @@ export function kvDeleteCas(
 }
 
 /** Deletes every key under a prefix. Leaves one tombstone for the prefix. */
-export function kvDeleteTree(scope: Scope, index: number, prefix: string): void {
-  const deleted = kvs.all(scope, prefix);
-  if (deleted.length === 0) return;
-  addTombstone(scope, index, prefix);
-  for (const entry of deleted) remove(scope, index, entry);
+export function* kvDeleteTree(scope: Scope, index: number, prefix: string): SlicedWork<void> {
+  let isFirst = true;
+  for (const entry of kvs.scan(scope, prefix).walk(prefix)) {
+    if (isFirst) addTombstone(scope, index, prefix);
+    isFirst = false;
+    remove(scope, index, entry);
+    yield;
+  }
 }
 
 interface Write {

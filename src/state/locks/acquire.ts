@@ -17,6 +17,7 @@ import {
 import { fitsBeside, handOverLocks } from "./handover.ts";
 import { conflictingUse, contenderProgress, newWaiter, progress } from "./waiters.ts";
 import { assert } from "../../lib/assert.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 /** Grants the lock or joins its queue. Idempotent: a holder gets its token again, and a waiter keeps its place. */
 export function acquireLock(
@@ -41,7 +42,7 @@ export function acquireLock(
   if (adopted !== undefined) contenders.put(scope, index, adopted);
   contenders.put(scope, index, waiter);
   if (isGranted) scheduleHandover(scope, request.Key);
-  handOverLocks(scope, index);
+  completeWork(handOverLocks(scope, index));
   const reply = contenderProgress(scope, request);
   assert(
     reply.Status === "done" || reply.Status === "waiting",

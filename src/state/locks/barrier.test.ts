@@ -6,6 +6,7 @@ import { StateStore } from "../store/store.ts";
 import { arriveAtBarrier, barrierProgress } from "./barrier.ts";
 import { endContenders } from "./contenders.ts";
 import { passageIndex, recordPassage } from "./passages.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 const Key = "gate" as ByteString;
 const arrival = (Session: string): CoordinationRequest =>
@@ -19,7 +20,7 @@ test("a counted session passes although the key is deleted, but only once", () =
   expect(barrierProgress(store, arrival("a"))).toMatchObject({ Status: "done", StatusIndex: 2 });
   expect(barrierProgress(store, arrival("c")).Status).toBe("failed");
   expect(arriveAtBarrier(store, 4, arrival("a"))).toMatchObject({ Status: "waiting" });
-  endContenders(store, 5, { id: "a", delayMs: 0 });
+  completeWork(endContenders(store, 5, { id: "a", delayMs: 0 }));
   expect(barrierProgress(store, arrival("a")).Status).toBe("failed");
 });
 

@@ -16,6 +16,7 @@ import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
 import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { escapeKey } from "../store/escape-key.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 export type ContenderId = Pick<Contender, "Key" | "Session">;
 
@@ -113,14 +114,15 @@ export function removeContender(scope: Scope, index: number, id: ContenderId): C
 }
 
 /** Removes an ended session from all queues. Its slots stay occupied for `delayMs`. */
-export function endContenders(
+export function* endContenders(
   scope: Scope,
   index: number,
   { id, delayMs }: { readonly id: string; readonly delayMs: number },
-): void {
-  for (const row of contenders.list(scope, "bySession", id)) {
+): SlicedWork<void> {
+  for (const row of contenders.walkGroup(scope, "bySession", id)) {
     removeContender(scope, index, row);
     if (isHolding(row) && delayMs > 0)
       contenders.put(scope, index, { ...row, State: "delaying", TimeoutMs: delayMs, ModifyIndex: index });
+    yield;
   }
 }

@@ -15,17 +15,22 @@ import {
 } from "./contenders.ts";
 import { assert } from "../../lib/assert.ts";
 import { escapeKey } from "../store/escape-key.ts";
+import type { MaybeSliced, SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /**
  * Serves the queues that the current command has changed. It runs last, because a later step of the command could
  * overwrite the new holder's value, delete its key or end its session.
  */
-export function handOverLocks(scope: Scope, index: number): void {
-  if (changedLocks.read(scope).locks.length === 0) return;
+export function handOverLocks(scope: Scope, index: number): MaybeSliced<void> {
+  return changedLocks.read(scope).locks.length === 0 ? undefined : handOverChanged(scope, index);
+}
+
+function* handOverChanged(scope: Scope, index: number): SlicedWork<void> {
   let last: ChangedLock | undefined;
   for (const lock of changedLocks.write(scope).locks.splice(0)) {
     if (lock.key !== last?.key || lock.scope !== last.scope) handOver(lock, index);
     last = lock;
+    yield;
   }
   assert(changedLocks.read(scope).locks.length === 0, "a grant frees no lock");
 }

@@ -4,44 +4,38 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { LockDelayRecord } from "../../wire/sessions/structs.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
-
-class RecordedDelays {
-  /** Oldest first. */
-  byKey = new Map<string, LockDelayRecord>();
-
-  clone(): RecordedDelays {
-    return Object.assign(new RecordedDelays(), { byKey: new Map(this.byKey) });
-  }
-}
+import { RecordedDelays } from "./recorded-delays.ts";
+import { forEachSliced } from "../../lib/async/sliced-work.ts";
 
 const recorded = new Cell("lock-delays", "scope", () => new RecordedDelays());
 
-/** A command without a stamp, as from a Consul leader, starts a delay that snapshots lack. */
-export function startLockDelay(scope: Scope, Key: ByteString, delayNs: number): void {
-  scope.lockDelays.start(Key, delayNs);
+/** Records the delay of a key. A command without a stamp, as from a Consul leader, starts one that snapshots lack. */
+export function stampLockDelay(scope: Scope, Key: ByteString, delayNs: number): void {
   const Time = scope.stamp?.Time;
   if (Time) recordLockDelay(scope, { Key, Time, DelayMs: Math.ceil(delayNs / millisecondNs) });
 }
 
+/** Starts this server's timers at the end of the command, since a rollback could not stop them. */
+export function startLockDelays(scope: Scope, keys: readonly ByteString[], delayNs: number): void {
+  const { lockDelays } = scope;
+  scope.defer(forEachSliced(keys, (key) => lockDelays.start(key, delayNs)));
+}
+
 export function recordLockDelay(scope: Scope, delay: LockDelayRecord): void {
-  const { byKey } = recorded.write(scope);
-  byKey.delete(delay.Key);
-  byKey.set(delay.Key, delay);
+  recorded.write(scope).add(delay);
 }
 
 /** Drops the oldest delays while they have ended by the leader's time, or lie in its future after a clock step. */
 export function pruneLockDelays(scope: Scope, nowMs: number): void {
-  const { byKey } = recorded.read(scope);
-  if (byKey.size === 0) return;
-  for (const { Key, Time, DelayMs } of byKey.values()) {
-    if (Math.abs(nowMs - Time) < DelayMs) return;
-    recorded.write(scope).byKey.delete(Key);
+  for (let { oldest } = recorded.read(scope); oldest !== undefined; { oldest } = recorded.read(scope)) {
+    if (Math.abs(nowMs - oldest.Time) < oldest.DelayMs) return;
+    recorded.write(scope).dropOldest();
   }
 }
 
-/** May include delays that have ended. */
+/** Oldest first. May include delays that have ended. */
 export function recordedLockDelays(scope: Scope): LockDelayRecord[] {
-  return [...recorded.read(scope).byKey.values()];
+  return recorded.read(scope).list();
 }
 
 export function resumeLockDelays(scope: Scope): void {

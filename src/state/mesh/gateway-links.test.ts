@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
 import { Node } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { ensureNode } from "../catalog/nodes.ts";
+import { ensureNode, deleteService } from "../testing/at-once.ts";
 import { findInstances, instancesIndex } from "../catalog/reads.ts";
 import { linkConfig, unlinkConfig } from "./config-links.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
-import { deleteService, ensureService } from "../catalog/services.ts";
+import { ensureService } from "../catalog/services.ts";
 
 const kind = "terminating-gateway";
 

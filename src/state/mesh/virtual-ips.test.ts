@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
-import { deleteNode, ensureNode, register } from "../catalog/nodes.ts";
+import { deleteNode, ensureNode, register, deleteService } from "../testing/at-once.ts";
 import { linkConfig, unlinkConfig } from "./config-links.ts";
 import { StateStore } from "../store/store.ts";
 import {
@@ -13,7 +13,7 @@ import {
   virtualIps,
   freeVirtualIps,
 } from "./virtual-ips.ts";
-import { deleteService, ensureService } from "../catalog/services.ts";
+import { ensureService } from "../catalog/services.ts";
 import { getService, nodes } from "../catalog/tables.ts";
 import { setSystemMetadata, systemMetadata } from "../cluster/system-metadata.ts";
 

@@ -13,7 +13,7 @@ import {
   preparedQueries,
 } from "./prepared-queries.ts";
 import { Refusal } from "../store/refusal.ts";
-import { sessionDestroy } from "../sessions/session.ts";
+import { sessionDestroy } from "../testing/at-once.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";

@@ -3,10 +3,9 @@ import { HealthCheckDefinition } from "../../wire/definitions/check.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { Session } from "../../wire/sessions/structs.ts";
 import { getCheck } from "../catalog/tables.ts";
-import { ensureNode } from "../catalog/nodes.ts";
-import { sessionCreate, sessionDestroy, sessionGet } from "./session.ts";
+import { ensureNode, sessionDestroy, ensureCheck } from "../testing/at-once.ts";
+import { sessionCreate, sessionGet } from "./session.ts";
 import { StateStore } from "../store/store.ts";
-import { ensureCheck } from "../catalog/checks.ts";
 
 /** Returns a store with two nodes. `n1` has a critical check for each session name. */
 function storeFollowing(names: readonly string[]): StateStore {

@@ -3,23 +3,15 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { Session } from "../../wire/sessions/structs.ts";
-import { deleteNode, ensureNode } from "../catalog/nodes.ts";
+import { deleteNode, ensureNode, sessionDestroy, deleteCheck, ensureCheck } from "../testing/at-once.ts";
 import { kvGet, kvLock, kvSet } from "../kv/kv.ts";
 import { Refusal } from "../store/refusal.ts";
-import {
-  nodeSessions,
-  sessionCreate,
-  sessionDestroy,
-  sessionGet,
-  sessionList,
-  sessionMaxIndex,
-  sessionsOfCheck,
-} from "./session.ts";
+import { nodeSessions, sessionCreate, sessionGet, sessionList, sessionMaxIndex } from "./session.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
-import { deleteCheck, ensureCheck } from "../catalog/checks.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "./table.ts";
+import { ownerKey } from "../catalog/tables.ts";
 
 const s1 = "AAAAAAAA-1111-4111-8111-111111111111";
 const s2 = "22222222-2222-4222-8222-222222222222";
@@ -74,7 +66,9 @@ describe("creation", () => {
     expect(sessionGet(store, s1.toLowerCase())).toMatchObject(expected);
     expect(nodeSessions(store, "n1").sessions).toMatchObject([expected]);
     expect(nodeSessions(store, "n").sessions).toEqual([]);
-    expect(sessionsOfCheck(store, "N1", "OK")).toEqual([s1.toLowerCase()]);
+    expect(sessions.list(store, "byCheck", ownerKey("N1", "OK")).map(sessions.spec.key)).toEqual([
+      s1.toLowerCase(),
+    ]);
     expect(sessionGet(store, "xyz")).toBeUndefined();
   });
 });
@@ -100,6 +94,8 @@ describe("session invalidation", () => {
   test.each(ends)("%s: releases its locks", (_name, end) => {
     const { store, delays } = withLock({ LockDelay: 15e9 });
     end(store);
+    expect(delays).toEqual([]);
+    store.commit();
     expect(sessionList(store)).toEqual({ index: 20, sessions: [] });
     expect(kvGet(store, held).entry).toMatchObject({ Session: "", LockIndex: 1, ModifyIndex: 20 });
     expect(delays).toEqual([["k", 15e9]]);
@@ -116,6 +112,7 @@ describe("session invalidation", () => {
   test("deletes what it holds, and nothing else, where it says so", () => {
     const { store, delays } = withLock({ Behavior: "delete", LockDelay: 90e9 });
     sessionDestroy(store, 20, s1);
+    store.commit();
     expect(kvGet(store, held)).toEqual({ index: 20, entry: undefined });
     expect(kvGet(store, "free" as ByteString).entry).toBeDefined();
     expect(delays).toEqual([["k", 60e9]]);

@@ -19,7 +19,9 @@ import { kvs } from "../kv/tables.ts";
 import { sessions, checkIds } from "./table.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { endContenders, holdersOf } from "../locks/contenders.ts";
-import { startLockDelay } from "../locks/lock-delays.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { stampLockDelay, startLockDelays } from "../locks/lock-delays.ts";
 
 /** Longer lock delays are clamped to this. */
 const lockDelayNsMax = 60e9;
@@ -50,11 +52,6 @@ export function nodeSessions(scope: Scope, node: string): SessionListing {
   return { index: sessionMaxIndex(scope), sessions: sessions.list(scope, "byNode", foldName(node)) };
 }
 
-/** Returns the ids of the sessions that depend on this check. */
-export function sessionsOfCheck(scope: Scope, node: string, checkId: string): readonly string[] {
-  return sessions.list(scope, "byCheck", ownerKey(node, checkId)).map(sessions.spec.key);
-}
-
 /** Creates a session. Its node and checks must exist, and only a check that follows it may be critical. */
 export function sessionCreate(scope: Scope, index: number, given: Session): Session | Refusal {
   if (given.ID === "") return new Refusal("Missing session ID");
@@ -82,52 +79,69 @@ export function sessionCreate(scope: Scope, index: number, given: Session): Sess
 }
 
 /** Invalidates a session, if present. */
-export function sessionDestroy(scope: Scope, index: number, id: string): void {
-  endAll(scope, index, [id.toLowerCase()]);
+export function sessionDestroy(scope: Scope, index: number, id: string): SlicedWork<void> {
+  return endAll(scope, index, [{ ID: id }]);
 }
 
 /** Invalidates every session of a removed node. */
-export function invalidateNodeSessions(scope: Scope, index: number, node: string): void {
-  endAll(scope, index, nodeSessions(scope, node).sessions.map(sessions.spec.key));
+export function invalidateNodeSessions(scope: Scope, index: number, node: string): SlicedWork<void> {
+  return endAll(scope, index, sessions.walkGroup(scope, "byNode", foldName(node)));
 }
 
 /** Invalidates every session that depends on a check that turned critical or was removed. */
 // oxlint-disable-next-line max-params -- a row of the catalog is named by node and id, as in catalog.ts
-export function invalidateCheckSessions(scope: Scope, index: number, node: string, checkId: string): void {
-  endAll(scope, index, sessionsOfCheck(scope, node, checkId));
+export function invalidateCheckSessions(
+  scope: Scope,
+  index: number,
+  node: string,
+  checkId: string,
+): SlicedWork<void> {
+  return endAll(scope, index, sessions.walkGroup(scope, "byCheck", ownerKey(node, checkId)));
 }
 
-function endAll(scope: Scope, index: number, ids: readonly string[]): void {
+type SessionIds = Iterable<Pick<Session, "ID">>;
+
+function* endAll(scope: Scope, index: number, ids: SessionIds): SlicedWork<void> {
   // A queue, not recursion: sessions and the checks that follow them can form a chain of any length.
-  const queue = [...ids];
-  for (const id of queue) {
-    const session = sessions.get(scope, id);
-    if (session === undefined) continue;
-    end(scope, index, session);
-    for (const dependent of failFollowers(scope, index, session)) queue.push(dependent);
+  const queue = [ids];
+  for (const group of queue) {
+    for (const { ID } of group) {
+      const session = sessionGet(scope, ID);
+      if (session !== undefined) {
+        yield* end(scope, index, session);
+        for (const dependents of failFollowers(scope, index, session)) queue.push(dependents);
+      }
+      yield;
+    }
   }
 }
 
 /** Fails the checks that follow the last session of a name. Returns the sessions that depend on them. */
-function failFollowers(scope: Scope, index: number, { Node, Name }: Session): readonly string[] {
+function failFollowers(scope: Scope, index: number, { Node, Name }: Session): readonly SessionIds[] {
   const checks = checksFollowing(scope, { Node, Name }).filter(({ Status }) => Status !== "critical");
   if (checks.length === 0 || nodeSessions(scope, Node).sessions.some((other) => other.Name === Name))
     return [];
   for (const check of checks) setSessionCheck(scope, index, { ...check, Status: "critical" });
-  return checks.flatMap(({ CheckID }) => sessionsOfCheck(scope, Node, CheckID));
+  return checks.map(({ CheckID }) => sessions.walkGroup(scope, "byCheck", ownerKey(Node, CheckID)));
 }
 
-function end(scope: Scope, index: number, session: Session): void {
+function* end(scope: Scope, index: number, session: Session): SlicedWork<void> {
   const id = session.ID.toLowerCase();
   sessions.delete(scope, index, id);
 
   const delayNs = Math.min(session.LockDelay, lockDelayNsMax);
-  endContenders(scope, index, { id, delayMs: Math.ceil(delayNs / millisecondNs) });
-  for (const { Key: key } of kvs.list(scope, "bySession", id)) {
+  yield* endContenders(scope, index, { id, delayMs: Math.ceil(delayNs / millisecondNs) });
+  const delayed: ByteString[] = [];
+  for (const { Key: key } of kvs.walkGroup(scope, "bySession", id)) {
     if (session.Behavior === "delete" && holdersOf(scope, key).length === 0)
       asSessionEnd(scope, () => kvDelete(scope, index, key));
     else kvRelease(scope, index, key);
-    if (delayNs > 0) startLockDelay(scope, key, delayNs);
+    if (delayNs > 0) {
+      stampLockDelay(scope, key, delayNs);
+      delayed.push(key);
+    }
+    yield;
   }
+  if (delayed.length > 0) startLockDelays(scope, delayed, delayNs);
   deleteSessionQueries(scope, index, id);
 }

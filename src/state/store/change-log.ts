@@ -19,6 +19,8 @@ import type { NodeService } from "../../wire/definitions/service.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
 import type { Session } from "../../wire/sessions/structs.ts";
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
+import type { ChangeLookup } from "./change-lookup.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Row types of the logged tables. */
 export interface ChangedRows {
@@ -88,6 +90,16 @@ export class PendingChanges {
 
   /** ID of the namespace's scope that the command has removed. */
   removedScope: string | undefined;
+  /** See `Scope.defer` and `Scope.onCommit`. */
+  deferred: SlicedWork<void>[] | undefined;
+  effects: (() => void)[] | undefined;
+  /** Set before the commit of a large command. */
+  lookup: ChangeLookup | undefined;
+
+  /** Upper bound of the length of `list`. */
+  get rowCount(): number {
+    return this.keys.size + (this.#rows?.size ?? 0);
+  }
 
   add(change: RowChange, scopeId = ""): void {
     const isKey = change.table === "kvs";
@@ -211,15 +223,25 @@ export class ChangeLog {
     this.#isFresh = true;
   }
 
+  /** Appends the changes of one command. Too many to retain are not even listed. */
+  appendPending(index: number, pending: PendingChanges): void {
+    const count = pending.rowCount;
+    if (count <= this.#limits.changesMax) return this.append(index, pending.list());
+    this.#push({ index, changes: [], count, bytes: 0 });
+  }
+
   /** Appends the changes of one command, if there are any. */
   append(index: number, changes: readonly RowChange[]): void {
-    if (changes.length === 0) return;
+    if (changes.length > 0) this.#push({ index, changes, count: changes.length, bytes: bytesOf(changes) });
+  }
+
+  #push(commit: RetainedCommit): void {
+    const { index } = commit;
     assert(index >= this.#lastIndex, "commits come in the order of their indexes");
     // A restored state's index may be far below the log's. Subscribers must not resume from a pre-restore index.
     if (this.#isFresh) this.#floor = Math.max(this.#floor, index - 1);
     this.#isFresh = false;
     this.#lastIndex = index;
-    const commit = { index, changes, count: changes.length, bytes: bytesOf(changes) };
     this.#commits.push(commit);
     this.#changes += commit.count;
     this.#bytes += commit.bytes;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { register } from "../catalog/nodes.ts";
+import { register } from "../testing/at-once.ts";
 import { listNodes } from "../catalog/reads.ts";
 import { StateStore } from "./store.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";

@@ -20,6 +20,7 @@ import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic } from
 import type { LastIndex } from "./last-index.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { qualifiedId, hiddenScopePrefix, scopePrefix } from "../../domain/qualified-name.ts";
+import { type SlicedWork, completeWork, isSliced } from "../../lib/async/sliced-work.ts";
 
 /** Consul's index table: the last log index of each table and service, by name. A peer's names have a prefix. */
 const lastIndexes = slot("scope", () => new OrderedMap<number>());
@@ -275,15 +276,39 @@ export class Scope implements ScopeName {
     return this.#storage.write(this.#prefix, of);
   }
 
-  /** Attributes the changes of `run`. An inner call overrides an outer one. */
+  /** Attributes the changes of `run`, and of the work that it returns. An inner call overrides an outer one. */
   withStamp<T>(attribution: Attribution, run: () => T): T {
     const outer = this.#storage.attribution;
     this.#storage.attribution = attribution;
     try {
-      return run();
+      const outcome = run();
+      return isSliced(outcome) ? (this.#stamped(attribution, outcome) as T) : outcome;
     } finally {
       this.#storage.attribution = outer;
     }
+  }
+
+  *#stamped<T>(attribution: Attribution, work: SlicedWork<T>): SlicedWork<T> {
+    const outer = this.#storage.attribution;
+    this.#storage.attribution = attribution;
+    try {
+      return yield* work;
+    } finally {
+      this.#storage.attribution = outer;
+    }
+  }
+
+  /** Runs work at the end of the command, unless that is rolled back. During a restore it runs at once. */
+  defer(work: SlicedWork<void>): void {
+    const { pending } = this.#storage;
+    if (pending === undefined) completeWork(work);
+    else (pending.deferred ??= []).push(work);
+  }
+
+  /** Calls `effect` at the commit, before any watch fires. For a change that readers would see outside the tables. */
+  onCommit(effect: () => void): void {
+    const { pending } = this.#storage;
+    if (pending !== undefined) (pending.effects ??= []).push(effect);
   }
 
   get stamp(): ChangeStamp | null {
@@ -329,7 +354,8 @@ export class Scope implements ScopeName {
   /** Drops all data of this namespace, and wakes its readers at the commit. A rollback does not undo it. */
   discardNamespace(): void {
     assert(this.namespace !== "", "the default namespace stays");
-    const { namespaces, pending } = this.#storage;
+    const { namespaces, pending, hidden } = this.#storage;
+    assert(hidden === undefined, "a command that discards a scope does not pause");
     for (const id of namespaces.keys()) if (id.startsWith(this.#localId)) namespaces.delete(id);
     this.#storage.lockDelays.forget?.(this.namespace);
     if (pending !== undefined) pending.removedScope = this.#localId;

@@ -6,10 +6,12 @@ import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry } from "./watch.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { hasScopePrefix } from "../../domain/qualified-name.ts";
+import { HiddenWrites } from "./hidden-writes.ts";
+import { assert } from "../../lib/assert.ts";
 
 /** Lock delays: keys that cannot be locked for a while after an invalidation. Each server times them. */
 export interface LockDelays {
-  /** Called when a session that held `key` was invalidated with this delay: now, or at the wall time `sinceMs`. */
+  /** Called at the end of a command in which a session that held `key` ended. `sinceMs` is an earlier wall time. */
   start(key: string, delayNs: number, sinceMs?: number): void;
   /** Ends the delays of a deleted namespace. */
   forget?(namespace: string): void;
@@ -50,6 +52,8 @@ export class Storage {
   /** Maps the data written since the savepoint to its earlier state; `undefined` without a savepoint. */
   #saved: Map<Cloneable, Saved> | undefined;
   #savepointDepth = 0;
+  /** Present during a command that may pause. */
+  hidden: HiddenWrites | undefined;
 
   constructor(lockDelays: LockDelays, changes: ChangeLog, retention: Retention) {
     this.retention = retention;
@@ -68,6 +72,7 @@ export class Storage {
   }
 
   discard(id: string): void {
+    assert(this.hidden === undefined, "a command that discards a scope does not pause");
     this.#scopesLike(id).delete(id);
   }
 
@@ -77,12 +82,22 @@ export class Storage {
 
   /** Saves the data at its first write after a savepoint, so a savepoint costs nothing for data that stays. */
   write<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
-    let slots = this.slotsOf(id);
-    if (slots === undefined) this.#scopesLike(id).set(id, (slots = new Map()));
+    const slots = this.slotsOf(id) ?? this.#createScope(id);
     let data = slots.get(slot) as Data | undefined;
     if (data === undefined) slots.set(slot, (data = slot.create()));
+    if (this.hidden !== undefined) {
+      assert(!this.hidden.isPaused, "nothing writes while a command is paused");
+      this.hidden.keep(slots, slot, data);
+    }
     if (this.#saved?.has(data) === false) this.#saved.set(data, { slots, slot, data: data.clone() });
     return data;
+  }
+
+  #createScope(id: string): Slots {
+    const created = { scopes: this.#scopesLike(id), id, slots: new Map() };
+    created.scopes.set(id, created.slots);
+    this.hidden?.addScope(created);
+    return created.slots;
   }
 
   /** A nested savepoint is the outer one, since both begin with the command. */
@@ -109,6 +124,7 @@ export class Storage {
     this.namespaces = new Map(Array.from(other.namespaces, ([id, slots]) => [id, cloneSlots(slots)]));
     this.cache.clear();
     this.index = other.index;
+    this.hidden = undefined;
     this.pending = new PendingChanges();
   }
 }

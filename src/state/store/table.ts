@@ -245,6 +245,17 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#entries(scope, group, value).valuesWithPrefix(value + keySeparator);
   }
 
+  /** Like `ownedBy`, for a long loop that writes the table. O(log n). */
+  walkOwned(scope: Scope, owner: string): Iterable<Row> {
+    assert(this.spec.hasOwners === true, "the table's keys begin with an owner");
+    return this.#data(scope, this.ownerTopic(owner)).rows.walk(owner + keySeparator);
+  }
+
+  /** Like `list`, for a long loop that writes the table. O(log n). */
+  walkGroup(scope: Scope, group: Group, value: string): Iterable<Row> {
+    return this.#entries(scope, group, value).walk(value + keySeparator);
+  }
+
   /** Yields the rows of a group whose keys follow `after`, as they are at the first step. */
   *listAfter(scope: Scope, [group, value]: readonly [Group, string], after: string): Iterable<Row> {
     const prefix = value + keySeparator;

@@ -3,11 +3,12 @@
  *
  * A recording scope adds a read's dependencies to a `WatchSet`: topics, KV keys and key prefixes. A commit
  * reports the changed topics and keys, and only the matching watches fire. That costs O(changed keys × key length),
- * regardless of the number of idle watches. A watch fires at most once.
+ * regardless of the number of idle watches. A large commit visits the watches instead. A watch fires at most once.
  */
 import type { Brand } from "../../lib/brand.ts";
 import type { Level } from "./slot.ts";
 import { hasScopePrefix } from "../../domain/qualified-name.ts";
+import { type ChangeLookup, KeyLookup } from "./change-lookup.ts";
 
 /** Names a set of rows. Tables derive theirs from the declaration; a join declares its own beside its table. */
 export type WatchTopic = Brand<string, "WatchTopic">;
@@ -207,6 +208,25 @@ export class WatchRegistry {
       }
     }
     if (due !== undefined) for (const fire of due) fire();
+  }
+
+  /** Like `fireFirst` and `fire` together, in O(watches) whatever the number of changes. */
+  fireLarge(changed: ChangeLookup): void {
+    this.#renewGrowing();
+    if (this.#first !== undefined) this.#first.#fireMatching(changed, [changed.keys, changed.amendedKeys]);
+    this.#fireMatching(changed, [changed.keys]);
+  }
+
+  #fireMatching({ topics, indexes }: ChangeLookup, keySets: readonly KeyLookup[]): void {
+    const due = new Set<Fire>();
+    for (const [name, set] of this.#topics)
+      if (name === anyChangeTopic || topics.has(name)) collect(set, due);
+    for (const [name, set] of this.#indexes) if (indexes.has(name)) collect(set, due);
+    for (const keys of keySets) {
+      for (const [key, set] of this.#keys) if (keys.has(key)) collect(set, due);
+      for (const [prefix, set] of this.#prefixes) if (keys.hasPrefix(prefix)) collect(set, due);
+    }
+    for (const fire of due) fire();
   }
 
   /** Fires only the `watchFirst` watches of these keys. */

@@ -13,11 +13,16 @@ import { txnResult } from "./result.ts";
 import { deleteService, ensureService } from "../catalog/services.ts";
 import { getCheck, getNode, getNodeById, getService } from "../catalog/tables.ts";
 import type { Scope } from "../store/scope.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 type Outcome = readonly TxnResult[] | Refusal;
 
 /** Runs one operation on a node. */
-export function txnNode(scope: Scope, index: number, { Verb, Node }: Infer<typeof TxnNodeOp>): Outcome {
+export function* txnNode(
+  scope: Scope,
+  index: number,
+  { Verb, Node }: Infer<typeof TxnNodeOp>,
+): SlicedWork<Outcome> {
   const name = quoteGo(Node.Node);
   switch (Verb) {
     case "get": {
@@ -27,18 +32,18 @@ export function txnNode(scope: Scope, index: number, { Verb, Node }: Infer<typeo
     }
     case "cas":
       if (casHolds(getNode(scope, Node.Node), Node.ModifyIndex))
-        return afterCas(scope, setNode(scope, index, Node), () => storedNode(scope, Node));
+        return afterCas(scope, yield* setNode(scope, index, Node), () => storedNode(scope, Node));
       return new Refusal(`failed to set node ${name}, ${codes.staleIndex.text}`);
     case "set":
-      return setNode(scope, index, Node);
+      return yield* setNode(scope, index, Node);
     case "delete-cas":
       if (getNode(scope, Node.Node)?.ModifyIndex !== Node.ModifyIndex) {
         return new Refusal(`failed to delete node ${name}, ${codes.staleIndex.text}`);
       }
-      deleteNode(scope, index, Node.Node);
+      yield* deleteNode(scope, index, Node.Node);
       return [];
     case "delete":
-      deleteNode(scope, index, Node.Node);
+      yield* deleteNode(scope, index, Node.Node);
       return [];
     default:
       return new Refusal(`unknown Node verb ${quoteGo(Verb)}`);
@@ -46,7 +51,11 @@ export function txnNode(scope: Scope, index: number, { Verb, Node }: Infer<typeo
 }
 
 /** Runs one operation on a service. */
-export function txnService(scope: Scope, index: number, op: Infer<typeof TxnServiceOp>): Outcome {
+export function* txnService(
+  scope: Scope,
+  index: number,
+  op: Infer<typeof TxnServiceOp>,
+): SlicedWork<Outcome> {
   const { Verb, Node: node, Service } = op;
   const subject = `service ${quoteGo(Service.ID)} on node ${quoteGo(node)}`;
   const found = getService(scope, node, Service.ID);
@@ -61,10 +70,10 @@ export function txnService(scope: Scope, index: number, op: Infer<typeof TxnServ
     case "delete-cas":
       if (found?.ModifyIndex !== Service.ModifyIndex)
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
-      deleteService(scope, index, node, Service.ID);
+      yield* deleteService(scope, index, node, Service.ID);
       return [];
     case "delete":
-      deleteService(scope, index, node, Service.ID);
+      yield* deleteService(scope, index, node, Service.ID);
       return [];
     default:
       return new Refusal(`unknown Service verb ${quoteGo(Verb)}`);
@@ -72,7 +81,7 @@ export function txnService(scope: Scope, index: number, op: Infer<typeof TxnServ
 }
 
 /** Runs one operation on a check. */
-export function txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheckOp>): Outcome {
+export function* txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheckOp>): SlicedWork<Outcome> {
   const { Verb, Check } = op;
   const subject = `check ${quoteGo(Check.CheckID)} on node ${quoteGo(Check.Node)}`;
   const unindexed = checkKeyProblem(scope, Check);
@@ -83,17 +92,17 @@ export function txnCheck(scope: Scope, index: number, op: Infer<typeof TxnCheckO
       return found === undefined ? new Refusal(`${subject} doesn't exist`) : [txnResult({ Check: found })];
     case "cas":
       if (casHolds(found, Check.ModifyIndex))
-        return afterCas(scope, setCheck(scope, index, op), () => storedCheck(scope, Check));
+        return afterCas(scope, yield* setCheck(scope, index, op), () => storedCheck(scope, Check));
       return new Refusal(`failed to set ${subject}, ${codes.staleIndex.text}`);
     case "set":
-      return setCheck(scope, index, op);
+      return yield* setCheck(scope, index, op);
     case "delete-cas":
       if (found?.ModifyIndex !== Check.ModifyIndex)
         return new Refusal(`failed to delete ${subject}, ${codes.staleIndex.text}`);
-      deleteCheck(scope, index, Check.Node, Check.CheckID);
+      yield* deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     case "delete":
-      deleteCheck(scope, index, Check.Node, Check.CheckID);
+      yield* deleteCheck(scope, index, Check.Node, Check.CheckID);
       return [];
     default:
       return new Refusal(`unknown Check verb ${quoteGo(Verb)}`);
@@ -121,8 +130,8 @@ function findNode(scope: Scope, wanted: Node): Node | Refusal | undefined {
   return getNodeById(scope, wanted.ID);
 }
 
-function setNode(scope: Scope, index: number, node: Node): Outcome {
-  return ensureNode(scope, index, node) ?? storedNode(scope, node);
+function* setNode(scope: Scope, index: number, node: Node): SlicedWork<Outcome> {
+  return (yield* ensureNode(scope, index, node)) ?? storedNode(scope, node);
 }
 
 function storedNode(scope: Scope, node: Node): Outcome {
@@ -138,8 +147,8 @@ function setService(scope: Scope, index: number, op: Infer<typeof TxnServiceOp>)
   return stored === undefined ? [] : [txnResult({ Service: stored })];
 }
 
-function setCheck(scope: Scope, index: number, { Check }: Infer<typeof TxnCheckOp>): Outcome {
-  return ensureCheck(scope, index, Check) ?? storedCheck(scope, Check);
+function* setCheck(scope: Scope, index: number, { Check }: Infer<typeof TxnCheckOp>): SlicedWork<Outcome> {
+  return (yield* ensureCheck(scope, index, Check)) ?? storedCheck(scope, Check);
 }
 
 function storedCheck(scope: Scope, check: HealthCheck): Outcome {

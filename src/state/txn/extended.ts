@@ -10,9 +10,14 @@ import type { Scope } from "../store/scope.ts";
 import { matchesValue } from "./compare.ts";
 import { txnKv, withoutValue } from "./kv.ts";
 import { txnResult } from "./result.ts";
+import type { MaybeSliced } from "../../lib/async/sliced-work.ts";
 
 /** Like `txnKv`, with all verbs. */
-export function txnKvExtended(scope: Scope, index: number, op: TxnKVOp): readonly TxnResult[] | Refusal {
+export function txnKvExtended(
+  scope: Scope,
+  index: number,
+  op: TxnKVOp,
+): MaybeSliced<readonly TxnResult[] | Refusal> {
   const { Verb, DirEnt } = op;
   switch (Verb) {
     case "add": {

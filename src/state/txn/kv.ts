@@ -19,13 +19,14 @@ import { Refusal } from "../store/refusal.ts";
 import { txnResult } from "./result.ts";
 import type { Scope } from "../store/scope.ts";
 import { getContender } from "../locks/contenders.ts";
+import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 
 /** Runs one operation. Returns its results (none for deletions) or a refusal. */
 export function txnKv(
   scope: Scope,
   index: number,
   { Verb, DirEnt }: TxnKVOp,
-): readonly TxnResult[] | Refusal {
+): MaybeSliced<readonly TxnResult[] | Refusal> {
   if (Verb === "set") return withoutValue(kvSet(scope, index, DirEnt));
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
@@ -42,8 +43,7 @@ export function txnKv(
       kvDelete(scope, index, DirEnt.Key);
       return [];
     case "delete-tree":
-      kvDeleteTree(scope, index, DirEnt.Key);
-      return [];
+      return afterWork(kvDeleteTree(scope, index, DirEnt.Key), () => []);
     case "delete-cas":
       if (kvDeleteCas(scope, index, DirEnt)) return [];
       return new Refusal(`failed to delete key ${key}, ${codes.staleIndex.text}`);

@@ -17,6 +17,7 @@ import type { Scope } from "../store/scope.ts";
 import { txnKvExtended } from "./extended.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
+import { type MaybeSliced, type SlicedWork, isSliced } from "../../lib/async/sliced-work.ts";
 
 type Outcome = readonly TxnResult[] | Refusal;
 
@@ -26,17 +27,17 @@ export type Scopes = Scope | ((op: TxnOp) => Scope);
 type Ran = Pick<TxnResponse, "Results" | "Errors">;
 
 /** Runs Consul's operations at `index`, and rolls back if any is rejected. */
-export function txnApply(scope: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+export function txnApply(scope: StateStore, index: number, ops: readonly TxnOp[]): SlicedWork<Ran> {
   return applyAtomically(scope, ops, (op) => applyOne(scope, index, op));
 }
 
 /** Like `txnApply`, with Proconsul's verbs. */
-export function txnApplyExtended(scope: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+export function txnApplyExtended(scope: StateStore, index: number, ops: readonly TxnOp[]): SlicedWork<Ran> {
   return applyAtomically(scope, ops, (op) => applyExtended(scope, index, op));
 }
 
 /** Like `txnApplyExtended`, with each operation in the namespace that it names. */
-export function txnApplyAcross(store: StateStore, index: number, ops: readonly TxnOp[]): Ran {
+export function txnApplyAcross(store: StateStore, index: number, ops: readonly TxnOp[]): SlicedWork<Ran> {
   const scopeOf = (op: TxnOp): Scope => namedScope(store, op);
   return store.atomically(
     () => applyAll(scopeOf, ops, (op) => applyExtended(scopeOf(op), index, op)),
@@ -54,16 +55,16 @@ function selectScope(scopes: Scopes, op: TxnOp): Scope {
 }
 
 /** Evaluates the conditions, and runs the operations of the branch that they select. */
-export function runBranch(
+export function* runBranch(
   scopes: Scopes,
   { Ops, Branches }: TxnOperations,
-  run: (ops: readonly TxnOp[]) => Ran,
-): Omit<TxnResponse, "Index"> {
+  run: (ops: readonly TxnOp[]) => SlicedWork<Ran>,
+): SlicedWork<Omit<TxnResponse, "Index">> {
   const ops = Ops ?? [];
-  if (Branches === null) return { ...run(ops), Succeeded: null };
-  const Succeeded = txnRead(scopes, ops.slice(0, Branches.Then)).Errors === null;
+  if (Branches === null) return { ...(yield* run(ops)), Succeeded: null };
+  const Succeeded = (yield* txnRead(scopes, ops.slice(0, Branches.Then))).Errors === null;
   const start = Succeeded ? Branches.Then : Branches.Else;
-  const { Results, Errors } = run(ops.slice(start, Succeeded ? Branches.Else : undefined));
+  const { Results, Errors } = yield* run(ops.slice(start, Succeeded ? Branches.Else : undefined));
   return {
     Results,
     Errors: Errors && Errors.map(({ OpIndex, What }) => ({ OpIndex: start + OpIndex, What })),
@@ -71,27 +72,35 @@ export function runBranch(
   };
 }
 
-function applyAtomically(scope: StateStore, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
+function applyAtomically(
+  scope: StateStore,
+  ops: readonly TxnOp[],
+  run: (op: TxnOp) => MaybeSliced<Outcome>,
+): SlicedWork<Ran> {
   return scope.atomically(
     () => applyAll(scope, ops, run),
     ({ Errors }) => Errors !== null,
   );
 }
 
-function applyAll(scopes: Scopes, ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
+function* applyAll(
+  scopes: Scopes,
+  ops: readonly TxnOp[],
+  run: (op: TxnOp) => MaybeSliced<Outcome>,
+): SlicedWork<Ran> {
   const removals: (() => boolean)[] = [];
   for (const one of ops) {
     const { Service: op } = one;
     if (op?.Verb.startsWith("delete") === true)
       removals.push(watchRemoval(selectScope(scopes, one).peer(op.Service.PeerName), op.Node, op.Service.ID));
   }
-  const ran = runAll(ops, run);
+  const ran = yield* runAll(ops, run);
   const isUncommitted = ran.Errors === null && removals.some((fails) => fails());
   return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: codes.missingService.text }] } : ran;
 }
 
 /** Runs operations that only read; any other is refused. */
-export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): Ran {
+export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): SlicedWork<Ran> {
   return runAll(ops, (op) => {
     if (isTxnWrite(op)) return new Refusal("cannot insert in read-only transaction");
     return applyExtended(selectScope(scopes, op), 0, op);
@@ -104,23 +113,25 @@ export function isTxnWrite(op: TxnOp): boolean {
   return other === null ? op.Session !== null : other.Verb !== "get";
 }
 
-function runAll(ops: readonly TxnOp[], run: (op: TxnOp) => Outcome): Ran {
+function* runAll(ops: readonly TxnOp[], run: (op: TxnOp) => MaybeSliced<Outcome>): SlicedWork<Ran> {
   const results: TxnResult[] = [];
   const errors: TxnError[] = [];
   for (let OpIndex = 0; OpIndex < ops.length; OpIndex += 1) {
-    const outcome = run(ops[OpIndex] as TxnOp);
+    const started = run(ops[OpIndex] as TxnOp);
+    const outcome = isSliced(started) ? yield* started : started;
     if (outcome instanceof Refusal) errors.push({ OpIndex, What: outcome.text });
     else for (const result of outcome) results.push(result);
+    yield;
   }
   return errors.length > 0 ? { Results: null, Errors: errors } : { Results: results, Errors: null };
 }
 
-function applyExtended(scope: Scope, index: number, op: TxnOp): Outcome {
+function applyExtended(scope: Scope, index: number, op: TxnOp): MaybeSliced<Outcome> {
   return op.KV === null ? applyOne(scope, index, op) : txnKvExtended(scope, index, op.KV);
 }
 
 /** Dispatches on the first field that is set, in Consul's order. */
-function applyOne(scope: Scope, index: number, op: TxnOp): Outcome {
+function applyOne(scope: Scope, index: number, op: TxnOp): MaybeSliced<Outcome> {
   if (op.KV !== null) return txnKv(scope, index, op.KV);
   const { Node, Service, Check } = op;
   if (Node !== null) return txnNode(scope.peer(Node.Node.PeerName), index, Node);
@@ -130,11 +141,11 @@ function applyOne(scope: Scope, index: number, op: TxnOp): Outcome {
   return new Refusal("no operation specified");
 }
 
-function endSession(scope: Scope, index: number, op: NonNullable<TxnOp["Session"]>): Outcome {
+function* endSession(scope: Scope, index: number, op: NonNullable<TxnOp["Session"]>): SlicedWork<Outcome> {
   const failed = "failed to delete session:";
   if (op.Verb !== "delete") return new Refusal(`${failed} unknown Session verb ${quoteGo(op.Verb)}`);
   if (sessionGet(scope, op.Session.ID) === undefined)
     return new Refusal(`${failed} failed deleting session: not found`);
-  sessionDestroy(scope, index, op.Session.ID);
+  yield* sessionDestroy(scope, index, op.Session.ID);
   return [];
 }

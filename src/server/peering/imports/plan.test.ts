@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { StateStore } from "../../../state/store/store.ts";
-import { txnApply } from "../../../state/txn/txn.ts";
+import { txnApply } from "../../../state/testing/at-once.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
 import { HealthCheck, Node } from "../../../wire/structs/catalog.ts";
 import type { TxnOp } from "../../../wire/txn/structs.ts";

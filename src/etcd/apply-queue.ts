@@ -1,0 +1,94 @@
+/**
+ * Applies the entries of the log in order. An entry is applied at once, unless a long command has paused before it.
+ *
+ * The log's position may therefore be ahead of the state, as Raft's commit index is.
+ */
+import { assert } from "../lib/assert.ts";
+import type { Clock } from "../lib/clock.ts";
+import { PausedCommand } from "../ports/consensus.ts";
+import type { Waiter } from "./replica.ts";
+
+/** As in the Raft engine. */
+const sliceMs = 8;
+
+export interface ApplyQueueDeps {
+  readonly clock: Clock;
+  /** Runs a callback after pending I/O. */
+  defer(run: () => void): void;
+  /** Called if the state machine throws in a later slice. The node must stop. */
+  failed(error: unknown): void;
+}
+
+export interface QueuedEntry {
+  readonly index: number;
+  /** Returns like `StateMachine.apply`. */
+  apply(): unknown;
+  readonly waiter?: Waiter | undefined;
+}
+
+export class ApplyQueue {
+  readonly #deps: ApplyQueueDeps;
+  #entries: QueuedEntry[] = [];
+  /** Position in `#entries`. */
+  #at = 0;
+  #paused: PausedCommand | undefined;
+  #appliedIndex = 0;
+
+  constructor(deps: ApplyQueueDeps) {
+    this.#deps = deps;
+  }
+
+  get appliedIndex(): number {
+    return this.#appliedIndex;
+  }
+
+  /** True if the state is at the log's position. */
+  get isEmpty(): boolean {
+    return this.#entries.length === 0;
+  }
+
+  /** Throws if the state machine does. */
+  push(entry: QueuedEntry): void {
+    if (this.#entries.push(entry) === 1) this.#slice();
+  }
+
+  /** Resolves when the entries so far are applied. */
+  applied(): Promise<void> | undefined {
+    const last = this.#entries.at(-1);
+    if (last === undefined) return undefined;
+    return new Promise((resolve, reject) => {
+      this.push({ index: last.index, apply: () => undefined, waiter: { resolve: () => resolve(), reject } });
+    });
+  }
+
+  #slice(): void {
+    const { clock, defer, failed } = this.#deps;
+    const endMs = clock.monotonicMs() + sliceMs;
+    do this.#advance();
+    while (this.#at < this.#entries.length && clock.monotonicMs() < endMs);
+    if (this.#at === this.#entries.length) {
+      this.#entries = [];
+      this.#at = 0;
+      return;
+    }
+    defer(() => {
+      try {
+        this.#slice();
+      } catch (error) {
+        for (const { waiter } of this.#entries.slice(this.#at)) waiter?.reject(error);
+        failed(error);
+      }
+    });
+  }
+
+  #advance(): void {
+    const entry = this.#entries[this.#at];
+    assert(entry !== undefined, "an entry is due");
+    const outcome = this.#paused === undefined ? entry.apply() : this.#paused.resume();
+    this.#paused = outcome instanceof PausedCommand ? outcome : undefined;
+    if (this.#paused !== undefined) return;
+    this.#at += 1;
+    this.#appliedIndex = entry.index;
+    entry.waiter?.resolve(outcome);
+  }
+}
