@@ -1,7 +1,7 @@
 /**
  * Benchmarks one server with a large, changing catalog of ten instances per node:
  *
- *     bun bench/fleet/main.ts [--peer PROGRAM] [--program PROGRAM] [--nodes N] [--only PATTERN]
+ *     bun bench/fleet/main.ts [--peer PROGRAM] [--program PROGRAM] [--nodes N] [--changes N] [--only PATTERN]
  *
  * A row gives the server's CPU time for a phase, and the longest wait of a small read beside it.
  */
@@ -11,14 +11,16 @@ import { HttpClient } from "../support/http-client.ts";
 import { memoryMibOf } from "../../tools/harness/process-usage.ts";
 import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
 import { startTarget, type Target } from "../../tools/harness/measured-agent.ts";
-import { Fleet, phases } from "./phases.ts";
+import { Fleet, phasesOf } from "./phases.ts";
 import { longestReadMs } from "../support/probe.ts";
 
 const idleMs = 20_000;
 const settings = "limits { http_max_conns_per_client = 10000 } performance { raft_multiplier = 1 }";
 
 const text = { type: "string" } as const;
-const { values: options } = parseArgs({ options: { peer: text, program: text, nodes: text, only: text } });
+const { values: options } = parseArgs({
+  options: { peer: text, program: text, nodes: text, changes: text, only: text },
+});
 
 async function main(): Promise<void> {
   const ours = options.program ?? join(import.meta.dirname, "../../bin/proconsul");
@@ -38,6 +40,7 @@ async function main(): Promise<void> {
     ...(options.peer === undefined ? [] : ["peer", "ratio"]),
     "longest read, ms",
   ]);
+  const phases = phasesOf(Number(options.changes ?? 20));
   const chosen = new RegExp(options.only ?? "", "u");
   for (const [name, run] of Object.entries(phases).filter(([phase], at) => at === 0 || chosen.test(phase))) {
     const cpuSeconds: number[] = [];

@@ -84,8 +84,8 @@ const filters = range(21).map((at) => {
   return `/v1/health/service/big?filter=${encodeURIComponent(filter)}`;
 });
 
-/** The phases in order. Later ones need the first. */
-export const phases: Readonly<Record<string, Run>> = {
+/** The phases in order. Later ones need the first. `changes` is the number of changes to each large result. */
+export const phasesOf = (changes: number): Readonly<Record<string, Run>> => ({
   "register all instances": (fleet) =>
     forEachConcurrently({ count: fleet.nodeCount, concurrency: 8 }, (node) => fleet.register(node)),
   "a watcher per service, 3,000 changes": async (fleet) => {
@@ -96,20 +96,22 @@ export const phases: Readonly<Record<string, Run>> = {
     );
     await Bun.sleep(500);
   },
-  "100 watchers of one large service, 20 changes": watched(
+  [`100 watchers of one large service, ${changes} changes`]: watched(
     copies(100, "/v1/health/service/big?passing"),
-    20,
+    changes,
     (fleet, round) => fleet.toggleHealth(round, 0),
   ),
-  "21 filters on it, 20 changes": watched(filters, 20, (fleet, round) =>
+  [`21 filters on it, ${changes} changes`]: watched(filters, changes, (fleet, round) =>
     fleet.toggleHealth((round * 50) % fleet.serviceCount, 0),
   ),
-  "3 watchers of all checks, 10 changes": watched(copies(3, "/v1/health/state/any"), 10, (fleet, round) =>
-    fleet.toggleHealth(round, 5),
+  [`3 watchers of all checks, ${changes} changes`]: watched(
+    copies(3, "/v1/health/state/any"),
+    changes,
+    (fleet, round) => fleet.toggleHealth(round, 5),
   ),
-  "20 watchers of service names, 40 changes": watched(
+  [`20 watchers of service names, ${changes} changes`]: watched(
     copies(20, "/v1/catalog/services"),
-    40,
+    changes,
     ({ client }, round) =>
       client.put("/v1/txn", [
         {
@@ -121,11 +123,14 @@ export const phases: Readonly<Record<string, Run>> = {
         },
       ]),
   ),
-  "20 watchers of all nodes, 20 changes": watched(copies(20, "/v1/catalog/nodes"), 20, ({ client }, round) =>
-    client.put("/v1/catalog/register", { Node: `extra-${round}`, Address: "198.19.0.1" }),
+  [`20 watchers of all nodes, ${changes} changes`]: watched(
+    copies(20, "/v1/catalog/nodes"),
+    changes,
+    ({ client }, round) =>
+      client.put("/v1/catalog/register", { Node: `extra-${round}`, Address: "198.19.0.1" }),
   ),
-  "the UI's lists, 10 changes": async (fleet) => {
-    for (const round of range(10)) {
+  [`the UI's lists, ${changes} changes`]: async (fleet) => {
+    for (const round of range(changes)) {
       await fleet.toggleHealth(round, 6);
       await fleet.client.get("/v1/internal/ui/services");
       if (round < 3) await fleet.client.get("/v1/internal/ui/nodes");
@@ -141,4 +146,4 @@ export const phases: Readonly<Record<string, Run>> = {
     forEachConcurrently({ count: Math.floor(nodeCount / 10), concurrency: 8 }, (at) =>
       client.put("/v1/catalog/deregister", { Node: `node-${at * 10}` }),
     ),
-};
+});
