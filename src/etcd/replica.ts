@@ -1,7 +1,7 @@
 /** The state machine, and its position in the log. */
 import { LogChains } from "../domain/checksums/log-checksums.ts";
-import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import type { StateMachine } from "../ports/consensus.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
+import { applyAfter, type StateMachine } from "../ports/consensus.ts";
 import {
   endOf,
   entryKind,
@@ -72,9 +72,10 @@ export class Replica {
       this.logBytes += data.length;
       if (kind === entryKind.part) this.#parts.push(data);
       else if (kind === entryKind.servers) this.configuration = { index, servers: serversCodec.decode(data) };
+      else if (this.#parts.length === 0) apply = () => this.machine.apply(index, data, waiter?.decoded);
       else {
-        const command = this.#parts.length === 0 ? data : joinBytes([...this.#parts.splice(0), data]);
-        apply = () => this.machine.apply(index, command, waiter?.decoded);
+        const joining = joinBytesSliced([...this.#parts.splice(0), data]);
+        apply = () => applyAfter(joining, (command) => this.machine.apply(index, command, waiter?.decoded));
       }
       this.commands.push({ index, apply, waiter });
     }

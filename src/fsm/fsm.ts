@@ -6,8 +6,9 @@
  * lacks them is more useful than one that halts.
  * Source: protocol reference, FSM sections 1 and 3.
  */
+import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import { assert } from "../lib/assert.ts";
-import { PausedCommand, type StateCheck, type StateMachine } from "../ports/consensus.ts";
+import { PausedCommand, applyAfter, type StateCheck, type StateMachine } from "../ports/consensus.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { markLogResumed, markSnapshotLoaded } from "../state/kv/revisions.ts";
 import { namespaceScopes } from "../state/namespaces/table.ts";
@@ -90,7 +91,13 @@ export class Fsm implements StateMachine {
       if ((type & ignoreUnknownTypeFlag) === 0) this.#addGap(type);
       return undefined;
     }
-    const body = (decoded ?? this.decode(bytes)) as never;
+    if (decoded !== undefined || bytes.length < slicedDecodeBytesMin)
+      return this.#begin(command, index, (decoded ?? this.decode(bytes)) as never);
+    const decoding = decodeSliced(command.codec, new MsgpackReader(bytes, 1));
+    return applyAfter(decoding, (body) => this.#begin(command, index, body as never));
+  }
+
+  #begin(command: AnyCommand, index: number, body: never): unknown {
     const work = this.#run(command, index, body);
     if (command.isLong?.(this.#store, body) !== true) return this.#commit(command, completeWork(work));
     this.#store.beginLong();

@@ -194,6 +194,12 @@ export function onCommandEnd(outcome: unknown, listener: (result: unknown) => vo
   return outcome;
 }
 
+/** Runs `work` as the first turns of a command, one step each, and continues with `apply`. Returns like that. */
+export function applyAfter<T>(work: SlicedWork<T>, apply: (value: T) => unknown): unknown {
+  const step = work.next();
+  return step.done === true ? apply(step.value) : new PausedCommand(() => applyAfter(work, apply));
+}
+
 /** The deterministic state machine that the log drives. */
 export interface StateMachine {
   /**

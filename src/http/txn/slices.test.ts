@@ -1,4 +1,7 @@
 import { expect, test } from "bun:test";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { DirEntry } from "../../wire/kv/structs.ts";
+import { kvSet } from "../../state/kv/kv.ts";
 import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import { HttpWorld } from "../testing/world.ts";
 
@@ -19,4 +22,33 @@ test("a large transaction waits for the next time slice, and a small one overtak
   await world.clock.pass(1);
   expect((await large).status).toBe(200);
   expect((await world.send("GET kv/k63")).status).toBe(200);
+});
+
+test("a long tree is filtered and rendered like a short one, also beside a write", async () => {
+  const world = new HttpWorld();
+  const keys = Array.from(
+    { length: 1_200 },
+    (_, at) => `t/${at % 4 === 0 ? "hidden" : "shown"}/${at}`,
+  ).sort();
+  for (const key of keys) kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(key) }));
+  world.store.commit();
+  const run = async (line: string, ...ops: readonly object[]) => {
+    const answer = world.send(
+      line,
+      ops,
+      'key_prefix "" { policy = "write" } key_prefix "t/hidden/" { policy = "deny" }',
+    );
+    await world.clock.pass(10);
+    return JSON.parse((await answer).text) as { Results: { KV: { Key: string } }[] };
+  };
+  const tree = (Key: string): object => ({ KV: { Verb: "get-tree", Key } });
+  const shown = keys.filter((key) => key.startsWith("t/shown/"));
+  const short = await run("PUT txn", tree("t/hid"));
+  expect(short).toMatchObject({ Results: [], ResultsFilteredByACLs: true });
+  const long = await run("PUT txn", tree("t/"));
+  expect(long.Results.map(({ KV }) => KV.Key)).toEqual(shown);
+  expect<unknown>({ ...long, Results: [] }).toEqual(short);
+  expect(await run("PUT txn?pretty", tree("t/"))).toEqual(long);
+  const written = await run("PUT txn", tree("t/"), { KV: { Verb: "delete", Key: "t/shown/1" } });
+  expect<unknown>(written).toEqual({ Results: long.Results, Errors: null });
 });

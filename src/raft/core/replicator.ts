@@ -300,9 +300,9 @@ export class Replicator {
   }
 
   /**
-   * Sends the follower's next request and returns its entries if another may follow. An empty AppendEntries is sent only to
-   * probe for the match index or to deliver the commit index. Falls back to a snapshot if the next entry, or the term
-   * of the previous one, has been compacted (§5.1).
+   * Sends the follower's next request and returns its entries if another may follow. An empty AppendEntries is sent
+   * only to probe for the match index or to deliver the commit index. Falls back to a snapshot if the next entry, or
+   * the term of the previous one, has been compacted (§5.1).
    */
   #sendNext(id: ServerId, progress: Progress, round: number): readonly Entry[] | undefined {
     const { log, nowMs, options, commitIndex } = this.#state;

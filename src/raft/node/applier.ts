@@ -6,9 +6,10 @@
  * A long command may pause at the end of a slice. It counts as applied only once it has ended, so snapshots, installs
  * and consistent reads wait for it.
  */
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { type StateMachine, PausedCommand } from "../../ports/consensus.ts";
+import { PausedCommand, applyAfter, type StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
@@ -244,7 +245,8 @@ export class Applier {
     const { machine } = this.#deps;
     if (entry.extensions === undefined) return machine.apply(entry.index, entry.data, decoded);
     const assembled = this.#assembler.add(entry);
-    return assembled === undefined ? undefined : machine.apply(entry.index, assembled.data, decoded);
+    if (assembled === undefined) return undefined;
+    return applyAfter(joinBytesSliced(assembled.pieces), (data) => machine.apply(entry.index, data, decoded));
   }
 
   #install(metadata: SnapshotMetadata, replace: () => void): void {

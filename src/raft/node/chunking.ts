@@ -10,7 +10,6 @@ import { assert } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Term } from "../../domain/log-index.ts";
 import type { Entry } from "../core/entry.ts";
-import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 
 /** Chunk size, as in Consul. */
 export const chunkBytes = 524_288;
@@ -129,8 +128,8 @@ export class ChunkAssembler {
     this.#partial.clear();
   }
 
-  /** Adds a chunk and returns the command once it is complete. Throws `DecodeError`. */
-  add(entry: Entry): { readonly data: Uint8Array; readonly next: Uint8Array } | undefined {
+  /** Adds a chunk and returns the command's pieces in order once it is complete. Throws `DecodeError`. */
+  add(entry: Entry): { readonly pieces: readonly Uint8Array[]; readonly next: Uint8Array } | undefined {
     assert(entry.extensions !== undefined, "a chunk must have extensions");
     const info = decodeChunkInfo(entry.extensions);
     let held = this.#partial.get(info.opNum);
@@ -145,6 +144,6 @@ export class ChunkAssembler {
     if (held.pieces.size < held.count) return undefined;
     this.#partial.delete(info.opNum);
     const inOrder = [...held.pieces].toSorted(([a], [b]) => a - b).map(([, piece]) => piece);
-    return { data: joinBytes(inOrder), next: held.next };
+    return { pieces: inOrder, next: held.next };
   }
 }

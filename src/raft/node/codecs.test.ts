@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
+import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
@@ -98,7 +99,7 @@ describe("chunks", () => {
     expect(assembler.add(pieces[0]!)).toBeUndefined();
     expect(assembler.isEmpty).toBe(false);
     const full = assembler.add(pieces[1]!)!;
-    expect(Buffer.compare(full.data, data)).toBe(0);
+    expect(Buffer.compare(joinBytes(full.pieces), data)).toBe(0);
     expect([...full.next]).toEqual([1, 2]);
     expect(assembler.isEmpty).toBe(true);
   });

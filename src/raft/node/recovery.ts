@@ -7,6 +7,7 @@
  * file. `operator recover` adds a plan, which also makes their states equal (`src/cli/recovery/plan.ts`). A crash
  * leaves the file in place, and recovery runs again. Source: protocol/raft.md §6.
  */
+import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { type StateMachine, completeCommand } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -172,5 +173,5 @@ function applyOne(machine: StateMachine, assembler: ChunkAssembler, entry: Entry
     return;
   }
   const assembled = assembler.add(entry);
-  if (assembled !== undefined) completeCommand(machine.apply(entry.index, assembled.data));
+  if (assembled !== undefined) completeCommand(machine.apply(entry.index, joinBytes(assembled.pieces)));
 }

@@ -8,15 +8,23 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 /** No peering can have this name, so its catalog is empty on every server. */
 const emptyCatalog = { PeerName: "(hidden)" } as const;
 
-/** Checks a result in its namespace. Nodes and their own checks are in every namespace of the transaction. */
-export function mayReadResult({ tenants }: BoundTxn, result: TxnResult): boolean {
-  const { KV, Service, Check } = result;
-  const owned = tenants.length === 1 ? null : (KV ?? Service ?? (Check?.ServiceID ? Check : null));
-  return tenants.some(
-    ({ caller }) =>
-      (owned === null || (owned.Namespace ?? "") === caller.scope.namespace) &&
-      mayRead(caller.authorizer, result),
-  );
+/**
+ * Returns a check of each result in its namespace, with the present permissions. Nodes and their own checks are in
+ * every namespace of the transaction.
+ */
+export function resultCheck({ tenants }: BoundTxn): (result: TxnResult) => boolean {
+  const readers = tenants.map(({ caller: { scope, authorizer } }) => ({
+    namespace: scope.namespace,
+    authorizer,
+  }));
+  return (result) => {
+    const { KV, Service, Check } = result;
+    const owned = readers.length === 1 ? null : (KV ?? Service ?? (Check?.ServiceID ? Check : null));
+    return readers.some(
+      ({ namespace, authorizer }) =>
+        (owned === null || (owned.Namespace ?? "") === namespace) && mayRead(authorizer, result),
+    );
+  };
 }
 
 function mayRead(authorizer: Authorizer, { KV, Node, Service, Check }: TxnResult): boolean {

@@ -13,7 +13,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { AclFilter } from "../acl-filter.ts";
 import { txnPreApply } from "./txn-pre-apply.ts";
 import { txnApplyExtended, txnReadExtended } from "../../wire/txn/methods.ts";
-import { hideUnreadableRows, mayReadResult } from "./txn-visibility.ts";
+import { hideUnreadableRows, resultCheck } from "./txn-visibility.ts";
 import { maskUnreadableGets, unreadableGetErrors } from "./txn-kv-ops.ts";
 import { bindTxn, type BoundTxn } from "./txn-tenants.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
@@ -21,7 +21,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeTxn } from "./propose-txn.ts";
 import { txnIdempotency } from "./idempotency-gate.ts";
-import { completeWork } from "../../lib/async/sliced-work.ts";
+import { SlicedResult } from "../../lib/async/sliced-work.ts";
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const txn = bindTxn({ server, caller }, request);
@@ -60,34 +60,34 @@ async function read(
   const scopeOf = (op: TxnOp): Scope => txn.tenantOf(op).caller.scope;
   const { value, meta } = await blockingRead(txn, { ...request, MinQueryIndex: 0 }, () => {
     const { ops, errors } = txnPreApply(txn);
-    const refused = errors.length > 0;
+    if (errors.length > 0)
+      return { index: 1, value: { result: TxnResponse.make({ Errors: errors }), refused: true } };
     const masked = {
       ...request,
       Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
     };
-    const result = TxnResponse.make(
-      refused
-        ? { Errors: errors }
-        : completeWork(runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch))),
-    );
-    return { index: 1, value: { result, refused } };
+    const reading = runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch));
+    return new SlicedResult(server.clock, reading).with((ran) => ({
+      index: 1,
+      value: { result: TxnResponse.make(ran), refused: false },
+    }));
   });
   server.metrics.timer("txn.read", server.clock.monotonicMs() - startMs);
   // Consul fills in the metadata only if the read has run.
   const known = value.refused ? { ...meta, Index: 0, KnownLeader: false, LastContact: 0 } : meta;
   const aclFilter = new AclFilter(caller);
   return {
-    ...readable(txn, value.result, aclFilter),
+    ...(await readable(txn, value.result, aclFilter)),
     ...aclFilter.markFiltered(known),
     ConsistencyLevel: "",
   };
 }
 
-function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): TxnResponse {
-  return {
-    ...result,
-    Results: result.Results && aclFilter.rows(result.Results, (_, row) => mayReadResult(txn, row)),
-  };
+async function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): Promise<TxnResponse> {
+  if (result.Results === null) return result;
+  const mayRead = resultCheck(txn);
+  const Results = await aclFilter.slicedRows(txn.server, result.Results, { may: (_, row) => mayRead(row) });
+  return { ...result, Results };
 }
 
 export const txnEndpoints: readonly AnyEndpoint[] = [

@@ -1,25 +1,23 @@
 /** KV operations of transactions, with Consul's error messages. Source: state/txn.go. */
+import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
+import { kvs } from "../kv/tables.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { TxnKVOp, TxnResult } from "../../wire/txn/structs.ts";
-import {
-  kvDelete,
-  kvDeleteCas,
-  kvDeleteTree,
-  kvGet,
-  kvList,
-  kvLock,
-  kvSet,
-  kvSetCas,
-  kvUnlock,
-} from "../kv/kv.ts";
+import { kvDelete, kvDeleteCas, kvDeleteTree, kvGet, kvLock, kvSet, kvSetCas, kvUnlock } from "../kv/kv.ts";
 import { Refusal } from "../store/refusal.ts";
 import { txnResult } from "./result.ts";
 import type { Scope } from "../store/scope.ts";
 import { getContender } from "../locks/contenders.ts";
-import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
+import {
+  afterWork,
+  forEachSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 
 /** Runs one operation. Returns its results (none for deletions) or a refusal. */
 export function txnKv(
@@ -56,8 +54,8 @@ export function txnKv(
 function txnKvRead(
   scope: Scope,
   { Verb, DirEnt }: Pick<TxnKVOp, "Verb" | "DirEnt">,
-): readonly TxnResult[] | Refusal {
-  if (Verb === "get-tree") return kvList(scope, DirEnt.Key).entries.map((KV) => txnResult({ KV }));
+): MaybeSliced<readonly TxnResult[] | Refusal> {
+  if (Verb === "get-tree") return getTree(scope, DirEnt.Key);
   const { entry } = kvGet(scope, DirEnt.Key);
   const key = quoteGoBytes(DirEnt.Key);
   switch (Verb) {
@@ -83,6 +81,20 @@ function txnKvRead(
     default:
       return new Refusal(`unknown KV verb ${quoteGo(Verb)}`);
   }
+}
+
+/** Lists the tree as it is at the call, however late the returned work runs. */
+function getTree(scope: Scope, prefix: string): MaybeSliced<readonly TxnResult[]> {
+  const rows = kvs.scan(scope, prefix);
+  return rows.countWithPrefix(prefix) <= stepsPerYield
+    ? rows.valuesWithPrefix(prefix).map((KV) => txnResult({ KV }))
+    : listTree(rows.clone(), prefix);
+}
+
+function* listTree(rows: ReadonlyOrderedMap<DirEntry>, prefix: string): SlicedWork<readonly TxnResult[]> {
+  const results: TxnResult[] = [];
+  yield* forEachSliced(rows.withPrefix(prefix), ([, KV]) => results.push(txnResult({ KV })));
+  return results;
 }
 
 function orStale(entry: DirEntry | Refusal | undefined, text: string): readonly TxnResult[] | Refusal {

@@ -17,7 +17,17 @@ import type { Scope } from "../store/scope.ts";
 import { txnKvExtended } from "./extended.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
-import { type MaybeSliced, type SlicedWork, isSliced } from "../../lib/async/sliced-work.ts";
+import {
+  isSliced,
+  completeWork,
+  forEachSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
+
+/** The store copies a value, so a large one counts as several steps. */
+const valueBytesPerStep = 16 * 1024;
 
 type Outcome = readonly TxnResult[] | Refusal;
 
@@ -54,7 +64,7 @@ function selectScope(scopes: Scopes, op: TxnOp): Scope {
   return typeof scopes === "function" ? scopes(op) : scopes;
 }
 
-/** Evaluates the conditions, and runs the operations of the branch that they select. */
+/** Evaluates the conditions, and starts the branch that they select in the same step. */
 export function* runBranch(
   scopes: Scopes,
   { Ops, Branches }: TxnOperations,
@@ -62,7 +72,7 @@ export function* runBranch(
 ): SlicedWork<Omit<TxnResponse, "Index">> {
   const ops = Ops ?? [];
   if (Branches === null) return { ...(yield* run(ops)), Succeeded: null };
-  const Succeeded = (yield* txnRead(scopes, ops.slice(0, Branches.Then))).Errors === null;
+  const Succeeded = completeWork(txnRead(scopes, ops.slice(0, Branches.Then))).Errors === null;
   const start = Succeeded ? Branches.Then : Branches.Else;
   const { Results, Errors } = yield* run(ops.slice(start, Succeeded ? Branches.Else : undefined));
   return {
@@ -99,12 +109,15 @@ function* applyAll(
   return isUncommitted ? { Results: null, Errors: [{ OpIndex: 0, What: codes.missingService.text }] } : ran;
 }
 
-/** Runs operations that only read; any other is refused. */
+/** Runs operations that only read; any other is refused. All see the state at the call, despite later writes. */
 export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): SlicedWork<Ran> {
-  return runAll(ops, (op) => {
+  const outcomes = ops.map((op) => {
     if (isTxnWrite(op)) return new Refusal("cannot insert in read-only transaction");
-    return applyExtended(selectScope(scopes, op), 0, op);
+    const outcome = applyExtended(selectScope(scopes, op), 0, op);
+    // Only a tree is long, and its listing has its own view.
+    return isSliced(outcome) && op.KV === null ? completeWork(outcome) : outcome;
   });
+  return runAll(ops, (_, at) => outcomes[at] as MaybeSliced<Outcome>);
 }
 
 export function isTxnWrite(op: TxnOp): boolean {
@@ -113,15 +126,20 @@ export function isTxnWrite(op: TxnOp): boolean {
   return other === null ? op.Session !== null : other.Verb !== "get";
 }
 
-function* runAll(ops: readonly TxnOp[], run: (op: TxnOp) => MaybeSliced<Outcome>): SlicedWork<Ran> {
+function* runAll(
+  ops: readonly TxnOp[],
+  run: (op: TxnOp, at: number) => MaybeSliced<Outcome>,
+): SlicedWork<Ran> {
   const results: TxnResult[] = [];
   const errors: TxnError[] = [];
   for (let OpIndex = 0; OpIndex < ops.length; OpIndex += 1) {
-    const started = run(ops[OpIndex] as TxnOp);
+    const op = ops[OpIndex] as TxnOp;
+    const started = run(op, OpIndex);
     const outcome = isSliced(started) ? yield* started : started;
     if (outcome instanceof Refusal) errors.push({ OpIndex, What: outcome.text });
+    else if (outcome.length > stepsPerYield) yield* forEachSliced(outcome, (result) => results.push(result));
     else for (const result of outcome) results.push(result);
-    yield;
+    for (let bytes = op.KV?.DirEnt.Value?.length ?? 0; bytes >= 0; bytes -= valueBytesPerStep) yield;
   }
   return errors.length > 0 ? { Results: null, Errors: errors } : { Results: results, Errors: null };
 }
