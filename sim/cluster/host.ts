@@ -19,6 +19,7 @@ import type { SimNetwork } from "./network.ts";
 import type { ClusterPlan } from "./plan.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 import { WallClock } from "./wall-clock.ts";
+import { checkPauses, pauseMs } from "./long-commands.ts";
 
 const version = "1.16.4";
 const joinRetryMs = 1_000;
@@ -73,6 +74,8 @@ export class SimHost {
   hasLeft = false;
   /** Has been the leader since the last start. */
   hasLed = false;
+  /** Pauses of long commands in all its processes. */
+  pauseCount = 0;
 
   constructor(world: HostWorld, index: number, isServer: boolean) {
     this.#world = world;
@@ -219,16 +222,25 @@ export class SimHost {
   ): NonNullable<Parameters<typeof startServerCore>[0]["host"]> {
     const { scheduler, raftRules } = this.#world;
     const mirrorSources = this.#world.mirrorSources?.(this, clock);
+    let isPaused = false;
     const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
     return {
       stores: this.disk.storesOf(process),
       raftOptions: this.plan.raftOptions,
       knownVoters: this.disk.knownVoters,
-      defer: (run) => scheduler.after(0, process, run),
+      // Lets reads, messages and faults arrive within a pause.
+      defer: (run) => scheduler.after(isPaused ? pauseMs : 0, process, run),
+      // The other servers show what the same log gives without pauses.
+      pausesAtEachYield: this.plan.pausesCommands === true && this.index % 3 !== 2,
       uuid: () => hex(ids.bytes(16)).replace(/^(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-"),
       watch: (machine, store) => {
         process.store = store;
-        return this.#world.watch(this, machine, store);
+        const watched = this.#world.watch(this, machine, store);
+        const onPause = (now: boolean): void => {
+          isPaused = now;
+          this.pauseCount += Number(now);
+        };
+        return this.plan.pausesCommands === true ? checkPauses(watched, { store, onPause }) : watched;
       },
       pool: (pool) => this.#world.pool(this, pool),
       ...(raftRules === undefined ? {} : { raftRules }),

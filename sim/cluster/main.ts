@@ -7,6 +7,7 @@
  * `--coordination` adds fair locks, work queues and a counter.
  * `--expiry` writes keys with a TTL, and checks that none expires early.
  * `--backups` takes backups during the faults, and compares each with the state at its index.
+ * `--pauses` adds long commands, which pause at each step.
  * `--storage` damages logs and snapshots, fails syncs and wipes servers.
  *
  * A failing seed is rerun with its event log printed, and the exit code is 1.
@@ -29,6 +30,7 @@ export function runCluster(args: readonly string[]): number {
       log: { type: "boolean", default: false },
       backups: { type: "boolean", default: false },
       storage: { type: "boolean", default: false },
+      pauses: { type: "boolean", default: false },
       zones: { type: "boolean", default: false },
       leases: { type: "boolean", default: false },
       health: { type: "boolean", default: false },
@@ -42,7 +44,7 @@ export function runCluster(args: readonly string[]): number {
     console.error(
       "usage: sim cluster [--seed N] [--count K] " +
         "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage] " +
-        "[--coordination] [--expiry]",
+        "[--coordination] [--expiry] [--pauses]",
     );
     return 2;
   }
@@ -54,6 +56,7 @@ export function runCluster(args: readonly string[]): number {
     hasHealth: values.health,
     hasCoordination: values.coordination,
     hasExpiry: values.expiry,
+    hasPauses: values.pauses,
     hasBackups: values.backups,
     hasStorageFaults: values.storage,
   };

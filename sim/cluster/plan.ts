@@ -14,6 +14,8 @@ export interface ClusterPlan {
   readonly serverCount: number;
   /** Enables ACLs and a workload that grants and revokes permissions. */
   readonly hasAcls: boolean;
+  /** Runs the workload and the checks of `long-commands.ts`. */
+  readonly pausesCommands?: boolean;
   /** Runs the scenario of `zones.ts`. */
   readonly zones?: "steady" | "upgrading";
   /** Datacenter of each server, which then has a WAN pool. Client agents are in dc1. */

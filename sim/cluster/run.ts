@@ -35,6 +35,7 @@ import { withZones } from "./zone-layout.ts";
 import { ZoneScenario } from "./zones.ts";
 import { kvs } from "../../src/state/kv/tables.ts";
 import { CoordinationScenario } from "./coordination-world.ts";
+import { LongCommandScenario } from "./long-commands.ts";
 
 /** An injected bug. */
 export interface ClusterMutation {
@@ -68,6 +69,8 @@ export interface ClusterRunOptions {
   readonly hasBackups?: boolean;
   /** Runs the scenario of `storage-faults.ts`. */
   readonly hasStorageFaults?: boolean;
+  /** Runs the scenario of `long-commands.ts`. */
+  readonly hasPauses?: boolean;
   /** Receives the event log. Does not affect the run. */
   readonly log?: (line: string) => void;
 }
@@ -107,7 +110,7 @@ export function runClusterSeed(seed: number, options: ClusterRunOptions = {}): C
 function planOf(
   seed: number,
   rng: Rng,
-  { brief, hasAcls, hasZones, hasStorageFaults, mutation }: ClusterRunOptions,
+  { brief, hasAcls, hasZones, hasStorageFaults, hasPauses = false, mutation }: ClusterRunOptions,
 ): ClusterPlan {
   const basePlan = drawClusterPlan(seed, rng);
   const withFaults = hasStorageFaults === true ? withStorageFaults(basePlan) : basePlan;
@@ -115,6 +118,7 @@ function planOf(
   const request = {
     ...(hasZones === true ? withZones(drawn, seed) : drawn),
     hasAcls: hasAcls ?? drawn.hasAcls,
+    pausesCommands: hasPauses,
   };
   return mutation?.plan?.(request) ?? request;
 }
@@ -139,6 +143,7 @@ class World {
   #expiry: ExpiryScenario | undefined;
   #backups: BackupScenario | undefined;
   #storage: StorageFaults | undefined;
+  #long: LongCommandScenario | undefined;
   readonly #machines = new Map<SimHost, StateMachine>();
   /** Last time at which a leader's gossip did not list a host as alive. */
   readonly #doubtedMs = new Map<string, number>();
@@ -237,6 +242,11 @@ class World {
       };
       this.#health = new HealthScenario(deps, this.#plan.hasAcls ? managementSecret : "");
     }
+    if (this.#plan.pausesCommands === true)
+      this.#long = new LongCommandScenario(
+        { ...common, rng: rngOf("long"), servers: this.#servers },
+        common.secret,
+      );
     // Every third seed starts its faults before the first election.
     if (this.#seed % 3 !== 0) this.#wait(firstLeaderMs, () => (this.#leader() ? undefined : "nobody leads"));
     if (this.#options.hasBackups === true) {
@@ -270,6 +280,7 @@ class World {
       () => convergenceProblem(this.#hosts, true) ?? this.#storage?.problem(),
     );
     this.#clients.stop();
+    this.#wait(healMsMax, () => this.#long?.finish());
     this.#wait(healMsMax, () => this.#expiry?.finish());
     this.#wait(healMsMax, () => this.#coordination?.finish());
     this.#users?.stop().catch((error: unknown) => (this.#failure ??= new Violation(String(error))));
@@ -334,6 +345,10 @@ class World {
       appliedCount: this.#checkers.appliedCount,
       digestCount: this.#checkers.digestCount,
       leaderCount: this.#checkers.leaderCount,
+      pauses: {
+        steps: this.#hosts.reduce((sum, { pauseCount }) => sum + pauseCount, 0),
+        treeReads: this.#long?.treeCount ?? 0,
+      },
       backupCount: this.#backups?.count ?? 0,
       skewedExpiryCount: this.#expiry?.skewedCount ?? 0,
       damage,

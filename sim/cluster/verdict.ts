@@ -12,6 +12,8 @@ export interface ClusterVerdict {
   readonly appliedCount: number;
   readonly digestCount: number;
   readonly leaderCount: number;
+  /** Pauses of long commands, and the reads that found their keys. */
+  readonly pauses: { readonly steps: number; readonly treeReads: number };
   readonly demotionCount: number;
   /** Number of acknowledged renewals of service leases. */
   readonly renewalCount: number;

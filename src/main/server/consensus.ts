@@ -98,6 +98,7 @@ async function startRaft(
       },
       settings: {
         ...defaultNodeSettings,
+        ...(host?.pausesAtEachYield === true && { applySliceMs: 0 }),
         snapshotIntervalMs: raft.snapshotIntervalMs,
         snapshotThreshold: raft.snapshotThreshold,
       },

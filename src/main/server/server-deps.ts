@@ -83,6 +83,8 @@ export interface ServerHost {
   readonly raftOptions?: Partial<RaftOptions> | undefined;
   /** Replaces `afterIo`. */
   defer(run: () => void): void;
+  /** Ends a slice of the state machine at each step of a long command, since simulated time does not pass within one. */
+  readonly pausesAtEachYield?: boolean;
   /** Replaces `systemUuid`. */
   uuid(): string;
   /** Wraps the state machine that Raft drives. */

@@ -174,6 +174,7 @@ async function openEngine(
 ): Promise<{ readonly consensus: Engine; readonly checkpoints: StateCheckpoints }> {
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
+  if (deps.host?.pausesAtEachYield === true) fsm.pauseEvery(1);
   fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
   fsm.onRestore(() => {
     const log = deps.log.named("server");

@@ -13,6 +13,8 @@ const overheadBytes = 128;
  */
 export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
   const endsAtMs = new Map<string, MonotonicMs>();
+  /** The keys whose delay ends within a millisecond share a timer. */
+  const keysByEnd = new Map<number, QualifiedId[]>();
   const bytes = new Map<string, number>();
   const count = (key: QualifiedId, sign: 1 | -1): void => {
     const { Namespace: namespace } = splitQualifiedId(key);
@@ -39,9 +41,14 @@ export function createLockDelays(clock: Clock): LockDelayTable & LockDelays {
       const endMs = (clock.monotonicMs() + delayMs) as MonotonicMs;
       if (!endsAtMs.has(key)) count(key, 1);
       endsAtMs.set(key, endMs);
-      clock.after(delayMs, () => {
+      const dueMs = Math.ceil(endMs);
+      const keys = keysByEnd.get(dueMs);
+      if (keys !== undefined) return void keys.push(key);
+      keysByEnd.set(dueMs, [key]);
+      clock.after(delayMs + dueMs - endMs, () => {
         // A later delay on the same key has its own timer.
-        if (endsAtMs.get(key) === endMs) end(key);
+        for (const one of keysByEnd.get(dueMs) ?? []) if ((endsAtMs.get(one) ?? Infinity) <= dueMs) end(one);
+        keysByEnd.delete(dueMs);
       });
     },
   };

@@ -5,7 +5,8 @@ import type { LockDelayRecord } from "../../wire/sessions/structs.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { RecordedDelays } from "./recorded-delays.ts";
-import { forEachSliced } from "../../lib/async/sliced-work.ts";
+import type { LockDelays } from "../store/storage.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 const recorded = new Cell("lock-delays", "scope", () => new RecordedDelays());
 
@@ -17,8 +18,14 @@ export function stampLockDelay(scope: Scope, Key: ByteString, delayNs: number): 
 
 /** Starts this server's timers at the end of the command, since a rollback could not stop them. */
 export function startLockDelays(scope: Scope, keys: readonly ByteString[], delayNs: number): void {
-  const { lockDelays } = scope;
-  scope.defer(forEachSliced(keys, (key) => lockDelays.start(key, delayNs)));
+  scope.defer(startTimers(scope.lockDelays, keys, delayNs));
+}
+
+function* startTimers(timers: LockDelays, keys: readonly ByteString[], delayNs: number): SlicedWork<void> {
+  for (const key of keys) {
+    timers.start(key, delayNs);
+    yield;
+  }
 }
 
 export function recordLockDelay(scope: Scope, delay: LockDelayRecord): void {

@@ -15,13 +15,7 @@ import { Scope } from "./scope.ts";
 import { Storage, type LockDelays } from "./storage.ts";
 import { HiddenWrites } from "./hidden-writes.ts";
 import { KeyLookup } from "./change-lookup.ts";
-import {
-  type MaybeSliced,
-  type SlicedWork,
-  completeWork,
-  forEachSliced,
-  isSliced,
-} from "../../lib/async/sliced-work.ts";
+import { type MaybeSliced, type SlicedWork, completeWork, isSliced } from "../../lib/async/sliced-work.ts";
 import { assert } from "../../lib/assert.ts";
 
 /** A namespace of an existing store. */
@@ -176,7 +170,10 @@ function* settleChanges(pending: PendingChanges): SlicedWork<void> {
   pending.deferred = undefined;
   if (!isLarge(pending)) return;
   const indexes = new Set<string>();
-  yield* forEachSliced(pending.indexes, (name) => indexes.add(name));
+  for (const name of pending.indexes) {
+    indexes.add(name);
+    yield;
+  }
   pending.lookup = {
     topics: pending.topics,
     indexes,
