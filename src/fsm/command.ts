@@ -3,7 +3,7 @@
  *
  * A command is one type byte followed by one MessagePack value. Source: protocol reference, FSM sections 1 and 3.
  */
-import type { SlicedWork } from "../lib/async/sliced-work.ts";
+import { isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import type { CommandFeature } from "./features.ts";
 import type { StateStore } from "../state/store/store.ts";
 import type { Table } from "../state/store/table.ts";
@@ -14,7 +14,6 @@ import { Encoded, rawValueCodec } from "../wire/schema/encoded.ts";
 import type { StructCodec } from "../wire/schema/struct.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import type { Scope } from "../state/store/scope.ts";
-import type { MaybeSliced } from "../lib/async/sliced-work.ts";
 
 /** Command types, which double as snapshot record types. */
 export const commandType = {
@@ -96,24 +95,37 @@ export function lazyCommand(
     codec: rawValueCodec,
     apply: (scope, index, body: Uint8Array) => {
       try {
-        return scope.atomically(
+        const outcome = scope.atomically(
           () => apply(scope, index, body),
           (result) => result instanceof Refusal && !result.keepsChanges,
         );
+        return isSliced(outcome) ? unlessUndecodable(outcome) : outcome;
       } catch (error) {
-        if (!(error instanceof DecodeError)) throw error;
-        return notUnderstood;
+        return resultOfError(error);
       }
     },
   };
 }
 
+function* unlessUndecodable(work: SlicedWork<unknown>): SlicedWork<unknown> {
+  try {
+    return yield* work;
+  } catch (error) {
+    return resultOfError(error);
+  }
+}
+
+function resultOfError(error: unknown): typeof notUnderstood {
+  if (!(error instanceof DecodeError)) throw error;
+  return notUnderstood;
+}
+
 /** Declares a `lazyCommand` whose rows stay encoded, so that they keep the fields of a newer server. */
-export function encodedCommand<Body>(
+export function encodedCommand<Body, Result>(
   { type, codec }: { readonly type: number; readonly codec: StructCodec<Body> },
-  apply: (scope: Scope, index: number, request: Encoded<Body>) => unknown,
+  apply: (scope: Scope, index: number, request: Encoded<Body>) => MaybeSliced<Result>,
 ): AnyCommand {
-  return lazyCommand(type, (scope, index, body) => apply(scope, index, new Encoded(codec, body)));
+  return lazyCommand(type, (scope, index, body): unknown => apply(scope, index, new Encoded(codec, body)));
 }
 
 /** Writes and reads the snapshot records of one part of the state. */

@@ -1,5 +1,5 @@
 /** Raft command 31 and snapshot records for system metadata, the key-value pairs that servers share. */
-import { completeWork } from "../lib/async/sliced-work.ts";
+import { completeWork, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { applyHealthRecording, healthHistoryKey } from "../state/catalog/health-history.ts";
 import { historyLimitsKey } from "../state/kv/history-limits.ts";
 import { applyHistoryLimits } from "../state/kv/history.ts";
@@ -19,7 +19,8 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
   codec: SystemMetadataRequest,
   // Consul before 1.9 would panic.
   isOptional: true,
-  apply: (store, index, { Op, Entry }) => {
+  isLong: (_scope, { Entry }) => Entry?.Key === historyLimitsKey,
+  *apply(store, index, { Op, Entry }): SlicedWork<Refusal | undefined> {
     if (Entry === null || Entry.Key === "") return new Refusal("missing key on system metadata");
     if (Op === "upsert") setSystemMetadata(store, index, Entry);
     else if (Op === "delete") systemMetadata.delete(store, index, Entry.Key);
@@ -27,7 +28,7 @@ export const systemMetadataCommand: Command<Infer<typeof SystemMetadataRequest>,
     applyCompactionRequest(store, Entry);
     if (Entry.Key === historyLimitsKey)
       for (const scope of namespaceScopes(store))
-        applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
+        yield* applyHistoryLimits(scope, index, parseHistoryLimits(getSystemMetadata(store, Entry.Key)));
     if (Entry.Key === healthHistoryKey)
       for (const scope of namespaceScopes(store)) applyHealthRecording(scope);
     return undefined;

@@ -1,4 +1,5 @@
 /** Each hand-written `fire` outside `store` has one case here, which fails without it. */
+import { completeWork } from "../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -103,7 +104,7 @@ const cases: Readonly<Record<string, Case>> = {
   "shrinking wakes the health history": {
     prepare: failWeb,
     read: webHistory,
-    write: (scope) => shrinkHealthHistory(scope, 0),
+    write: (scope) => completeWork(shrinkHealthHistory(scope, 0)),
   },
   "the end of recording wakes the health history": {
     prepare: failWeb,
@@ -123,7 +124,7 @@ const cases: Readonly<Record<string, Case>> = {
   },
   "shrinking wakes the key history": {
     read: readKeyHistory,
-    write: (scope) => shrinkKeyHistory(scope, 2, 0),
+    write: (scope) => completeWork(shrinkKeyHistory(scope, 2, 0)),
   },
   "an undated change wakes the leader's trim": {
     prepare: (scope) =>

@@ -5,6 +5,7 @@
  * uniqueness, existence of linked rows) are checked again here, identically on every server. A batch applies wholly or
  * not at all. Source: Consul's state/acl.go.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -232,26 +233,32 @@ function authMethodProblem(method: Encoded<AclAuthMethod>): string | undefined {
 }
 
 /** Also deletes the method's binding rules and its tokens: global ones if its TokenLocality says so, else local. */
-function deleteAuthMethod(scope: Scope, index: number, key: string): void {
+function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork<void> {
   const method = aclAuthMethods.table.delete(scope, index, key);
   if (method === undefined) return;
   const isLocal = method.get("TokenLocality") !== "global";
-  const rules = aclBindingRules.table
-    .all(scope)
-    .filter((rule) => rule.get("AuthMethod").toLowerCase() === key);
-  deleteAll(scope, aclBindingRules, [index, rules.map((rule) => rule.get("ID"))]);
-  const inOtherNamespaces = scope.namespace === "" ? tenantTokens.list(scope, "byDefaultMethod", key) : [];
-  const tokens = [...aclTokens.table.all(scope), ...inOtherNamespaces.map(({ token }) => token)].filter(
-    (token) =>
+  for (const rule of aclBindingRules.table.scan(scope).walk("")) {
+    if (rule.get("AuthMethod").toLowerCase() === key)
+      deleteAll(scope, aclBindingRules, [index, [rule.get("ID")]]);
+    yield;
+  }
+  const deleteIfIssued = (token: Encoded<AclToken>): void => {
+    const isIssued =
       token.get("AuthMethod").toLowerCase() === key &&
       foldNamespace(token.get("AuthMethodNamespace")) === scope.namespace &&
-      token.get("Local") === isLocal,
-  );
-  deleteTokens(
-    scope,
-    index,
-    tokens.map((token) => token.get("AccessorID")),
-  );
+      token.get("Local") === isLocal;
+    if (isIssued) deleteTokens(scope, index, [token.get("AccessorID")]);
+  };
+  const inOtherNamespaces =
+    scope.namespace === "" ? tenantTokens.walkGroup(scope, "byDefaultMethod", key) : [];
+  for (const token of aclTokens.table.scan(scope).walk("")) {
+    deleteIfIssued(token);
+    yield;
+  }
+  for (const { token } of inOtherNamespaces) {
+    deleteIfIssued(token);
+    yield;
+  }
 }
 
 export const aclCommands: readonly AnyCommand[] = [
@@ -328,8 +335,11 @@ export const aclCommands: readonly AnyCommand[] = [
   encodedCommand(aclWrites.deleteBindingRules, (scope, index, request) =>
     deleteAll(scope, aclBindingRules, [index, request.get("BindingRuleIDs")]),
   ),
-  encodedCommand(aclWrites.deleteAuthMethods, (scope, index, request) => {
-    for (const name of request.get("AuthMethodNames") ?? [])
-      deleteAuthMethod(scope, index, name.toLowerCase());
-  }),
+  {
+    ...encodedCommand(aclWrites.deleteAuthMethods, function* (scope, index, request) {
+      for (const name of request.get("AuthMethodNames") ?? [])
+        yield* deleteAuthMethod(scope, index, name.toLowerCase());
+    }),
+    isLong: () => true,
+  },
 ];

@@ -11,7 +11,7 @@ import { commandType, restoreRecord, snapshotRecord, type Command, type Snapshot
 import { kvs } from "../../state/kv/tables.ts";
 import { keyCommand } from "./key-command.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
-import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
+import { type MaybeSliced, type SlicedWork, afterWork } from "../../lib/async/sliced-work.ts";
 
 function applyKv(
   store: StateStore,
@@ -50,9 +50,16 @@ function done(outcome: DirEntry | Refusal | undefined): boolean | Refusal {
   return outcome instanceof Refusal ? outcome : outcome !== undefined;
 }
 
-function applyTombstone(store: StateStore, _index: number, request: TombstoneRequest): true | Refusal {
+function* applyTombstone(
+  store: StateStore,
+  _index: number,
+  request: TombstoneRequest,
+): SlicedWork<true | Refusal> {
   if (request.Op !== "reap") return new Refusal(`Invalid Tombstone operation '${request.Op}'`);
-  for (const scope of namespaceScopes(store)) kvReap(scope, request.ReapIndex);
+  for (const scope of namespaceScopes(store)) {
+    yield* kvReap(scope, request.ReapIndex);
+    yield;
+  }
   return true;
 }
 
@@ -86,6 +93,7 @@ export function withExpiry<Op extends Pick<KVSRequest, "TTL" | "DirEnt">>(
 export const tombstoneCommand: Command<TombstoneRequest, true | Refusal> = {
   type: commandType.tombstone,
   codec: TombstoneRequest,
+  isLong: () => true,
   apply: applyTombstone,
 };
 

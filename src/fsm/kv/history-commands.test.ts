@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -91,7 +92,7 @@ test("every version has the value that the key had at its index, and a restored 
       if (at > restoreAt) second.fsm.apply(at + 1, bytes);
       for (const key of keys) {
         states.set(`${key} ${at + 1}`, kvs.get(first.store, key)?.Value);
-        for (const { Version, Deleted, Value } of kvVersions(first.store, key).value) {
+        for (const { Version, Deleted, Value } of completeWork(kvVersions(first.store, key)).value) {
           // The same buffer, not a copy.
           if ((Deleted ? undefined : Value) !== states.get(`${key} ${Version}`))
             wrong.push(`${key} ${Version}`);
@@ -119,8 +120,8 @@ test("a key that changes constantly does not displace the history of others", ()
   const log = [limits(), write("set", entryOf("b", 1, 1)), write("set", entryOf("b", 1, 2))];
   for (let at = 0; at < 100; at += 1) log.push(write("set", entryOf("hot", 20_000, at)));
   for (const [at, bytes] of log.entries()) fsm.apply(at + 1, bytes);
-  expect(kvVersions(store, "hot" as ByteString).value).toHaveLength(11);
-  expect(kvVersions(store, "b" as ByteString).value).toHaveLength(2);
+  expect(completeWork(kvVersions(store, "hot" as ByteString)).value).toHaveLength(11);
+  expect(completeWork(kvVersions(store, "b" as ByteString)).value).toHaveLength(2);
   expect(kvHistoryLog.read(store).bytes).toBeLessThan(mebibyte / 2);
 });
 
@@ -132,12 +133,14 @@ test("a recursive delete stays within the total, and keeps its last keys", () =>
   const { bytes } = kvHistoryLog.read(store);
   expect([bytes > mebibyte * 0.45, bytes <= mebibyte]).toEqual([true, true]);
   expect(
-    kvDeletedKeys(store, {
-      prefix: "k/" as ByteString,
-      after: "",
-      limit: Infinity,
-      isVisible: () => true,
-    }).value.keys.at(-1),
+    completeWork(
+      kvDeletedKeys(store, {
+        prefix: "k/" as ByteString,
+        after: "",
+        limit: Infinity,
+        isVisible: () => true,
+      }),
+    ).value.keys.at(-1),
   ).toMatchObject({
     Key: "k/1399",
     LastVersion: 1399,

@@ -41,6 +41,7 @@ export const kvHistoryCommand: Command<KeyHistoryCommand, unknown> = {
   type: commandType.kvHistory,
   codec: KeyHistoryCommand,
   isOptional: true,
+  isLong: () => true,
   apply,
 };
 

@@ -65,7 +65,7 @@ function recordOf(table: string, fields: Partial<ChunkingRecord>): SnapshotRecor
 function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = kvHistoryLog.read(view);
   if (history.timeMs === 0) return;
-  const changes = history.filter(() => true);
+  const changes = history.toArray();
   for (const Changes of runsOf(changes, ({ Before }) => Before?.Value?.length ?? 0))
     yield recordOf("key-history", {
       KeyJournal: { Time: history.timeMs, CompactAtBytes: history.compactAtBytes, Changes },
@@ -75,7 +75,7 @@ function* keyRecords(view: Scope): Iterable<SnapshotRecord> {
 function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
   const history = healthHistoryLog.read(view);
   if (history.bytes === 0) return;
-  const transitions = history.filter(() => true);
+  const transitions = history.toArray();
   for (const Transitions of runsOf(transitions, ({ Output }) => Output.length))
     yield recordOf("health-history", {
       HealthJournal: { CompactAtBytes: history.compactAtBytes, Transitions },
@@ -85,7 +85,7 @@ function* healthRecords(view: Scope): Iterable<SnapshotRecord> {
 function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
   const log = activityLog.read(view);
   if (log.bytes === 0) return;
-  const entries = log.filter(() => true);
+  const entries = log.toArray();
   for (const Entries of runsOf(entries, ({ Name }) => Name.length))
     yield recordOf("activity", { Activity: { CompactAtBytes: log.compactAtBytes, Entries } });
 }

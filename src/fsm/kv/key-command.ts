@@ -14,7 +14,7 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { Scope } from "../../state/store/scope.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { recordReceipt } from "../../state/txn/receipts.ts";
-import { recordingKeys } from "../../state/kv/history.ts";
+import { isCompactionNear, recordingKeys, startsCompaction } from "../../state/kv/history.ts";
 import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
@@ -88,7 +88,8 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
     type,
     codec,
     isSparse,
-    isLong,
+    isLong: (scope, body) =>
+      isLong(scope, body) || (isCompactionNear(scope) && startsCompaction(scope, keys.touches(body))),
     keys,
     apply: (store, index, body) => {
       const loggedAs = keys.feature?.(body)?.loggedAs;

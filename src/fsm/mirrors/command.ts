@@ -1,4 +1,5 @@
 /** Log command 56: the definition of a mirror, and each state of its source that it applies. */
+import { afterWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { mirrorsMax } from "../../domain/mirrors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
@@ -22,6 +23,7 @@ export const mirrorCommand = keyCommand<MirrorCommand, StoredMirror | Refusal>({
   feature: () => ({ ...mirrorsFeature, loggedAs: "mirror" }),
   touches: ({ Puts, Deletes }) =>
     [...(Deletes ?? []), ...(Puts ?? []).map(({ Key }) => Key)].map((key) => ({ key, extent: "key" })),
+  isLong: (_scope, { Op }) => Op === "advance",
   isKeyless: ({ Op }) => Op !== "advance",
   // An outdated step leaves the clock of the history alone.
   enter: (scope, command, write) =>
@@ -37,8 +39,7 @@ export const mirrorCommand = keyCommand<MirrorCommand, StoredMirror | Refusal>({
     if (changed instanceof Refusal || changed === existing) return changed;
     // Stored first, so that `noteKeyChange` recognizes the mirror's own writes.
     mirrors.put(scope, index, changed);
-    if (Op === "advance") writeKeys(scope, index, command);
-    return changed;
+    return Op === "advance" ? afterWork(writeKeys(scope, index, command), () => changed) : changed;
   },
 });
 
@@ -128,10 +129,14 @@ function change(mirror: StoredMirror, index: number, command: MirrorCommand): St
 }
 
 /** A lock that was taken while the mirror was paused lasts until its session ends. */
-function writeKeys(scope: Scope, index: number, { Puts, Deletes }: MirrorCommand): void {
-  for (const key of Deletes ?? []) kvDelete(scope, index, key);
+function* writeKeys(scope: Scope, index: number, { Puts, Deletes }: MirrorCommand): SlicedWork<void> {
+  for (const key of Deletes ?? []) {
+    kvDelete(scope, index, key);
+    yield;
+  }
   for (const { Key, Flags, Value } of Puts ?? []) {
     const LockIndex = kvs.get(scope, Key)?.LockIndex ?? 0;
     kvSet(scope, index, DirEntry.make({ Key, Flags, Value: Value?.length === 0 ? null : Value, LockIndex }));
+    yield;
   }
 }

@@ -1,4 +1,5 @@
 /** Log command 57: creates, updates and deletes namespaces. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespaceFeature } from "../features.ts";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
@@ -28,6 +29,7 @@ export const namespaceCommand: Command<
   type: namespaceRecordType,
   codec: NamespaceCommand,
   feature: ({ Op, Namespace: row }) => (Op === "upsert" ? namespaceFeature(row.Name) : undefined),
+  isLong: (_scope, { Op }) => Op === "remove",
   apply: (store, index, { Op, Namespace: row, Policy }) => {
     recordLogUse(store, index, "namespace");
     if (Op === "upsert") return upsert(store, index, { Namespace: row, Policy });
@@ -81,18 +83,18 @@ function mark(scope: Scope, index: number, { Name, DeletedAt }: Namespace): unde
 }
 
 /** Drops the whole scope, so the time does not grow with the number of keys. */
-function remove(scope: Scope, index: number, { Name }: Namespace): undefined {
+function* remove(scope: Scope, index: number, { Name }: Namespace): SlicedWork<undefined> {
   if ((namespaces.get(scope, Name)?.DeletedAt ?? 0) === 0) return;
   const removed = scope.in(Name);
   // A restored snapshot may hold the settings without any command, and an older server cannot load it.
   if (queueSettings.scan(removed).size > 0) recordLogUse(scope, index, "queue");
-  removeNamespaceTokens(removed, index);
-  removeNamespaceEntries(removed, index);
+  yield* removeNamespaceTokens(removed, index);
+  yield* removeNamespaceEntries(removed, index);
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
     systemMetadata.delete(scope, index, Key);
-  for (const catalog of [removed, ...removed.peers()]) forgetTenant(catalog);
-  scope.changes.erase((entry) => entry.Namespace === Name);
+  for (const catalog of [removed, ...removed.peers()]) yield* forgetTenant(catalog);
+  scope.onCommit(() => scope.changes.erase((entry) => entry.Namespace === Name));
   removed.discardNamespace();
-  freeNamespaceVirtualIps(removed, index);
+  yield* freeNamespaceVirtualIps(removed, index);
   namespaces.delete(scope, index, Name);
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { getPeering, getPeeringSecrets, getTrustBundle, isSecretFree } from "../../state/peering/peerings.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { Peering, PeeringTrustBundle, PeeringWriteRequest } from "../../wire/peering/structs.ts";
@@ -20,9 +21,9 @@ test("peerings, trust bundles and secrets round-trip through a snapshot as proto
     PromotePending: null,
     Establish: null,
   };
-  peeringWrite.apply(store, 3, PeeringWriteRequest.make({ Peering: peering, SecretsRequest }));
+  completeWork(peeringWrite.apply(store, 3, PeeringWriteRequest.make({ Peering: peering, SecretsRequest })));
   const bundle = PeeringTrustBundle.make({ PeerName: "East", TrustDomain: "x.consul", RootPEMs: ["pem"] });
-  trustBundleWrite.apply(store, 4, { PeeringTrustBundle: bundle });
+  completeWork(trustBundleWrite.apply(store, 4, { PeeringTrustBundle: bundle }));
   const taken = written(open(store));
   // Type 40, then MessagePack's raw form of 14 bytes: PeerID, and Establishment with its SecretID.
   expect(taken.includes(Buffer.from(`\x28\xae\x0a\x02id\x12\x08\x0a\x06secret`, "latin1"))).toBe(true);

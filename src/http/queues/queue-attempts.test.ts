@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { describe, expect, test } from "bun:test";
 import { itemsPerCommandMax } from "../../domain/queues.ts";
 import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
@@ -339,7 +340,7 @@ test("a busy queue displaces no version under a rule with MaxBytes, or in a name
   }
   const team = world.store.in("team");
   expect(exceedsHistoryAllowance(team)).toBe(true);
-  shrinkHistories(team, world.context.consensus.status().lastIndex);
+  completeWork(shrinkHistories(team, world.context.consensus.status().lastIndex));
   expect(kvHistoryLog.read(team).transientBytes).toBeWithin(1, 150_001);
   for (const ns of ["default", "team"])
     expect(await json(world, `GET kv/config?versions&ns=${ns}`)).toHaveLength(3);

@@ -83,7 +83,7 @@ test("large items trim their own history, without a compaction of the other keys
     await world.text(`DELETE kv/${await json(world, "PUT kv/q/?sequence", "v".repeat(500_000))}`);
   const history = kvHistoryLog.read(world.store);
   expect(history.transientBytes).toBeLessThan(4 * 1024 * 1024);
-  expect(history.filter(({ Key }) => Key === "config")).toHaveLength(30);
+  expect(history.toArray().filter(({ Key }) => Key === "config")).toHaveLength(30);
 });
 
 test("a key that mixes `add` and `put` has the right value in each version, while items displace them", async () => {

@@ -1,3 +1,4 @@
+import { completeWork } from "../async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { PeakMap } from "./peak-map.ts";
@@ -20,7 +21,7 @@ test("matches a naive map with a full scan", () => {
           clever.set(one.key, one.value);
           plain.set(one.key, one.value);
         } else {
-          clever.dropThrough(one.value);
+          completeWork(clever.dropThrough(one.value));
           plain = new Map([...plain].filter(([, value]) => value > one.value));
         }
         expect([...copy.entries()]).toEqual(before);
@@ -38,7 +39,7 @@ test("matches a naive map with a full scan", () => {
 test("stays balanced for sorted inserts", () => {
   const map = new PeakMap();
   for (let i = 0; i < 100_000; i += 1) map.set(String(i).padStart(6, "0"), i);
-  map.dropThrough(50_000);
+  completeWork(map.dropThrough(50_000));
   // A degenerate tree would overflow the stack.
   expect(map.size).toBe(49_999);
   expect(map.peak("09999")).toBe(99_999);

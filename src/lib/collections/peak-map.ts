@@ -4,6 +4,7 @@
  * A persistent AVL tree whose nodes store their subtree's maximum. Clones share nodes, and a write copies one path. The
  * library behind `OrderedMap` has no such aggregates.
  */
+import type { SlicedWork } from "../async/sliced-work.ts";
 interface Branch {
   readonly key: string;
   readonly value: number;
@@ -48,9 +49,13 @@ export class PeakMap {
     return found && [found.key, found.value];
   }
 
-  /** Removes all entries with values up to `limit`. O(n) in the worst case. */
-  dropThrough(limit: number): void {
-    this.#root = above(this.#root, limit);
+  /** Removes all entries with values up to `limit`. O(n) in the worst case. Do not change the map meanwhile. */
+  *dropThrough(limit: number): SlicedWork<void> {
+    this.#root = yield* slicedAbove(this.#root, limit);
+  }
+
+  clear(): void {
+    this.#root = undefined;
   }
 
   /** All entries in key order. */
@@ -133,8 +138,21 @@ function withoutFirst(tree: Branch): Tree {
 
 function above(tree: Tree, limit: number): Tree {
   if (tree === undefined || tree.peak <= limit) return undefined;
-  const left = above(tree.left, limit);
-  const right = above(tree.right, limit);
+  return rejoined(tree, limit, { left: above(tree.left, limit), right: above(tree.right, limit) });
+}
+
+/** A subtree of this height has at most 127 entries. */
+const stepHeightMax = 7;
+
+function* slicedAbove(tree: Tree, limit: number): SlicedWork<Tree> {
+  if (tree === undefined || tree.peak <= limit || tree.height <= stepHeightMax) return above(tree, limit);
+  const left = yield* slicedAbove(tree.left, limit);
+  yield;
+  return rejoined(tree, limit, { left, right: yield* slicedAbove(tree.right, limit) });
+}
+
+/** Joins what is left of a branch's sides, with the branch itself if it is above `limit`. */
+function rejoined(tree: Branch, limit: number, { left, right }: Pick<Branch, "left" | "right">): Tree {
   if (tree.value <= limit) return merged(left, right);
   return left === tree.left && right === tree.right ? tree : joined(left, tree, right);
 }

@@ -1,4 +1,5 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
+import { runSliced, SlicedResult } from "../../lib/async/sliced-work.ts";
 import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
@@ -62,7 +63,7 @@ async function versions(
 ): Promise<KeyVersions> {
   const { Key, Version, WithValues } = request;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-    return kvVersions(scope, Key);
+    return new SlicedResult(server.clock, kvVersions(scope, Key)).with((found) => found);
   });
   const Versions = value
     .filter((one) => Version === 0 || one.Version === Version)
@@ -91,7 +92,8 @@ async function deleted(
         aclFilter.row(key, () => false) === undefined;
       return false;
     };
-    return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
+    const work = kvDeletedKeys(scope, { prefix, after, limit, isVisible });
+    return new SlicedResult(server.clock, work).with((found) => found);
   });
   const { keys, total: Total, hasMore } = value;
   const Keys = keys.map((one) => withAuthor(caller.scope, one));
@@ -113,7 +115,8 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const leader = { server, scope: caller.scope };
   const write = { command: kvsCommand, author: { kind: "caller", caller }, cause: "revert" } as const;
   admitKeyWrite(leader, { ...write, body: KVSRequest.make({ Op: "set", DirEnt: entry }) });
-  const wanted = kvVersions(caller.scope, Key).value.find((one) => one.Version === Version);
+  const { value: known } = await runSliced(server.clock, kvVersions(caller.scope, Key));
+  const wanted = known.find((one) => one.Version === Version);
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;

@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { rangeBytesMax, rangeRowsMax } from "../../domain/kv-limits.ts";
-import { SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
@@ -33,11 +33,11 @@ async function readRange(
   if (request.RequireConsistent) await server.consensus.verifyLeader();
   const index = request.At === 0 ? latestRevision(scope) : request.At;
   checkIndex(server, scope, index);
-  const cursor = new RevisionCursor(scope, index, rangeOf(request));
-  if (request.After !== "") cursor.skip(rowExtent(request, request.After));
   const meta = readMeta(server, request, index);
+  const cursor = await runSliced(server.clock, RevisionCursor.open(scope, index, rangeOf(request)));
+  if (request.After !== "") cursor.skip(rowExtent(request, request.After));
   const aclFilter = new AclFilter(caller);
-  const rows = await new SlicedResult(server.clock, pageOf(request, { cursor, aclFilter, index })).done();
+  const rows = await runSliced(server.clock, pageOf(request, { cursor, aclFilter, index }));
   return { ...rows, ...aclFilter.markFiltered(meta) };
 }
 

@@ -1,4 +1,5 @@
 /** The ACL state that begins and ends with a namespace. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
 import { type AclLink, AclPolicy } from "../../wire/structs/acl.ts";
@@ -30,7 +31,10 @@ export function openNamespaceAcls(scope: Scope, index: number, policy: AclPolicy
 }
 
 /** Deletes the tokens one by one, so that their secrets stop resolving. The other rows go with the scope. */
-export function removeNamespaceTokens(scope: Scope, index: number): void {
+export function* removeNamespaceTokens(scope: Scope, index: number): SlicedWork<void> {
   const { table } = aclTokens;
-  for (const token of table.all(scope)) table.delete(scope, index, table.spec.key(token));
+  for (const token of table.scan(scope).walk("")) {
+    table.delete(scope, index, table.spec.key(token));
+    yield;
+  }
 }

@@ -1,4 +1,5 @@
 /** Storage of the health history: the status changes of all checks, in log order. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { foldName } from "../store/fold-name.ts";
 import { HistoryLog } from "../store/history-log.ts";
@@ -28,7 +29,7 @@ export class HealthHistoryLog extends HistoryLog<HealthTransition> {
   }
 
   /** Each service that has used a check ID has its own budget, so unreadable transitions do not shorten a list. */
-  retained(transitions: readonly HealthTransition[], bytesMax = Infinity): HealthTransition[] {
+  retained(transitions: readonly HealthTransition[], bytesMax = Infinity): SlicedWork<HealthTransition[]> {
     return this.newestWithin(transitions, bytesMax, this.retentionTest());
   }
 

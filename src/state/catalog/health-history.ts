@@ -1,4 +1,5 @@
 /** Records and reads the status changes of checks. The time comes from the log, in each check's `LastTransition`. */
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { tenantsOf } from "../namespaces/node-tenants.ts";
@@ -33,14 +34,14 @@ export function isRecordingHealth(scope: Scope): boolean {
   return getSystemMetadata(scope, healthHistoryKey) !== undefined;
 }
 
-export function shrinkHealthHistory(scope: Scope, bytesMax: number): void {
-  healthHistoryLog.write(scope).shrink(bytesMax);
+export function* shrinkHealthHistory(scope: Scope, bytesMax: number): SlicedWork<void> {
+  yield* healthHistoryLog.write(scope).shrink(bytesMax);
   scope.fire(rewrittenTopic);
 }
 
 /** Follows a write of `healthHistoryKey`. Its removal discards the history, so that all servers are equal again. */
 export function applyHealthRecording(scope: Scope): void {
-  if (!isRecordingHealth(scope)) healthHistoryLog.write(scope).replace([]);
+  if (!isRecordingHealth(scope)) healthHistoryLog.write(scope).clear();
   scope.fire(rewrittenTopic);
 }
 
@@ -101,7 +102,7 @@ function truncated(output: string): string {
 export function transitionsOf(scope: Scope, query: TransitionQuery): HealthTransition[] {
   const history = healthHistoryLog.read(scope.unwatched("topicsOf covers the matching transitions"));
   for (const covering of topicsOf(scope, query)) scope.dependOn(covering);
-  return history.retained(history.filter(matcherOf(scope, query)));
+  return completeWork(history.retained(completeWork(history.filter(matcherOf(scope, query), Infinity))));
 }
 
 /** Returns the matching transitions from `index` on, oldest first. */

@@ -5,7 +5,7 @@
  * service instances in `health-events.ts`, service and node summaries in `summary-events.ts`, and KV folders and locks
  * in `key-events.ts`.
  */
-import { concatSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { concatSliced, forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
@@ -32,6 +32,22 @@ export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change
 export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   if (topic.kind === "services") return serviceStateRows(scope);
   if (topic.kind === "nodes") return nodeStateRows(scope);
+  if (topic.kind === "folder") return folderRows(scope, topic.prefix);
+  if (topic.kind === "kv")
+    return collectRows(kvs.scan(scope, topic.prefix).walk(topic.prefix), (row) => ({
+      kind: "key",
+      key: row.Key,
+      row,
+    }));
+  if (topic.kind === "sessions")
+    return collectRows(sessions.scan(scope).walk(""), (row) => ({
+      kind: "session",
+      key: row.ID,
+      node: row.Node,
+      row,
+    }));
+  if (topic.kind === "checks")
+    return collectRows(allChecks(scope), (row) => (isIn(topic.state, row) ? checkRow(row, row) : undefined));
   if (topic.kind !== "catalog") return mapSliced(listedRows(scope, topic), (row) => row);
   const hosts = nodes.scan(scope).clone();
   return concatSliced([
@@ -42,28 +58,30 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   ]);
 }
 
-/** Lists the rows of a topic that joins no whole tables. */
+function* collectRows<Row>(
+  rows: Iterable<Row>,
+  convert: (row: Row) => TopicRow | undefined,
+): SlicedWork<TopicRow[]> {
+  const collected: TopicRow[] = [];
+  yield* forEachSliced(rows, (row) => {
+    const converted = convert(row);
+    if (converted !== undefined) collected.push(converted);
+  });
+  return collected;
+}
+
+/** Lists the rows of the other topics at once. */
 function listedRows(
   scope: Scope,
-  topic: Exclude<Topic, { kind: "services" | "nodes" | "catalog" }>,
+  topic: Exclude<Topic, { kind: "services" | "nodes" | "catalog" | "folder" | "kv" | "sessions" | "checks" }>,
 ): TopicRow[] {
   switch (topic.kind) {
-    case "kv":
-      return kvs.all(scope, topic.prefix).map((row) => ({ kind: "key", key: row.Key, row }));
     case "key": {
       const row = kvs.get(scope, topic.key);
       return row === undefined ? [] : [{ kind: "key", key: topic.key, row }];
     }
-    case "folder":
-      return folderRows(scope, topic.prefix);
     case "locks":
       return lockRows(scope);
-    case "sessions":
-      return sessions.all(scope).map((row) => ({ kind: "session", key: row.ID, node: row.Node, row }));
-    case "checks":
-      return allChecks(scope)
-        .filter((row) => isIn(topic.state, row))
-        .map((row) => checkRow(row, row));
     case "transitions":
       return transitionsOf(scope, topic).map((row) => transitionRow(topic, row));
     case "activity":

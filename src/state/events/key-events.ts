@@ -1,4 +1,6 @@
 /** KV topics without values: one level of a folder, and locked keys. */
+import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
 import type { DirEntry, KeyState } from "../../wire/kv/structs.ts";
 import type { Commit } from "../store/change-log.ts";
@@ -16,18 +18,25 @@ function folderOf(key: string, prefix: string): string {
   return at < 0 ? "" : key.slice(0, at + 1);
 }
 
-/** Lists one level below a prefix. O(rows returned), regardless of subfolder sizes. */
-export function folderRows(scope: Scope, prefix: string): TopicRow[] {
+/** Lists one level below a prefix, as it is at the call. O(rows returned), regardless of subfolder sizes. */
+export function folderRows(scope: Scope, prefix: string): SlicedWork<TopicRow[]> {
+  return levelRows(kvs.scan(scope, prefix).clone(), prefix);
+}
+
+function* levelRows(keys: ReadonlyOrderedMap<DirEntry>, prefix: string): SlicedWork<TopicRow[]> {
   const rows: TopicRow[] = [];
   for (let cursor: string | undefined = prefix; cursor !== undefined;) {
     const from: string = cursor;
     cursor = undefined;
-    kvs.scan(scope, prefix).scanPrefix(prefix, from, (entry) => {
+    keys.scanPrefix(prefix, from, (entry) => {
       const folder = folderOf(entry.Key, prefix);
       rows.push(rowOf(entry, folder));
       if (folder !== "") cursor = afterPrefix(folder);
-      return folder === "";
+      else if (rows.length % stepsPerYield === 0) cursor = `${entry.Key}\0`;
+      else return true;
+      return false;
     });
+    if (rows.length % stepsPerYield === 0) yield;
   }
   return rows;
 }

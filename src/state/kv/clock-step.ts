@@ -1,4 +1,5 @@
 /** Moves the expiry and due times of all namespaces with a step of the leader's clock, which keeps their time left. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
@@ -21,23 +22,26 @@ class AppliedSteps {
 export const appliedClockSteps = new Cell("clock-steps", "cluster", () => new AppliedSteps());
 
 /** Like a renewal, it raises no index and records no version. */
-export function applyClockStep(
+export function* applyClockStep(
   store: Scope,
   index: number,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
-): void {
+): SlicedWork<void> {
   for (const scope of namespaceScopes(store)) {
     for (const before of kvs.scanIndex(scope, "byExpiry").clone().values()) {
       // 0 would make the key permanent.
       const ExpiresAt = Math.max(1, before.ExpiresAt + toMs - fromMs);
       kvs.amend(scope, { before, after: { ...before, ExpiresAt } });
+      yield;
     }
     for (const before of kvs.scanIndex(scope, "withheld").clone().values()) {
       if (before.Item?.State !== "delayed") break;
       const DueAt = Math.max(1, before.Item.DueAt + toMs - fromMs);
       kvs.amend(scope, { before, after: { ...before, Item: { ...before.Item, DueAt } } });
+      yield;
     }
     if (kvHistoryLog.read(scope).timeMs !== 0) kvHistoryLog.write(scope).timeMs = toMs;
+    yield;
   }
   const steps = appliedClockSteps.write(store);
   steps.list = [...steps.list, { index, byMs: toMs - fromMs }].slice(-clockStepsMax);

@@ -6,10 +6,11 @@
  * doubled. The changes of queue items and counters are transient: they have a budget of their own, and so displace no
  * others. See docs/internals/key-history.md.
  */
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { KeyChange, KeyHistoryRule } from "../../wire/kv/history.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
-import { HistoryLog } from "../store/history-log.ts";
+import { forEachEntry, HistoryLog } from "../store/history-log.ts";
 import { defaultHistoryLimits, type HistoryLimits } from "./history-limits.ts";
 
 /** Memory of a change and its entry, without key and value. */
@@ -19,7 +20,7 @@ const changeOverheadBytes = 320;
 export const transientShare = 1 / 4;
 
 /** Counts only the replaced value: the new one is either current, or replaced by a later change. */
-export function changeBytes({ Key, Before }: KeyChange): number {
+export function changeBytes({ Key, Before }: Pick<KeyChange, "Key" | "Before">): number {
   return changeOverheadBytes + Key.length + (Before?.Value?.length ?? 0);
 }
 
@@ -43,6 +44,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   timeMs = 0;
   /** Not part of `bytes`. */
   transientBytes = 0;
+  /** The changes that wait for a compaction. Exists only within a command. */
+  #backlog: KeyChange[] | undefined;
 
   clone(): KvHistoryLog {
     const copy = new KvHistoryLog();
@@ -66,40 +69,71 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     this.transientBytes += transientBytesOf(change);
   }
 
+  /** Bytes that can be added before a compaction is due. */
+  get roomBytes(): number {
+    return Math.min(this.compactAtBytes - this.bytes, this.bytesMax * transientShare - this.transientBytes);
+  }
+
+  /**
+   * Appends a change. If a compaction is due, it returns that work, which must run before the command ends. Later
+   * changes wait for it, so the outcome is that of compacting at once.
+   */
+  record(change: KeyChange): SlicedWork<void> | undefined {
+    if (this.#backlog !== undefined) return void this.#backlog.push(change);
+    this.restore(change);
+    return this.roomBytes < 0 ? this.#catchUp((this.#backlog = [])) : undefined;
+  }
+
   override append(change: KeyChange): boolean {
-    const hasCompacted = super.append(change);
-    return this.#limitTransient() || hasCompacted;
+    const compaction = this.record(change);
+    completeWork(compaction);
+    return compaction !== undefined;
   }
 
-  override compact(): void {
-    this.#limitTransient();
-    super.compact();
+  *#catchUp(backlog: readonly KeyChange[]): SlicedWork<void> {
+    yield* this.#compactIfDue();
+    for (const change of backlog) {
+      this.restore(change);
+      if (this.roomBytes < 0) yield* this.#compactIfDue();
+      yield;
+    }
+    this.#backlog = undefined;
   }
 
-  /** Keeps the newer half of the transient changes if they exceed their budget. Returns true if they did. */
-  #limitTransient(): boolean {
+  *#compactIfDue(): SlicedWork<void> {
+    if (this.bytes > this.compactAtBytes) yield* this.compact();
+    yield* this.#limitTransient();
+  }
+
+  *compact(): SlicedWork<void> {
+    yield* this.#limitTransient();
+    yield* this.shrinkToLimits();
+  }
+
+  /** Keeps the newer half of the transient changes if they exceed their budget. */
+  *#limitTransient(): SlicedWork<void> {
     const transientMax = this.bytesMax * transientShare;
-    const isFull = this.transientBytes > transientMax;
-    if (isFull) this.shrinkTransient(transientMax / 2);
-    return isFull;
+    if (this.transientBytes > transientMax) yield* this.shrinkTransient(transientMax / 2);
   }
 
-  override replace(changes: KeyChange[]): void {
-    super.replace(changes);
-    this.transientBytes = changes.reduce((sum, change) => sum + transientBytesOf(change), 0);
+  override *replace(changes: KeyChange[]): SlicedWork<void> {
+    yield* super.replace(changes);
+    this.transientBytes = 0;
+    yield* forEachEntry(changes, (change) => (this.transientBytes += transientBytesOf(change)));
   }
 
   /**
    * Drops the oldest transient changes, and with each the earlier changes of its key. A few large items fill their
    * budget, so this runs too often to apply the limits to the other keys as well.
    */
-  shrinkTransient(bytesMax: number): void {
-    const keys = new Set(this.filter(({ IsTransient }) => IsTransient).map(({ Key }) => Key));
-    const changes = this.filter(({ Key }) => keys.has(Key));
-    const retained = new Set(this.newestWithin(changes, Infinity, this.retentionTest(0, bytesMax)));
-    const dropped = changes.filter((change) => !retained.has(change));
-    this.remove(dropped);
-    this.transientBytes -= dropped.reduce((sum, change) => sum + transientBytesOf(change), 0);
+  *shrinkTransient(bytesMax: number): SlicedWork<void> {
+    const keys = new Set<string>();
+    yield* forEachEntry(yield* this.filter(({ IsTransient }) => IsTransient), ({ Key }) => keys.add(Key));
+    const changes = yield* this.filter(({ Key }) => keys.has(Key));
+    const isRetained = this.retentionTest(0, bytesMax);
+    const dropped = yield* this.newestWithin(changes, Infinity, (change) => !isRetained(change));
+    yield* this.remove(dropped);
+    yield* forEachEntry(dropped, (change) => (this.transientBytes -= transientBytesOf(change)));
   }
 
   /** Returns the last change's stamp if it is equal, so that a burst of writes retains one object. */
@@ -114,7 +148,7 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
    * Returns the newest of `changes` that are within the limits, oldest first. A key never has a gap: once a change is
    * dropped, so are its earlier ones. The changes of one transaction count as one version.
    */
-  retained(changes: readonly KeyChange[], bytesMax = Infinity): KeyChange[] {
+  retained(changes: readonly KeyChange[], bytesMax = Infinity): SlicedWork<KeyChange[]> {
     return this.newestWithin(changes, bytesMax, this.retentionTest(changes[0]?.Index));
   }
 
@@ -149,15 +183,15 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
 }
 
 /** Returns the rules with a byte limit that apply to any of `changes`. */
-export function byteLimitedRules(
+export function* byteLimitedRules(
   { limits }: KvHistoryLog,
   changes: readonly KeyChange[],
-): ReadonlySet<KeyHistoryRule> {
+): SlicedWork<ReadonlySet<KeyHistoryRule>> {
   const rules = new Set<KeyHistoryRule>();
-  for (const { Key } of changes) {
+  yield* forEachEntry(changes, ({ Key }) => {
     const rule = limits.ruleOf(Key);
     if (rule.MaxBytes > 0) rules.add(rule);
-  }
+  });
   return rules;
 }
 

@@ -1,9 +1,12 @@
 /** Mutations of the key history. Time, author and limits all come from the log. */
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { forEachEntry } from "../store/history-log.ts";
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
 import type { ChangeStamp, DirEntry } from "../../wire/kv/structs.ts";
 import type { HistoryLimits } from "./history-limits.ts";
-import { byteLimitedRules, isExpired, type KvHistoryLog } from "./history-log.ts";
+import { byteLimitedRules, changeBytes, isExpired, type KvHistoryLog } from "./history-log.ts";
 import type { Scope } from "../store/scope.ts";
 import { topic } from "../store/watch.ts";
 import { kvDeletionLog, kvMetadataLog } from "./revision-logs.ts";
@@ -51,9 +54,9 @@ export function recordingKeys<T>(
 export function discardHistory(scope: Scope, index: number): void {
   if (kvHistoryLog.read(scope).timeMs === 0) return;
   const history = kvHistoryLog.write(scope);
-  history.replace([]);
+  history.clear();
   history.timeMs = 0;
-  kvMetadataLog.write(scope).replace([]);
+  kvMetadataLog.write(scope).clear();
   markChanged(scope, index);
 }
 
@@ -77,7 +80,28 @@ export function recordChange(scope: Scope, Index: number, entry: DirEntry, Befor
   const { Key } = entry;
   if (Stamp === null || history.limits.ruleOf(Key).MaxVersions === 0) return;
   const IsTransient = entry.IsCounter === true || parentOfSequenceKey(Key) !== undefined;
-  history.append({ Key, Index, Stamp, Before, IsTransient });
+  const compaction = history.record({ Key, Index, Stamp, Before, IsTransient });
+  if (compaction !== undefined) scope.defer(compaction);
+}
+
+/** The compaction of a shorter history takes no longer than a turn of a command. */
+const longHistoryMin = 512;
+/** Exceeds the change of any value of the default size limit. */
+const nearBytes = 1024 * 1024;
+/** Covers the keys that a command derives, such as those of a sequence. */
+const slackBytes = 2048;
+
+/** Tests in O(1) if a plain write may start a long compaction. */
+export function isCompactionNear(scope: Scope): boolean {
+  const history = kvHistoryLog.read(scope);
+  return history.length >= longHistoryMin && history.roomBytes < nearBytes;
+}
+
+/** Estimates whether a write of these keys starts a compaction. */
+export function startsCompaction(scope: Scope, keys: readonly { readonly key: ByteString }[]): boolean {
+  let bytes = slackBytes;
+  for (const { key: Key } of keys) bytes += changeBytes({ Key, Before: kvs.get(scope, Key) ?? null });
+  return bytes > kvHistoryLog.read(scope).roomBytes;
 }
 
 /** Records that only the lock or the TTL of an entry changed. */
@@ -97,66 +121,70 @@ export function recordDeletion(scope: Scope, Index: number, { Key, CreateIndex }
 }
 
 /** Removes all changes of the matching keys. Their current values stay. */
-export function purgeHistory(
+export function* purgeHistory(
   scope: Scope,
   index: number,
   {
     matches,
     skipsCompaction,
   }: { readonly matches: (key: string) => boolean; readonly skipsCompaction: boolean },
-): void {
+): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
-  const purged = history.filter(({ Key }) => matches(Key));
+  const purged = yield* history.filter(({ Key }) => matches(Key));
   // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
-  if (!skipsCompaction || byteLimitedRules(history, purged).size > 0) history.compact();
-  if (!skipsCompaction || purged.length > 0) history.replace(history.filter(({ Key }) => !matches(Key)));
-  eraseReplaced(scope, matches);
+  if (!skipsCompaction || (yield* byteLimitedRules(history, purged)).size > 0) yield* history.compact();
+  if (!skipsCompaction || purged.length > 0)
+    yield* history.replace(yield* history.filter(({ Key }) => !matches(Key)));
+  yield* eraseReplaced(scope, matches);
   markChanged(scope, index);
 }
 
 /** Advances the history's clock: dates the undated changes and drops the expired ones. */
-export function trimHistory(scope: Scope, index: number, Time: number): void {
+export function* trimHistory(scope: Scope, index: number, Time: number): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
   if (history.timeMs === 0) return;
   history.timeMs = Time;
   const dated = (change: KeyChange): KeyChange =>
     isUndated(change) ? { ...change, Stamp: { ...change.Stamp, Time } } : change;
-  history.replace(history.retained(history.filter(() => true).map(dated)));
+  const changes: KeyChange[] = [];
+  yield* forEachEntry(history.toArray(), (change) => changes.push(dated(change)));
+  yield* history.replace(yield* history.retained(changes));
   markChanged(scope, index);
 }
 
-export function shrinkKeyHistory(scope: Scope, index: number, bytesMax: number): void {
-  kvHistoryLog.write(scope).shrink(bytesMax);
+export function* shrinkKeyHistory(scope: Scope, index: number, bytesMax: number): SlicedWork<void> {
+  yield* kvHistoryLog.write(scope).shrink(bytesMax);
   markChanged(scope, index);
 }
 
-export function shrinkTransientHistory(scope: Scope, index: number, bytesMax: number): void {
-  kvHistoryLog.write(scope).shrinkTransient(bytesMax);
+export function* shrinkTransientHistory(scope: Scope, index: number, bytesMax: number): SlicedWork<void> {
+  yield* kvHistoryLog.write(scope).shrinkTransient(bytesMax);
   markChanged(scope, index);
 }
 
 /** Reports whether a trim at `nowMs` would date or expire a change. */
-export function needsTrim(history: KvHistoryLog, nowMs: number): boolean {
+export function* needsTrim(live: KvHistoryLog, nowMs: number): SlicedWork<boolean> {
+  const history = live.clone();
   const isDue = (change: KeyChange): boolean =>
     isUndated(change) || isExpired(change, history.limits.ruleOf(change.Key), nowMs);
-  return history.filter(isDue).length > 0;
+  return (yield* history.filter(isDue, stepsPerYield)).length > 0;
 }
 
 /** Applies changed limits at once. Versions beyond the previous limits stay dropped. */
-export function applyHistoryLimits(scope: Scope, index: number, limits: HistoryLimits): void {
+export function* applyHistoryLimits(scope: Scope, index: number, limits: HistoryLimits): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
   const both = [history.limits, limits];
-  eraseReplaced(scope, (key) => both.some((one) => one.ruleOf(key).MaxVersions === 0));
-  history.compact();
+  yield* eraseReplaced(scope, (key) => both.some((one) => one.ruleOf(key).MaxVersions === 0));
+  yield* history.compact();
   history.limits = limits;
-  history.compact();
+  yield* history.compact();
   markChanged(scope, index);
 }
 
 /** Removes the earlier values of the matching keys from the metadata log, and from the change log of the streams. */
-function eraseReplaced(scope: Scope, matches: (key: string) => boolean): void {
+function* eraseReplaced(scope: Scope, matches: (key: string) => boolean): SlicedWork<void> {
   const log = kvMetadataLog.write(scope);
-  log.replace(log.filter(({ Key }) => !matches(Key)));
+  yield* log.replace(yield* log.filter(({ Key }) => !matches(Key)));
   scope.onCommit(() =>
     scope.changes.erase(
       (entry) =>

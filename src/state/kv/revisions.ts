@@ -5,8 +5,9 @@
  * at or before the index, and is either still current or was replaced after it. A gap in the history can therefore
  * yield no entry, but never a wrong one.
  */
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
+import { OrderedMap, type ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { isExpired } from "./history-log.ts";
@@ -62,45 +63,47 @@ export class RevisionCursor {
   readonly #rows: ReadonlyOrderedMap<DirEntry>;
   readonly #index: number;
   readonly #isDescending: boolean;
-  /** Keys that existed at the index and were deleted since, the next one last. */
-  readonly #deleted: ByteString[];
+  /** Keys that existed at the index and were deleted since. */
+  readonly #deleted = new OrderedMap<ByteString>();
   /** Entries at the index that were replaced or deleted since. */
   readonly #replaced = new Map<string, DirEntry>();
   #start: string;
   #end: string;
 
-  /** O(changes since the index). */
-  constructor(scope: Scope, index: number, { start, end, isDescending }: KeyRange) {
+  private constructor(scope: Scope, index: number, { start, end, isDescending }: KeyRange) {
     this.#rows = kvs.scan(scope).clone();
     this.#index = index;
     this.#isDescending = isDescending;
     this.#start = start;
     this.#end = end;
+  }
+
+  /** Reads the state in its first step. O(changes since the index). */
+  static *open(scope: Scope, index: number, range: KeyRange): SlicedWork<RevisionCursor> {
+    const cursor = new RevisionCursor(scope, index, range);
     const isLater = ({ Index }: { readonly Index: number }): boolean => Index > index;
-    this.#deleted = kvDeletionLog
-      .read(scope)
-      .tail(isLater)
-      .filter(({ Key, CreateIndex }) => CreateIndex <= index && this.#includes(Key))
-      .map(({ Key }) => Key)
-      .sort();
-    if (!isDescending) this.#deleted.reverse();
-    const history = kvHistoryLog.read(scope);
-    for (const log of [history, kvMetadataLog.read(scope)]) {
-      for (const change of log.tail(isLater)) {
+    const { limits, timeMs } = kvHistoryLog.read(scope);
+    const changeLists = [kvHistoryLog, kvMetadataLog].map((log) => log.read(scope).tail(isLater));
+    yield* forEachSliced(kvDeletionLog.read(scope).tail(isLater), ({ Key, CreateIndex }) => {
+      if (CreateIndex <= index && cursor.#includes(Key)) cursor.#deleted.set(Key, Key);
+    });
+    for (const changes of changeLists)
+      yield* forEachSliced(changes, (change) => {
         const { Key, Before } = change;
-        if (Before === null || Before.ModifyIndex > index || !this.#includes(Key)) continue;
-        if (!isExpired(change, history.limits.ruleOf(Key), history.timeMs)) this.#replaced.set(Key, Before);
-      }
-    }
+        if (Before === null || Before.ModifyIndex > index || !cursor.#includes(Key)) return;
+        if (!isExpired(change, limits.ruleOf(Key), timeMs)) cursor.#replaced.set(Key, Before);
+      });
+    return cursor;
   }
 
   /** Returns the next key; `undefined` at the end of the range. O(log n). */
   next(): PastKey | undefined {
     const found = this.#isDescending ? this.#rows.lastBefore(this.#end) : this.#rows.firstFrom(this.#start);
     const row = found !== undefined && this.#includes(found.Key) ? found : undefined;
-    let deleted = this.#deleted.at(-1);
-    for (; deleted !== undefined && !this.#includes(deleted); deleted = this.#deleted.at(-1))
-      this.#deleted.pop();
+    const gone = this.#isDescending
+      ? this.#deleted.lastBefore(this.#end)
+      : this.#deleted.firstFrom(this.#start);
+    const deleted = gone !== undefined && this.#includes(gone) ? gone : undefined;
     const isRowFirst =
       row !== undefined &&
       (deleted === undefined || (this.#isDescending ? row.Key > deleted : row.Key < deleted));

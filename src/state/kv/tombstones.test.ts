@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -27,7 +28,7 @@ test("the index of a listing never decreases, and rises when the listing changes
       if (verb === "set") set(store, at + 1, name);
       else if (verb === "delete") kvDelete(store, at + 1, name);
       else if (verb === "tree") kvDeleteTree(store, at + 1, name.slice(0, amount));
-      else kvReap(store, at - amount);
+      else completeWork(kvReap(store, at - amount));
       for (const [position, [index, entries]] of read().entries()) {
         const [was = 0, had = []] = before[position] ?? [];
         expect(index).toBeGreaterThanOrEqual(Bun.deepEquals(entries, had) ? was : was + 1);
@@ -51,7 +52,7 @@ test.each([
       kvDelete(store, 2 * at + 2, `jobs/${at}`);
     }
     const last = indexOf(store, "jobs/");
-    kvReap(store, last);
+    completeWork(kvReap(store, last));
     expect([tombstones.read(store).size, indexOf(store, "jobs/"), indexOf(store, "other/")]).toEqual([
       tombstonesLeft,
       last,
@@ -73,5 +74,5 @@ test("a deletion wakes the tombstone collector, and a reap does not", () => {
   };
   expect(wakes(() => kvSet(store, 1, DirEntry.make({ Key: "a" as ByteString })))).toBe(false);
   expect(wakes(() => kvDelete(store, 2, "a"))).toBe(true);
-  expect(wakes(() => kvReap(store, 2))).toBe(false);
+  expect(wakes(() => completeWork(kvReap(store, 2)))).toBe(false);
 });

@@ -4,6 +4,7 @@
  * A deletion leaves one for its key or prefix. A deletion without a tombstone raises a floor under all listings
  * instead. Tombstones affect only query indexes, so servers that reap them differently still hold the same data.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { PeakMap } from "../../lib/collections/peak-map.ts";
 import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
@@ -52,7 +53,7 @@ export function addTombstone(scope: Scope, index: number, key: string): void {
   scope.setIndex(tombstonesIndex, index);
   scope.fire(tombstoneAddedTopic);
   if (scope.isDefault || tally.read(scope).bytes <= deletedNamesBytesMax(scope)) return;
-  tombstones.write(scope).dropThrough(Infinity);
+  tombstones.write(scope).clear();
   tally.write(scope).bytes = 0;
   raiseFloor(scope, index);
 }
@@ -84,20 +85,22 @@ export function deletionIndex(scope: Scope, prefix: string): number {
  * Removes the tombstones up to and including `reapIndex`. One that still determines the index of a listing with keys
  * is shortened to the longest prefix that it shares with them, where it merges with others.
  */
-export function kvReap(scope: Scope, reapIndex: number): void {
+export function* kvReap(scope: Scope, reapIndex: number): SlicedWork<void> {
   const [deletions, rows] = [tombstones.write(scope), kvs.scan(scope)];
   const due: (readonly [string, number])[] = [];
   let [lastIndex, freedBytes] = [0, 0];
   for (const entry of deletions.entries()) {
+    yield;
     if (entry[1] > reapIndex) continue;
     lastIndex = Math.max(lastIndex, entry[1]);
     freedBytes += overheadBytes + entry[0].length;
     if (due.length <= shortenedMax) due.push(entry);
   }
-  deletions.dropThrough(reapIndex);
+  yield* deletions.dropThrough(reapIndex);
   if (!scope.isDefault) tally.write(scope).bytes -= freedBytes;
   if (due.length > shortenedMax) return raiseFloor(scope, lastIndex);
   for (const [key, deletedAt] of due.sort((a, b) => b[1] - a[1])) {
+    yield;
     let shared = "";
     let isCovered = false;
     for (const other of rows.has(key) ? [key] : rows.neighbors(key)) {

@@ -1,7 +1,8 @@
 /**
- * Reads of the key history, O(its length). A change holds the entry that it replaced, so the value of a version is
- * found in the key's next change, or in the KV table.
+ * Reads of the key history, O(its length). Each sees the state of its first step. A change holds the entry that it
+ * replaced, so the value of a version is found in the key's next change, or in the KV table.
  */
+import { forEachSliced, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { DeletedKey, KeyChange, KeyVersion } from "../../wire/kv/history.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
@@ -12,15 +13,15 @@ import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
 
 /** Returns a key's versions with their values, newest first. A key without history has its current version only. */
-export function kvVersions(
+export function* kvVersions(
   scope: Scope,
   key: ByteString,
-): { readonly index: number; readonly value: readonly KeyVersion[] } {
-  const { index, entry = null } = kvGet(scope, key);
-  const changes = changesOf(scope, (other) => other === key).get(key) ?? [];
+): SlicedWork<{ readonly index: number; readonly value: readonly KeyVersion[] }> {
+  const { index: keyIndex, entry = null } = kvGet(scope, key);
+  const index = Math.max(keyIndex, scope.maxIndex(kvHistoryIndex));
   const countMax = Math.max(1, listedVersionsMax(readKeyHistory(scope).limits.ruleOf(key)));
-  const value = versionsOf(entry, changes).slice(0, countMax);
-  return { index: Math.max(index, scope.maxIndex(kvHistoryIndex)), value };
+  const changes = (yield* changesOf(scope, (other) => other === key)).get(key) ?? [];
+  return { index, value: versionsOf(entry, changes).slice(0, countMax) };
 }
 
 export interface DeletedKeysQuery {
@@ -40,30 +41,31 @@ export interface DeletedKeysPage {
 }
 
 /** Lists one page of the deleted keys under a prefix that have a version to restore, in key order. */
-export function kvDeletedKeys(
+export function* kvDeletedKeys(
   scope: Scope,
   { prefix, after, limit, isVisible }: DeletedKeysQuery,
-): { readonly index: number; readonly value: DeletedKeysPage } {
-  const rows = kvs.scan(scope, prefix);
+): SlicedWork<{ readonly index: number; readonly value: DeletedKeysPage }> {
+  const index = Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryIndex));
+  const rows = kvs.scan(scope, prefix).clone();
   const isDeleted = (key: string): boolean => key.startsWith(prefix) && isVisible(key) && !rows.has(key);
-  const byKey = changesOf(scope, isDeleted);
+  const byKey = yield* changesOf(scope, isDeleted);
   // Holds at most two pages, so the rest is neither sorted nor rendered.
   let page: string[] = [];
   let bound: string | undefined;
   let total = 0;
-  for (const [key, changes] of byKey) {
-    if (lastEntryOf(changes) === undefined) continue;
+  yield* forEachSliced(byKey, ([key, changes]) => {
+    if (lastEntryOf(changes) === undefined) return;
     total += 1;
-    if (key <= after || (bound !== undefined && key > bound) || page.push(key) <= 2 * (limit + 1)) continue;
+    if (key <= after || (bound !== undefined && key > bound) || page.push(key) <= 2 * (limit + 1)) return;
     page = page.sort().slice(0, limit + 1);
     bound = page.at(-1);
-  }
-  const keys = page
-    .sort()
-    .slice(0, limit)
-    .flatMap((key) => deletedKeyOf(byKey.get(key) ?? []) ?? []);
-  const value = { keys, total, hasMore: page.length > limit };
-  return { index: Math.max(kvMaxIndex(scope), scope.maxIndex(kvHistoryIndex)), value };
+  });
+  const keys: DeletedKey[] = [];
+  yield* forEachSliced(page.sort().slice(0, limit), (key) => {
+    const deleted = deletedKeyOf(byKey.get(key) ?? []);
+    if (deleted !== undefined) keys.push(deleted);
+  });
+  return { index, value: { keys, total, hasMore: page.length > limit } };
 }
 
 /** Returns the newest entry of a deleted key that was ever visible, as it was when it was deleted. */
@@ -86,25 +88,25 @@ function deletedKeyOf(changes: readonly KeyChange[]): DeletedKey | undefined {
 }
 
 /** Returns the retained changes of the matching keys, oldest first. */
-function changesOf(
+function* changesOf(
   scope: Scope,
   matches: (key: string) => boolean,
-): ReadonlyMap<string, readonly KeyChange[]> {
-  const history = readKeyHistory(scope);
+): SlicedWork<ReadonlyMap<string, readonly KeyChange[]>> {
+  const history = readKeyHistory(scope).clone();
   const { limits } = history;
-  const matching = history.filter(({ Key }) => matches(Key));
+  const matching = yield* history.filter(({ Key }) => matches(Key), stepsPerYield);
   // Keys under a byte limit compete with the other keys of their rule.
-  const shared = byteLimitedRules(history, matching);
+  const shared = yield* byteLimitedRules(history, matching);
   const competing =
     shared.size === 0
       ? matching
-      : history.filter(({ Key }) => shared.has(limits.ruleOf(Key)) || matches(Key));
+      : yield* history.filter(({ Key }) => shared.has(limits.ruleOf(Key)) || matches(Key), stepsPerYield);
   const byKey = new Map<string, KeyChange[]>();
-  for (const change of history.retained(competing)) {
+  yield* forEachSliced(yield* history.retained(competing), (change) => {
     const known = byKey.get(change.Key);
     if (known !== undefined) known.push(change);
     else if (competing === matching || matches(change.Key)) byKey.set(change.Key, [change]);
-  }
+  });
   return byKey;
 }
 

@@ -3,6 +3,8 @@
  *
  * Every server derives this from the log. Snapshots omit it, so it may decide replies, but never a change of the state.
  */
+import { must } from "../../lib/assert.ts";
+import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import type { ContenderId } from "./contenders.ts";
@@ -12,37 +14,46 @@ export type Arrival = ContenderId & { readonly Round: number };
 /** Holds about 30,000 waiters. An agent normally reads its outcome within a round trip. */
 const bytesMax = 4 * 1024 * 1024;
 const overheadBytes = 80;
+/** Any safe integer fits, in base 36. */
+const ageDigits = 11;
 
 class Passages {
-  /** The index of each opening, oldest first. */
-  #indexes = new Map<string, number>();
+  /** The index of each opening, and its key in `#idsByAge`. */
+  #openings = new OrderedMap<{ readonly index: number; readonly age: string }>();
+  /** Oldest first. */
+  #idsByAge = new OrderedMap<string>();
+  #setCount = 0;
   #bytes = 0;
 
   clone(): Passages {
     const copy = new Passages();
-    copy.#indexes = new Map(this.#indexes);
+    copy.#openings = this.#openings.clone();
+    copy.#idsByAge = this.#idsByAge.clone();
+    copy.#setCount = this.#setCount;
     copy.#bytes = this.#bytes;
     return copy;
   }
 
   get(id: string): number | undefined {
-    return this.#indexes.get(id);
+    return this.#openings.get(id)?.index;
   }
 
   set(id: string, index: number): void {
     this.delete(id);
-    this.#indexes.set(id, index);
+    const age = (this.#setCount += 1).toString(36).padStart(ageDigits, "0");
+    this.#openings.set(id, { index, age });
+    this.#idsByAge.set(age, id);
     this.#bytes += overheadBytes + id.length;
-    if (this.#bytes <= bytesMax) return;
-    // Evicts in batches, since an iterator must skip the entries that were deleted before it.
-    for (const oldest of this.#indexes.keys()) {
-      if (this.#bytes <= 0.9 * bytesMax) break;
-      this.delete(oldest);
-    }
+    while (this.#bytes > bytesMax)
+      this.delete(must(this.#idsByAge.firstFrom(""), "counted bytes have an opening"));
   }
 
   delete(id: string): void {
-    if (this.#indexes.delete(id)) this.#bytes -= overheadBytes + id.length;
+    const opening = this.#openings.get(id);
+    if (opening === undefined) return;
+    this.#openings.delete(id);
+    this.#idsByAge.delete(opening.age);
+    this.#bytes -= overheadBytes + id.length;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Ties the size of a namespace's histories and receipts to its quota. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { healthHistoryLog, shrinkHealthHistory } from "../catalog/health-history.ts";
 import { shrinkKeyHistory, shrinkTransientHistory } from "../kv/history.ts";
 import { kvDeletionLog, kvMetadataLog } from "../kv/revision-logs.ts";
@@ -15,7 +16,7 @@ const bytesPerUnit = { Bytes: 4, Checks: 16 * 1024 } as const;
 interface History {
   readonly quota: keyof typeof bytesPerUnit;
   bytes(scope: Scope): number;
-  shrink(scope: Scope, index: number, bytesMax: number): void;
+  shrink(scope: Scope, index: number, bytesMax: number): SlicedWork<void>;
 }
 
 const histories: readonly History[] = [
@@ -54,7 +55,7 @@ export function exceedsHistoryAllowance(scope: Scope): boolean {
 }
 
 /** Cuts each history above its allowance to half of it, which amortizes the scan. */
-export function shrinkHistories(scope: Scope, index: number): void {
+export function* shrinkHistories(scope: Scope, index: number): SlicedWork<void> {
   for (const history of histories)
-    if (isExcessive(scope, history)) history.shrink(scope, index, allowanceOf(scope, history) / 2);
+    if (isExcessive(scope, history)) yield* history.shrink(scope, index, allowanceOf(scope, history) / 2);
 }

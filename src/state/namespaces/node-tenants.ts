@@ -1,4 +1,5 @@
 /** The index for joins across namespaces: those, besides the default one, that have services or sessions on a node. */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table, keySeparator, type Change } from "../store/table.ts";
@@ -48,7 +49,9 @@ function count(scope: Scope, node: string, by: number): void {
 }
 
 /** Removes the entries of a namespace that is being discarded. */
-export function forgetTenant(scope: Scope): void {
-  for (const row of nodeTenants.list(scope, "byNamespace", scope.namespace))
+export function* forgetTenant(scope: Scope): SlicedWork<void> {
+  for (const row of nodeTenants.walkGroup(scope, "byNamespace", scope.namespace)) {
     nodeTenants.delete(scope, 0, nodeTenants.spec.key(row));
+    yield;
+  }
 }

@@ -6,8 +6,9 @@
  */
 import type { Cloneable, Slot, Slots } from "./slot.ts";
 
-/** A scope that the command has created, and the map that lists it. */
-interface CreatedScope {
+/** A scope that the command has created or discarded, and the map that lists it. */
+interface ScopeChange {
+  readonly isCreated: boolean;
   readonly scopes: Map<string, Slots>;
   readonly id: string;
   readonly slots: Slots;
@@ -16,7 +17,7 @@ interface CreatedScope {
 export class HiddenWrites {
   /** The data that is not in use: that of the last commit while the command runs, and the command's in a pause. */
   readonly #other = new Map<Slots, Slots>();
-  readonly #created: CreatedScope[] = [];
+  readonly #scopeChanges: ScopeChange[] = [];
   #otherIndex: number;
   #isPaused = false;
 
@@ -36,8 +37,8 @@ export class HiddenWrites {
     if (!other.has(slot)) other.set(slot, data.clone());
   }
 
-  addScope(scope: CreatedScope): void {
-    this.#created.push(scope);
+  addScopeChange(change: ScopeChange): void {
+    this.#scopeChanges.push(change);
   }
 
   /** Pauses or resumes. Takes the store's highest index, and returns the new one. O(written slots). */
@@ -49,8 +50,9 @@ export class HiddenWrites {
         slots.set(slot, data);
       }
     }
-    for (const { scopes, id, slots } of this.#created) {
-      if (this.#isPaused) scopes.delete(id);
+    const changes = this.#isPaused ? this.#scopeChanges.toReversed() : this.#scopeChanges;
+    for (const { scopes, id, slots, isCreated } of changes) {
+      if (this.#isPaused === isCreated) scopes.delete(id);
       else scopes.set(id, slots);
     }
     const next = this.#otherIndex;

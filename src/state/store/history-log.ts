@@ -1,5 +1,20 @@
-/** An append-only list in log order that counts its bytes and clones in O(1). */
+/**
+ * An append-only list in log order that counts its bytes and clones in O(1).
+ *
+ * Scans of the whole list are sliced. A reader runs them on a clone, since the log may change between two slices.
+ */
 import { assert } from "../../lib/assert.ts";
+import { asSliced, completeWork, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+
+/** A command pauses only at every `stepsPerYield`-th yield, so its scans yield more often than those of a read. */
+const entriesPerYield = 4;
+
+export function* forEachEntry<T>(entries: readonly T[], visit: (entry: T) => void): SlicedWork<void> {
+  for (let at = 0; at < entries.length; at += 1) {
+    visit(entries[at] as T);
+    if ((at + 1) % entriesPerYield === 0) yield;
+  }
+}
 
 /** Smaller history logs are not compacted. */
 const compactAtBytesMin = 256 * 1024;
@@ -15,17 +30,18 @@ export abstract class HistoryLog<Entry> {
   protected abstract get bytesMax(): number;
   protected abstract bytesOf(entry: Entry): number;
   /** Returns the newest of `entries` that are within the limits, oldest first. */
-  abstract retained(entries: readonly Entry[], bytesMax?: number): Entry[];
+  abstract retained(entries: readonly Entry[], bytesMax?: number): MaybeSliced<Entry[]>;
 
   /** Implements `retained` with a test that gets the entries newest first. */
-  protected newestWithin(
+  protected *newestWithin(
     entries: readonly Entry[],
     bytesMax: number,
     isRetained: (entry: Entry) => boolean,
-  ): Entry[] {
+  ): SlicedWork<Entry[]> {
     const retained: Entry[] = [];
     let bytesLeft = bytesMax;
     for (let at = entries.length - 1; at >= 0; at -= 1) {
+      if ((at + 1) % entriesPerYield === 0) yield;
       const entry = entries[at] as Entry;
       if (!isRetained(entry)) continue;
       bytesLeft -= this.bytesOf(entry);
@@ -60,28 +76,39 @@ export abstract class HistoryLog<Entry> {
     return this.#length === 0 ? undefined : this.#entries[this.#length - 1];
   }
 
-  /** Returns the matching entries, oldest first, including those that only await a compaction. */
-  filter(matches: (entry: Entry) => boolean): Entry[] {
+  /** Returns a copy of all entries, oldest first, including those that only await a compaction. */
+  toArray(): Entry[] {
+    return this.#entries.slice(0, this.#length);
+  }
+
+  /** Like `toArray`, for the matching entries. */
+  *filter(matches: (entry: Entry) => boolean, perYield = entriesPerYield): SlicedWork<Entry[]> {
+    const [entries, length] = [this.#entries, this.#length];
     const found: Entry[] = [];
-    for (let at = 0; at < this.#length; at += 1) {
-      const entry = this.#entries[at] as Entry;
-      if (matches(entry)) found.push(entry);
+    for (let start = 0; start < length; start += perYield) {
+      if (start > 0) yield;
+      for (let at = start; at < Math.min(length, start + perYield); at += 1)
+        if (matches(entries[at] as Entry)) found.push(entries[at] as Entry);
     }
     return found;
   }
 
-  /** Returns the entries after the last one that does not match, oldest first. */
+  /** Returns the entries from the first that matches. All later ones must match too. */
   tail(matches: (entry: Entry) => boolean): Entry[] {
-    let start = this.#length;
-    while (start > 0 && matches(this.#entries[start - 1] as Entry)) start -= 1;
-    return this.#entries.slice(start, this.#length);
+    let [low, high] = [0, this.#length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (matches(this.#entries[middle] as Entry)) high = middle;
+      else low = middle + 1;
+    }
+    return this.#entries.slice(low, this.#length);
   }
 
-  /** Amortized O(1): compacts whenever the history log has doubled. Returns true if it did. */
+  /** Amortized O(1): compacts without a break whenever the history log has doubled. Returns true if it did. */
   append(entry: Entry): boolean {
     this.restore(entry);
     const isDue = this.#bytes > this.compactAtBytes;
-    if (isDue) this.compact();
+    if (isDue) completeWork(this.shrinkToLimits());
     return isDue;
   }
 
@@ -93,35 +120,39 @@ export abstract class HistoryLog<Entry> {
   }
 
   /** Drops the entries beyond the limits. A full history log keeps its newer half, which amortizes the scan. */
-  compact(): void {
+  protected shrinkToLimits(): SlicedWork<void> {
     const { bytesMax } = this;
-    this.shrink(this.#bytes > bytesMax ? bytesMax / 2 : bytesMax);
+    return this.shrink(this.#bytes > bytesMax ? bytesMax / 2 : bytesMax);
   }
 
-  shrink(bytesMax: number): void {
+  *shrink(bytesMax: number): SlicedWork<void> {
     this.#entries.length = this.#length;
-    this.replace(this.retained(this.#entries, bytesMax));
+    yield* this.replace(yield* asSliced(this.retained(this.#entries, bytesMax)));
   }
 
   /** Removes entries, which must be given oldest first. The next compaction stays due at the same size. */
-  protected remove(dropped: readonly Entry[]): void {
+  protected *remove(dropped: readonly Entry[]): SlicedWork<void> {
     let count = 0;
-    this.#entries = this.filter((entry) => {
-      const isDropped = entry === dropped[count];
-      if (isDropped) count += 1;
-      return !isDropped;
+    this.#entries = yield* this.filter((entry) => {
+      if (entry !== dropped[count]) return true;
+      count += 1;
+      this.#bytes -= this.bytesOf(entry);
+      return false;
     });
     assert(count === dropped.length, "the removed entries are in log order");
     this.#length = this.#entries.length;
-    for (const entry of dropped) this.#bytes -= this.bytesOf(entry);
   }
 
   /** Takes ownership of `entries`. */
-  replace(entries: Entry[]): void {
+  *replace(entries: Entry[]): SlicedWork<void> {
     this.#entries = entries;
     this.#length = entries.length;
     this.#bytes = 0;
-    for (const entry of entries) this.#bytes += this.bytesOf(entry);
+    yield* forEachEntry(entries, (entry) => (this.#bytes += this.bytesOf(entry)));
     this.compactAtBytes = Math.min(this.bytesMax, Math.max(compactAtBytesMin, 2 * this.#bytes));
+  }
+
+  clear(): void {
+    completeWork(this.replace([]));
   }
 }

@@ -354,10 +354,9 @@ export class Scope implements ScopeName {
   /** Drops all data of this namespace, and wakes its readers at the commit. A rollback does not undo it. */
   discardNamespace(): void {
     assert(this.namespace !== "", "the default namespace stays");
-    const { namespaces, pending, hidden } = this.#storage;
-    assert(hidden === undefined, "a command that discards a scope does not pause");
-    for (const id of namespaces.keys()) if (id.startsWith(this.#localId)) namespaces.delete(id);
-    this.#storage.lockDelays.forget?.(this.namespace);
+    const { namespaces, pending, lockDelays } = this.#storage;
+    for (const id of namespaces.keys()) if (id.startsWith(this.#localId)) this.#storage.discard(id);
+    this.onCommit(() => lockDelays.forget?.(this.namespace));
     if (pending !== undefined) pending.removedScope = this.#localId;
   }
 }

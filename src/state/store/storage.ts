@@ -72,8 +72,10 @@ export class Storage {
   }
 
   discard(id: string): void {
-    assert(this.hidden === undefined, "a command that discards a scope does not pause");
-    this.#scopesLike(id).delete(id);
+    const scopes = this.#scopesLike(id);
+    const slots = scopes.get(id);
+    if (slots !== undefined) this.hidden?.addScopeChange({ scopes, id, slots, isCreated: false });
+    scopes.delete(id);
   }
 
   read<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
@@ -94,9 +96,9 @@ export class Storage {
   }
 
   #createScope(id: string): Slots {
-    const created = { scopes: this.#scopesLike(id), id, slots: new Map() };
+    const created = { scopes: this.#scopesLike(id), id, slots: new Map(), isCreated: true };
     created.scopes.set(id, created.slots);
-    this.hidden?.addScope(created);
+    this.hidden?.addScopeChange(created);
     return created.slots;
   }
 

@@ -4,6 +4,7 @@
  * Only the leader reads them, before it proposes. They never decide the effect of a command, so a server that keeps
  * none applies the same log to the same data. docs/internals/receipts.md has the invariants.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import {
   receiptLifetimeMs,
   receiptResultsBytesMax,
@@ -84,11 +85,12 @@ function evict(scope: Scope, index: number, receipt: Receipt): void {
 }
 
 /** Evicts the oldest receipts. */
-export function shrinkReceipts(scope: Scope, index: number, bytesMax: number): void {
+export function* shrinkReceipts(scope: Scope, index: number, bytesMax: number): SlicedWork<void> {
   while (receipts.bytes(scope) > bytesMax) {
     const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
     if (oldest === undefined) return;
     evict(scope, index, oldest);
+    yield;
   }
 }
 
