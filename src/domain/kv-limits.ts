@@ -3,12 +3,12 @@ import * as codes from "./errors/codes.ts";
 
 /** Operations per transaction in Consul, and the default of `limits.txn_max_ops`. */
 export const defaultTxnOpsMax = 128;
-/** Highest value of `limits.txn_max_ops`. A transaction is applied without a break. */
+/** Highest value of `limits.txn_max_ops`. Other writes wait for a transaction. */
 export const txnOpsCeiling = 4096;
 /** Size of a transaction's body in Consul, and the default of `limits.txn_max_req_len`. */
 export const defaultTxnBytesMax = 512 * 1024;
 
-/** Enough to rename 10,000 keys. A batch is applied without a break. */
+/** Enough to rename 10,000 keys. Other writes wait for a batch. */
 export const batchOpsMax = 25_000;
 /** Keys and values of a batch. With the other fields, they must fit an RPC request of 64 MiB. */
 export const batchBytesMax = 56 * 1024 * 1024;

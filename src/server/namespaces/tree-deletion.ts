@@ -1,4 +1,4 @@
-/** Bounds the keys that one log entry deletes in a namespace with a quota, since servers apply it without a break. */
+/** Bounds the keys that one log entry deletes in a namespace with a quota, since all other writes wait for it. */
 import { pause } from "../../lib/async/pause.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
