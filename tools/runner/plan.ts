@@ -28,6 +28,7 @@ export const packageFiles: readonly string[] = [
 const order: readonly string[] = [
   // These do not need the executable, which is still being built.
   "test/wake-ups/",
+  "test/stalls/",
   "sim/cluster",
   ...slowPrefixes,
   "test/stream/",

@@ -1,0 +1,34 @@
+/** `bun test/stalls/measure.ts [GROUP…]` runs the scenarios at two sizes, and prints a line of JSON for each. */
+import { countSteps } from "./count-steps.ts";
+import { groups, sizeFactor, type Scenario } from "./scenarios.ts";
+import { StepLoop, type Turn } from "./step-loop.ts";
+import { World } from "./world.ts";
+
+export interface Measurement {
+  readonly name: string;
+  readonly smallSteps: number;
+  readonly large: Turn;
+}
+
+async function measureAll(loop: StepLoop, size: number, scenarios: readonly Scenario[]): Promise<Turn[]> {
+  const world = new World(loop, size);
+  await loop.run(() => world.start());
+  const turns: Turn[] = [];
+  for (const { name, prepare, run = () => world.send(name) } of scenarios) {
+    if (prepare !== undefined) await loop.run(() => prepare(world));
+    turns.push(await loop.measure(() => run(world)));
+  }
+  return turns;
+}
+
+const wanted = process.argv.slice(2);
+let current: StepLoop | undefined;
+Error.stackTraceLimit = 30;
+countSteps((steps) => current?.count(steps));
+for (const [group, { size, scenarios }] of Object.entries(groups)) {
+  if (wanted.length > 0 && !wanted.includes(group)) continue;
+  const small = await measureAll((current = new StepLoop()), size, scenarios);
+  const large = await measureAll((current = new StepLoop()), sizeFactor * size, scenarios);
+  for (const [at, { name }] of scenarios.entries())
+    console.log(JSON.stringify({ name, smallSteps: small[at]?.steps, large: large[at] }));
+}

@@ -1,0 +1,71 @@
+/**
+ * Finds stalls: work that holds the event loop for longer, the more rows there are.
+ *
+ * Each scenario runs at two sizes, and its longest turn is counted in steps, not in time. A failure shows the stacks of
+ * that turn. Slice the work (`src/lib/async/sliced-work.ts`) to pass.
+ */
+import { expect, test } from "bun:test";
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { findOperation } from "../../src/wire/api/find-operation.ts";
+import { areas, entriesOf } from "../../src/wire/api/table.ts";
+import { stepsPerRowMax } from "./growing.ts";
+import type { Measurement } from "./measure.ts";
+import { groups, sizeFactor, type Group } from "./scenarios.ts";
+import { bounded, outOfReach } from "./unmeasured.ts";
+
+const names = Object.values(groups).flatMap(({ scenarios }) => scenarios.map(({ name }) => name));
+const routeName = ({ method, path }: { method: string; path: string }): string =>
+  `${method} ${path.replace(/^\/v1\//u, "")}`;
+
+function problemOf(
+  { name, smallSteps, large }: Measurement,
+  { size, batchSteps = 0 }: Group,
+): string | undefined {
+  const perRow = large.steps / (sizeFactor * size);
+  const allowed = stepsPerRowMax[name];
+  const text = `${name}: ${smallSteps} steps, then ${large.steps} (${perRow.toFixed(1)} per row)`;
+  // The slack covers a slice that ends one batch later.
+  const isGrowing = large.steps > Math.max(1.5 * smallSteps + 250, batchSteps);
+  if (allowed === undefined ? isGrowing : perRow > allowed) return [text, ...large.stacks].join("\n  ");
+  return allowed !== undefined && large.steps < 1.2 * smallSteps
+    ? `${text}: remove it from growing.ts`
+    : undefined;
+}
+
+test.concurrent.each(Object.entries(groups))(
+  "the longest turn does not grow with the rows: %s",
+  async (name, group) => {
+    // The last tier of the JIT costs a quarter of the CPU time, and these runs are too short to gain from it.
+    const env = { ...process.env, BUN_JSC_useFTLJIT: "0" };
+    const args = [join(import.meta.dirname, "measure.ts"), name];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { env });
+    const measured = stdout
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line) as Measurement);
+    expect(measured.filter(({ smallSteps }) => smallSteps > 0)).toHaveLength(group.scenarios.length);
+    expect(measured.flatMap((one) => problemOf(one, group) ?? []).join("\n")).toBe("");
+  },
+  180_000,
+);
+
+test("each route has either a scenario or a reason", () => {
+  const measured = new Set(
+    names.flatMap((name) => {
+      const [, method = "", path = ""] = /^([A-Z]+) ([^?,]+)/u.exec(name) ?? [];
+      const found = findOperation(method, path.startsWith("/") ? path : `/v1/${path}`);
+      return found === undefined ? [] : [routeName({ method, path: found.path })];
+    }),
+  );
+  const patterns = [...Object.values(bounded), ...Object.values(outOfReach)].flat();
+  const matches = (pattern: string, route: string): boolean =>
+    new RegExp(`^${pattern.replace(/[{}.]/gu, "\\$&").replaceAll("*", ".*")}$`, "u").test(route);
+  const routes = areas.flatMap(entriesOf).map(routeName);
+  expect(
+    routes.filter((route) => measured.has(route) === patterns.some((one) => matches(one, route))),
+  ).toEqual([]);
+  expect(patterns.filter((one) => !routes.some((route) => matches(one, route)))).toEqual([]);
+  expect(Object.keys(stepsPerRowMax).filter((name) => !names.includes(name))).toEqual([]);
+});
