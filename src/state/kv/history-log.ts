@@ -44,6 +44,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   timeMs = 0;
   /** Not part of `bytes`. */
   transientBytes = 0;
+  /** Largest value that this server has seen written. Predicts compactions, and decides no outcome. */
+  valueBytesPeak = 0;
   /** The changes that wait for a compaction. Exists only within a command. */
   #backlog: KeyChange[] | undefined;
 
@@ -53,6 +55,7 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     copy.limits = this.limits;
     copy.timeMs = this.timeMs;
     copy.transientBytes = this.transientBytes;
+    copy.valueBytesPeak = this.valueBytesPeak;
     return copy;
   }
 

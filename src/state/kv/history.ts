@@ -80,21 +80,22 @@ export function recordChange(scope: Scope, Index: number, entry: DirEntry, Befor
   const { Key } = entry;
   if (Stamp === null || history.limits.ruleOf(Key).MaxVersions === 0) return;
   const IsTransient = entry.IsCounter === true || parentOfSequenceKey(Key) !== undefined;
+  history.valueBytesPeak = Math.max(history.valueBytesPeak, entry.Value?.length ?? 0);
   const compaction = history.record({ Key, Index, Stamp, Before, IsTransient });
   if (compaction !== undefined) scope.defer(compaction);
 }
 
 /** The compaction of a shorter history takes no longer than a turn of a command. */
 const longHistoryMin = 512;
-/** Exceeds the change of any value of the default size limit. */
-const nearBytes = 1024 * 1024;
+/** Covers a key, and a small value from before the last snapshot. */
+const nearBytes = 16 * 1024;
 /** Covers the keys that a command derives, such as those of a sequence. */
 const slackBytes = 2048;
 
 /** Tests in O(1) if a plain write may start a long compaction. */
 export function isCompactionNear(scope: Scope): boolean {
   const history = kvHistoryLog.read(scope);
-  return history.length >= longHistoryMin && history.roomBytes < nearBytes;
+  return history.length >= longHistoryMin && history.roomBytes < nearBytes + history.valueBytesPeak;
 }
 
 /** Estimates whether a write of these keys starts a compaction. */
