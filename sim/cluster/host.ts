@@ -19,7 +19,7 @@ import type { SimNetwork } from "./network.ts";
 import type { ClusterPlan } from "./plan.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 import { WallClock } from "./wall-clock.ts";
-import { checkPauses, pauseMs } from "./long-commands.ts";
+import { checkPauses, pauseMs } from "./pauses/check.ts";
 
 const version = "1.16.4";
 const joinRetryMs = 1_000;

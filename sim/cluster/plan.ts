@@ -14,7 +14,7 @@ export interface ClusterPlan {
   readonly serverCount: number;
   /** Enables ACLs and a workload that grants and revokes permissions. */
   readonly hasAcls: boolean;
-  /** Runs the workload and the checks of `long-commands.ts`. */
+  /** Runs the workload and the checks of `pauses/scenario.ts`. */
   readonly pausesCommands?: boolean;
   /** Runs the scenario of `zones.ts`. */
   readonly zones?: "steady" | "upgrading";

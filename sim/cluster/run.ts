@@ -35,7 +35,7 @@ import { withZones } from "./zone-layout.ts";
 import { ZoneScenario } from "./zones.ts";
 import { kvs } from "../../src/state/kv/tables.ts";
 import { CoordinationScenario } from "./coordination-world.ts";
-import { LongCommandScenario } from "./long-commands.ts";
+import { LongCommandScenario } from "./pauses/scenario.ts";
 
 /** An injected bug. */
 export interface ClusterMutation {
@@ -69,7 +69,7 @@ export interface ClusterRunOptions {
   readonly hasBackups?: boolean;
   /** Runs the scenario of `storage-faults.ts`. */
   readonly hasStorageFaults?: boolean;
-  /** Runs the scenario of `long-commands.ts`. */
+  /** Runs the scenario of `pauses/scenario.ts`. */
   readonly hasPauses?: boolean;
   /** Receives the event log. Does not affect the run. */
   readonly log?: (line: string) => void;

@@ -19,7 +19,7 @@ import {
 } from "../wire/etcd/layout.ts";
 import { EtcdError, EtcdRefusedError, hasFailure } from "../wire/etcd/errors.ts";
 import { retryMs, type EngineDeps } from "./deps.ts";
-import type { Waiter } from "./replica.ts";
+import type { Waiter } from "./apply-queue.ts";
 
 /** etcd may reorder concurrent transactions, which costs a retry, so a longer pipeline gains nothing. */
 const flightsMax = 2;

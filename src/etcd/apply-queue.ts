@@ -6,7 +6,6 @@
 import { assert } from "../lib/assert.ts";
 import type { Clock } from "../lib/clock.ts";
 import { PausedCommand } from "../ports/consensus.ts";
-import type { Waiter } from "./replica.ts";
 
 /** As in the Raft engine. */
 const sliceMs = 8;
@@ -17,6 +16,14 @@ export interface ApplyQueueDeps {
   defer(run: () => void): void;
   /** Called if the state machine throws in a later slice. The node must stop. */
   failed(error: unknown): void;
+}
+
+/** The proposer of an entry. */
+export interface Waiter {
+  /** The command in memory, to skip decoding. */
+  readonly decoded?: unknown;
+  resolve(result: unknown): void;
+  reject(error: unknown): void;
 }
 
 export interface QueuedEntry {

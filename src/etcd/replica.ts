@@ -12,15 +12,7 @@ import {
   type Position,
 } from "../wire/etcd/layout.ts";
 import { origin, rollbackError } from "./log-space.ts";
-import { ApplyQueue, type ApplyQueueDeps } from "./apply-queue.ts";
-
-/** The proposer of an entry. */
-export interface Waiter {
-  /** The command in memory, to skip decoding. */
-  readonly decoded?: unknown;
-  resolve(result: unknown): void;
-  reject(error: unknown): void;
-}
+import { ApplyQueue, type ApplyQueueDeps, type Waiter } from "./apply-queue.ts";
 
 /** The state at one position. */
 export interface Capture {

@@ -83,7 +83,7 @@ export interface ServerHost {
   readonly raftOptions?: Partial<RaftOptions> | undefined;
   /** Replaces `afterIo`. */
   defer(run: () => void): void;
-  /** Ends a slice of the state machine at each step of a long command, since simulated time does not pass within one. */
+  /** Ends a slice of the state machine at each step of a long command, since no simulated time passes within one. */
   readonly pausesAtEachYield?: boolean;
   /** Replaces `systemUuid`. */
   uuid(): string;

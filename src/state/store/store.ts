@@ -5,7 +5,7 @@
  * command. A mutation takes a scope and the command's log index, sets `ModifyIndex` on each row that it changes, and
  * either changes nothing when it refuses, or runs within `atomically`.
  *
- * A mutation with a long loop is `SlicedWork`. Its command may pause at each `yield`, while readers see the last commit:
+ * A mutation with a long loop is `SlicedWork`. Its command may pause at a `yield`, and readers see the last commit:
  *
  *     beginLong ─▶ mutations ⇄ pause, reads, resume ─▶ settle ─▶ commit
  */
@@ -78,7 +78,7 @@ export class StateStore extends Scope {
     return outcome;
   }
 
-  /** Begins a command that may pause. Each slot that it writes costs a clone, and so the copy of a path in each tree. */
+  /** Begins a command that may pause. Each slot that it writes costs a clone, and a copied path in each tree. */
   beginLong(): void {
     assert(this.#storage.hidden === undefined, "commands are applied one at a time");
     this.#storage.hidden = new HiddenWrites(this.#storage.index);

@@ -5,10 +5,8 @@
  * endpoints, and must find each tree whole or absent. Every third server never pauses, so the comparison of the
  * servers' states also compares a run with pauses to one without.
  */
-import { stateMachine } from "../../src/fsm/state-machine.ts";
-import { PausedCommand, type StateMachine } from "../../src/ports/consensus.ts";
-import { NodeService } from "../../src/wire/definitions/service.ts";
-import { DirEntry, KeyRequest, KVSRequest } from "../../src/wire/kv/structs.ts";
+import { NodeService } from "../../../src/wire/definitions/service.ts";
+import { DirEntry, KeyRequest, KVSRequest } from "../../../src/wire/kv/structs.ts";
 import {
   catalogDeregister,
   catalogRegister,
@@ -16,49 +14,19 @@ import {
   kvsList,
   sessionApply,
   txnApply,
-} from "../../src/wire/rpc/methods.ts";
-import { Session, SessionRequest } from "../../src/wire/sessions/structs.ts";
-import { DeregisterRequest, RegisterRequest } from "../../src/wire/structs/catalog.ts";
-import { TxnKVOp, TxnOp, TxnRequest } from "../../src/wire/txn/structs.ts";
-import type { Rpc } from "../../src/wire/rpc/method.ts";
-import { Violation } from "../raft/checkers.ts";
-import { anyServer, type AclWorldDeps } from "./acl-world.ts";
-import { digestOf } from "./checkers.ts";
-import { StateStore } from "../../src/state/store/store.ts";
-import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
+} from "../../../src/wire/rpc/methods.ts";
+import { Session, SessionRequest } from "../../../src/wire/sessions/structs.ts";
+import { DeregisterRequest, RegisterRequest } from "../../../src/wire/structs/catalog.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../../src/wire/txn/structs.ts";
+import type { Rpc } from "../../../src/wire/rpc/method.ts";
+import { pauseMs } from "./check.ts";
+import { Violation } from "../../raft/checkers.ts";
+import { anyServer, type AclWorldDeps } from "../acl-world.ts";
+import { utf8ByteString } from "../../../src/lib/bytes/byte-string.ts";
 
-/** Simulated length of a pause. */
-export const pauseMs = 3;
 const treeSize = 6;
 const prefix = utf8ByteString("long/");
 const thinkMs = 150;
-
-interface PauseWatch {
-  readonly store: StateStore;
-  onPause(isPaused: boolean): void;
-}
-
-/** Wraps a state machine. Throws `Violation` if a paused command has changed what readers see. */
-export function checkPauses(machine: StateMachine, { store, onPause }: PauseWatch): StateMachine {
-  const viewOf = (copy: StateStore): string => digestOf(stateMachine(copy));
-  return {
-    ...machine,
-    apply: (index, command, decoded) => {
-      const before = StateStore.copyOf(store);
-      const lastChange = store.changes.lastIndex;
-      let expected: string | undefined;
-      const check = (outcome: unknown): unknown => {
-        onPause(outcome instanceof PausedCommand);
-        if (!(outcome instanceof PausedCommand)) return outcome;
-        expected ??= viewOf(before);
-        if (viewOf(StateStore.copyOf(store)) !== expected || store.changes.lastIndex !== lastChange)
-          throw new Violation(`isolation: readers see a part of command ${index}`);
-        return new PausedCommand(() => check(outcome.resume()));
-      };
-      return check(machine.apply(index, command, decoded));
-    },
-  };
-}
 
 interface ScenarioDeps extends AclWorldDeps {
   failed(error: Error): void;
@@ -97,7 +65,7 @@ export class LongCommandScenario {
     this.#runningCount -= 1;
   }
 
-  /** Replaces the tree with keys that a session holds, on a node with services. Then removes it in one of three ways. */
+  /** Replaces the tree with keys that a session holds, on a node with services. Then removes it in some way. */
   async #write(rpc: Rpc): Promise<void> {
     const common = this.#common;
     const Node = "long";

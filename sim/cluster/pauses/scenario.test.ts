@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { runSeedsUntil } from "../../test/support/seed.ts";
-import { runClusterSeed } from "./run.ts";
+import { runSeedsUntil } from "../../../test/support/seed.ts";
+import { runClusterSeed } from "../run.ts";
 
 test("commands that pause at each step stay whole through crashes, elections and snapshots", () => {
   const rates = { serverCount: 3, crashRate: 200, transferRate: 100, snapshotThreshold: 20, trailingLogs: 0 };
