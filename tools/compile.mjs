@@ -6,8 +6,8 @@
  *
  * npm runs this after the installation. It is optional: without the executable, the launcher runs the build itself.
  */
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -25,8 +25,19 @@ const flags = [
   "--no-compile-autoload-bunfig",
 ];
 
+/** Until Bun's own install script has run, `bun.exe` is a stub. The launcher then takes a platform package too. */
+function findBun() {
+  const folder = dirname(createRequire(import.meta.url).resolve("bun/package.json"));
+  const scope = join(folder, "../@oven");
+  const platforms = existsSync(scope) ? readdirSync(scope) : [];
+  const programs = [join(folder, "bin/bun.exe"), ...platforms.map((name) => join(scope, name, "bin/bun"))];
+  const bun = programs.find((program) => spawnSync(program, ["--version"]).status === 0);
+  if (bun === undefined) throw new Error("the bun package has no program for this machine");
+  return bun;
+}
+
 function compile() {
-  const bun = join(dirname(createRequire(import.meta.url).resolve("bun/package.json")), "bin/bun.exe");
+  const bun = findBun();
   const app = join(root, "dist/app");
   const build = join(app, readFileSync(join(app, "current"), "utf8").trim());
   const cwd = mkdtempSync(join(app, ".build-"));
