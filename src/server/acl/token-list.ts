@@ -1,6 +1,5 @@
 /** Lists tokens, optionally filtered by policy, role, service or auth method. */
 import { forEachSliced, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { StateStore } from "../../state/store/store.ts";
 import { nameVariable, serviceTemplateName } from "../../acl/rules/templates.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
@@ -27,8 +26,7 @@ export function* listedTokens(
   const nowMs = clock.wallMs();
   const live = scope.coveredBy(aclTokens.table.topic, aclPolicies.table.topic, aclRoles.table.topic);
   // A short list ends before it yields.
-  const view =
-    aclTokens.table.scan(live).size < stepsPerYield ? live : StateStore.copyOf(scope).in(scope.namespace);
+  const view = aclTokens.table.scan(live).size < stepsPerYield ? live : live.frozen();
   const listed: AclTokenListStub[] = [];
   yield* forEachSliced(aclTokens.table.scanIndex(view, "byAlias").values(), (row) => {
     const token = row.decode();

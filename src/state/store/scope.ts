@@ -132,6 +132,16 @@ export class Scope implements ScopeName {
     return new Scope(this.#storage, this);
   }
 
+  /**
+   * Returns this scope as it is now, for a read that pauses. Later commits do not affect it, and it records nothing, so
+   * call it on the result of `coveredBy` or `unwatched`. O(scopes × tables), and the next write of each table copies a
+   * path of its trees, so a read of a few rows does without.
+   */
+  frozen(): Scope {
+    assert(this.#watch === undefined, "a read that pauses declares its dependencies first");
+    return new Scope(this.#storage.frozen(), this);
+  }
+
   /** Returns this scope without recording. The reason says why a change need not wake the reader. */
   unwatched(_reason: string): Scope {
     return this.#watch === undefined ? this : new Scope(this.#storage, this);

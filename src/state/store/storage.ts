@@ -1,6 +1,6 @@
 /** The data of all scopes, and the bookkeeping of the command that is being applied. */
-import type { Retention } from "../../lib/retention/retention.ts";
-import { PendingChanges, type ChangeLog } from "./change-log.ts";
+import { Retention } from "../../lib/retention/retention.ts";
+import { ChangeLog, PendingChanges } from "./change-log.ts";
 import { ReadCache } from "./read-cache.ts";
 import { cloneSlots, type Cloneable, type Slot, type Slots } from "./slot.ts";
 import { WatchRegistry } from "./watch.ts";
@@ -52,6 +52,7 @@ export class Storage {
   /** Maps the data written since the savepoint to its earlier state; `undefined` without a savepoint. */
   #saved: Map<Cloneable, Saved> | undefined;
   #savepointDepth = 0;
+  #isFrozen = false;
   /** Present during a command that may pause. */
   hidden: HiddenWrites | undefined;
 
@@ -84,6 +85,7 @@ export class Storage {
 
   /** Saves the data at its first write after a savepoint, so a savepoint costs nothing for data that stays. */
   write<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
+    assert(!this.#isFrozen, "a frozen scope is only read");
     const slots = this.slotsOf(id) ?? this.#createScope(id);
     let data = slots.get(slot) as Data | undefined;
     if (data === undefined) slots.set(slot, (data = slot.create()));
@@ -117,6 +119,15 @@ export class Storage {
   rollback(): void {
     for (const { slots, slot, data } of this.#saved?.values() ?? []) slots.set(slot, data);
     this.pending = new PendingChanges();
+  }
+
+  /** Returns a copy of the data that nothing writes. */
+  frozen(): Storage {
+    if (this.#isFrozen) return this;
+    const copy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
+    copy.copyFrom(this);
+    copy.#isFrozen = true;
+    return copy;
   }
 
   /** Takes a copy of the data of `other`. O(scopes × tables). */
