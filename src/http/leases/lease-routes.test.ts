@@ -94,6 +94,21 @@ test("a pause of the leader does not count against a lease", async () => {
   expect(statusOf(world)).toBe("critical");
 });
 
+test("the time in which a renewal waits for a long command does not count against its lease", async () => {
+  const world = await leased();
+  const applied = Promise.withResolvers<void>();
+  world.context.consensus.verifyLeader = () => applied.promise;
+  const renewal = world.put("lease/renew/n/web");
+  await world.clock.pass(0);
+  await world.clock.pass(40_000);
+  applied.resolve();
+  expect(await renewal).toStartWith("200");
+  await world.clock.pass(9_000);
+  expect(statusOf(world)).toBe("passing");
+  await world.clock.pass(2_000);
+  expect(statusOf(world)).toBe("critical");
+});
+
 test("beside an older server, no lease begins or expires", async () => {
   const world = await leased();
   const [local] = world.members;

@@ -60,6 +60,26 @@ class World {
 }
 
 describe("a key with a TTL", () => {
+  test("gets the grace period if its renewal has waited for a long command", async () => {
+    const world = new World();
+    const { consensus, clock } = world;
+    await world.put("a", 3 * second);
+    const applied = Promise.withResolvers<void>();
+    const propose = consensus.propose.bind(consensus);
+    consensus.propose = (command) => applied.promise.then(() => propose(command));
+    await clock.pass(1000);
+    const renewal = world.put("a", 3 * second);
+    await clock.pass(0);
+    await clock.pass(8000);
+    applied.resolve();
+    await renewal;
+    await clock.pass(0);
+    await clock.pass(10_000);
+    expect(world.has("a")).toBe(true);
+    await clock.pass(2000);
+    expect(world.has("a")).toBe(false);
+  });
+
   test("is deleted exactly at expiration and wakes blocking queries", async () => {
     const world = new World();
     await world.put("a", 5 * second);

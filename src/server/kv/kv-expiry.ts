@@ -23,7 +23,7 @@ import { leaderAuthor, proposeKeyWrite } from "./key-write.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
-/** A timer that is this late indicates a paused process. */
+/** A timer that is this late indicates a paused process, and a deletion that takes this long blocked writes. */
 const lateMs = 2000;
 /** Time for clients to give up on the old leader and find the new one, as for leases. */
 const graceMs = 10_000;
@@ -185,7 +185,7 @@ export class KvExpiry {
     });
   }
 
-  /** `pausedAtMs`: the monotonic time since which the process was paused, if it was. */
+  /** `pausedAtMs`: the monotonic time since which the process was paused or writes were blocked, if so. */
   #wake(generation: number, pausedAtMs: number | undefined): void {
     const { clock } = this.#options;
     if (!this.#followSteps()) return this.#retryLater(generation, pausedAtMs);
@@ -218,11 +218,15 @@ export class KvExpiry {
   }
 
   async #expire(generation: number): Promise<void> {
-    const { log, remove } = this.#options;
+    const { clock, log, remove } = this.#options;
+    const startMs = clock.monotonicMs();
     const results = await Promise.allSettled(this.#takeDue().map((entry) => remove(entry)));
     if (generation !== this.#generation) return;
     const failed = results.find((one) => one.status === "rejected");
-    if (failed === undefined) return this.#arm(generation);
+    // Renewals have waited as long as these deletions, as they do behind a long command.
+    const pausedAtMs = clock.monotonicMs() - startMs > lateMs ? startMs : undefined;
+    if (failed === undefined)
+      return pausedAtMs === undefined ? this.#arm(generation) : this.#wake(generation, pausedAtMs);
     log.warn("failed to delete expired keys", { error: String(failed.reason) });
     // The next scan starts at the beginning, and so finds the failed ones again.
     this.#held = [];

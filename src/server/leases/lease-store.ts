@@ -94,6 +94,8 @@ export class LeaseStore {
     });
     // A deposed leader must not acknowledge a renewal that its successor never sees.
     await this.#server.consensus.verifyLeader();
+    // That waits for a long command, and the client sends its next renewal only after the response.
+    if (lease !== undefined) touch();
     return lease;
   }
 
