@@ -40,6 +40,7 @@ export class ApplyQueue {
   #at = 0;
   #paused: PausedCommand | undefined;
   #appliedIndex = 0;
+  #stopped: { readonly error: unknown } | undefined;
 
   constructor(deps: ApplyQueueDeps) {
     this.#deps = deps;
@@ -49,40 +50,52 @@ export class ApplyQueue {
     return this.#appliedIndex;
   }
 
-  /** True if the state is at the log's position. */
-  get isEmpty(): boolean {
-    return this.#entries.length === 0;
-  }
-
   /** Throws if the state machine does. */
   push(entry: QueuedEntry): void {
-    if (this.#entries.push(entry) === 1) this.#slice();
+    if (this.#stopped !== undefined) entry.waiter?.reject(this.#stopped.error);
+    else if (this.#entries.push(entry) === 1) this.#slice();
   }
 
   /** Resolves when the entries so far are applied. */
-  applied(): Promise<void> | undefined {
-    const last = this.#entries.at(-1);
-    if (last === undefined) return undefined;
+  applied(): Promise<void> {
+    return this.read(() => undefined);
+  }
+
+  /** Calls `read` after the entries so far, and before any later one. */
+  read<T>(read: () => T): Promise<T> {
+    const index = this.#entries.at(-1)?.index ?? this.#appliedIndex;
     return new Promise((resolve, reject) => {
-      this.push({ index: last.index, apply: () => undefined, waiter: { resolve: () => resolve(), reject } });
+      const waiter = { resolve: () => resolve(Promise.try(read)), reject };
+      this.push({ index, apply: () => undefined, waiter });
     });
+  }
+
+  /** Applies nothing more, and rejects all waiters. A paused command stays hidden. */
+  stop(error: unknown): void {
+    this.#stopped ??= { error };
+    for (const { waiter } of this.#entries.splice(0).slice(this.#at)) waiter?.reject(error);
+    this.#at = 0;
   }
 
   #slice(): void {
     const { clock, defer, failed } = this.#deps;
     const endMs = clock.monotonicMs() + sliceMs;
-    do this.#advance();
-    while (this.#at < this.#entries.length && clock.monotonicMs() < endMs);
-    if (this.#at === this.#entries.length) {
+    try {
+      do this.#advance();
+      while (this.#at < this.#entries.length && clock.monotonicMs() < endMs);
+    } catch (error) {
+      this.stop(error);
+      throw error;
+    }
+    if (this.#at >= this.#entries.length) {
       this.#entries = [];
       this.#at = 0;
       return;
     }
     defer(() => {
       try {
-        this.#slice();
+        if (this.#stopped === undefined) this.#slice();
       } catch (error) {
-        for (const { waiter } of this.#entries.slice(this.#at)) waiter?.reject(error);
         failed(error);
       }
     });

@@ -35,6 +35,8 @@ export async function catchUp(deps: EngineDeps, signal: AbortSignal): Promise<Me
   ) {
     const { manifest } = meta;
     const { index } = replica.position;
+    // Bounds the records in memory. A short gap closes without waiting, so a paused command delays no election.
+    if (limit === recordsPerPageMax) await replica.commands.applied();
     if (await applyPage(deps, meta.head.index, limit)) continue;
     const isCovered = manifest !== undefined && manifest.position.index > index;
     if (isCovered && (await loadSnapshot(deps, manifest, signal))) continue;
@@ -59,8 +61,6 @@ async function applyPage({ space, replica }: EngineDeps, lastIndex: number, limi
     if (stored.key !== keys.record(replica.position.index + 1)) break;
     replica.apply(decodeValue(recordCodec, stored));
   }
-  // Bounds the records in memory.
-  await replica.commands.applied();
   return replica.position.index > index;
 }
 

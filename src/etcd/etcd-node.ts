@@ -8,6 +8,7 @@ import { sizedChunks } from "../lib/bytes/sized-chunks.ts";
 import { pause } from "../lib/async/pause.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import {
+  LeadershipLostError,
   NotLeaderError,
   type Consensus,
   type ConsensusServer,
@@ -181,8 +182,7 @@ export class EtcdNode implements Consensus {
   /** Reads only memory, so it also works while etcd is unavailable or has lost the log. */
   async snapshot(pack?: PackSnapshot): Promise<ConsensusSnapshot> {
     const { clock, replica, defer } = this.#deps;
-    while (!replica.commands.isEmpty) await replica.commands.applied();
-    const { position, configuration, chunks } = replica.capture();
+    const { position, configuration, chunks } = await replica.capture();
     const { index, term } = position;
     if (index === 0) throw new EtcdRefusedError("nothing new to snapshot");
     const state: Uint8Array[] = [];
@@ -211,6 +211,7 @@ export class EtcdNode implements Consensus {
 
   async #close(): Promise<void> {
     this.#stop.abort();
+    this.#deps.replica.commands.stop(new LeadershipLostError());
     await this.#leadership?.resign();
     this.#listeners.clear();
     this.#deps.space.client.close();

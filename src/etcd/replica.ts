@@ -41,9 +41,9 @@ export class Replica {
     this.commands = new ApplyQueue(deps);
   }
 
-  /** False between the fragments of a command and while one is paused, where no snapshot may be published. */
+  /** False between the fragments of a command, where no snapshot may be published. */
   get isAtCommandEnd(): boolean {
-    return this.#parts.length === 0 && this.commands.isEmpty;
+    return this.#parts.length === 0;
   }
 
   /**
@@ -90,14 +90,17 @@ export class Replica {
     this.logBytes = 0;
   }
 
-  /** No command may be paused. */
-  capture(): Capture {
-    const iterator = this.machine.snapshot()[Symbol.iterator]();
-    // A generator captures its state only at the first step.
-    const first = iterator.next();
-    function* chunks(): Generator<Uint8Array> {
-      for (let step = first; step.done !== true; step = iterator.next()) yield step.value;
-    }
-    return { position: this.position, configuration: this.configuration, chunks: chunks() };
+  /** Resolves with the state at the present position, once the state machine has reached it. */
+  capture(): Promise<Capture> {
+    const { position, configuration } = this;
+    return this.commands.read(() => {
+      const iterator = this.machine.snapshot()[Symbol.iterator]();
+      // A generator captures its state only at the first step.
+      const first = iterator.next();
+      function* chunks(): Generator<Uint8Array> {
+        for (let step = first; step.done !== true; step = iterator.next()) yield step.value;
+      }
+      return { position, configuration, chunks: chunks() };
+    });
   }
 }

@@ -62,7 +62,7 @@ export class SnapshotWriter {
     const startMs = clock.monotonicMs();
     const previousIndex = replica.manifest?.position.index ?? 0;
     try {
-      const manifest = await this.upload(replica.capture());
+      const manifest = await this.upload(await replica.capture());
       const { index } = manifest.position;
       // Trailing entries reach back one snapshot at most, which bounds their size.
       const keepFrom = Math.max(index - this.#deps.schedule().trailingLogs, previousIndex) + 1;

@@ -263,6 +263,122 @@ const decodingCases: Readonly<Record<string, Case>> = {
   },
 };
 
+/** Pauses the commands with these items on a server, each until it is removed from `held`. */
+function hold(cluster: ContractCluster, { machine }: ContractServer, items: readonly string[]) {
+  const pause = {
+    held: new Set(items),
+    turnCount: 0,
+    begun: () => cluster.until(() => pause.turnCount > 0),
+    [Symbol.dispose]: () => pause.held.clear(),
+  };
+  machine.isPaused = (item) => {
+    if (!pause.held.has(item)) return false;
+    pause.turnCount += 1;
+    cluster.spend?.(2);
+    return true;
+  };
+  return pause;
+}
+
+const pausingCases: Readonly<Record<string, Case>> = {
+  "a paused command is not applied, and later commands and a barrier wait for it": async (
+    cluster,
+    leader,
+  ) => {
+    const { node, machine } = leader;
+    await cluster.settled(node.barrier());
+    const { appliedIndex } = node.status();
+    using pause = hold(cluster, leader, ["a"]);
+    const results = Promise.all(["a", "b"].map((item) => node.propose(text(item))));
+    await cluster.until(() => followersOf(cluster, leader).every((one) => one.machine.items.length === 2));
+    const seen = node.barrier().then(() => [...machine.items]);
+    const { turnCount } = pause;
+    await cluster.until(() => pause.turnCount > turnCount + 20);
+    expect([machine.items, node.status().appliedIndex]).toEqual([[], appliedIndex]);
+    pause.held.clear();
+    expect(await cluster.settled(results)).toEqual([1, 2]);
+    expect(await cluster.settled(seen)).toEqual(["a", "b"]);
+  },
+  "a snapshot waits for a paused command, but not for later ones": async (cluster, leader) => {
+    const { node } = leader;
+    using pause = hold(cluster, leader, ["a", "b"]);
+    const first = node.propose(text("a"));
+    await pause.begun();
+    const index = node.status().lastIndex;
+    const snapshot = node.snapshot();
+    const second = node.propose(text("b"));
+    await cluster.until(() => node.status().commitIndex > index);
+    pause.held.delete("a");
+    expect(await cluster.settled(snapshot)).toMatchObject({ index, state: text('["a"]') });
+    pause.held.clear();
+    await cluster.settled(Promise.all([first, second]));
+  },
+  "the log is compacted although a command is always paused": async (cluster, leader) => {
+    const { node } = leader;
+    using pause = hold(cluster, leader, []);
+    const { lastIndex } = node.status();
+    const items: string[] = [];
+    const results: Promise<unknown>[] = [];
+    // Each round queues a command that pauses, and only then lets the previous one end.
+    for (let round = 0; round < 100 && node.status().lastSnapshotIndex <= lastIndex; round += 1) {
+      const batch = [`long ${round}`, ...numbered(10).map((item) => `${round}: ${item}`)];
+      pause.held.add(`long ${round}`);
+      items.push(...batch);
+      results.push(...batch.map((item) => node.propose(text(item))));
+      const { turnCount } = pause;
+      await cluster.until(
+        () => node.status().commitIndex >= lastIndex + items.length && pause.turnCount > turnCount + 50,
+      );
+      pause.held.delete(`long ${round - 1}`);
+    }
+    expect(node.status().lastSnapshotIndex).toBeGreaterThan(lastIndex);
+    pause.held.clear();
+    await cluster.settled(Promise.all(results));
+    await cluster.restart();
+    await expectEverywhere(cluster, items);
+  },
+  "leadership moves between servers with a paused command, which then ends on both": async (
+    cluster,
+    leader,
+  ) => {
+    const next = followersOf(cluster, leader)[0]!;
+    using old = hold(cluster, leader, ["a"]);
+    using pause = hold(cluster, next, ["a"]);
+    const result = leader.node.propose(text("a"));
+    await Promise.all([old.begun(), pause.begun()]);
+    await cluster.settled(leader.node.transferLeadership(next.id));
+    expect(await leaderOf(cluster, leader)).toBe(next);
+    const seen = next.node.barrier().then(() => [...next.machine.items]);
+    old.held.clear();
+    expect(await cluster.settled(result)).toBe(1);
+    pause.held.clear();
+    expect(await cluster.settled(seen)).toEqual(["a"]);
+    await expectEverywhere(cluster, ["a"]);
+  },
+  "a follower installs a restored state after its paused command": async (cluster, leader) => {
+    const follower = followersOf(cluster, leader)[0]!;
+    using pause = hold(cluster, follower, ["a"]);
+    await cluster.settled(leader.node.propose(text("a")));
+    await pause.begun();
+    await cluster.settled(leader.node.restore(text('["x"]')));
+    await cluster.until(() => follower.node.status().lastIndex >= leader.node.status().lastIndex);
+    expect(follower.machine.items).toEqual([]);
+    pause.held.clear();
+    await cluster.settled(leader.node.propose(text("b")));
+    await expectEverywhere(cluster, ["x", "b"]);
+  },
+  "close rejects the proposer of a paused command, and never resumes it": async (cluster, leader) => {
+    const { node, machine } = leader;
+    using pause = hold(cluster, leader, ["a"]);
+    const failure = rejection(node.propose(text("a")));
+    await pause.begun();
+    await cluster.settled(node.close());
+    pause.held.clear();
+    expect(await cluster.settled(failure)).toThrow();
+    expect(machine.items).toEqual([]);
+  },
+};
+
 /** Registers the tests. Each gets its own cluster. */
 export function consensusContract(start: () => Promise<ContractCluster>): void {
   for (const [title, run] of Object.entries({
@@ -270,6 +386,7 @@ export function consensusContract(start: () => Promise<ContractCluster>): void {
     ...leadershipCases,
     ...snapshotCases,
     ...decodingCases,
+    ...pausingCases,
   })) {
     test(title, async () => {
       await using cluster = await start();

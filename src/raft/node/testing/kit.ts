@@ -1,7 +1,12 @@
 /** Test helpers for the node: a manual clock, a simple state machine and an in-process cluster. */
 import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
-import type { ConsensusServer, StateMachine, StateCheck } from "../../../ports/consensus.ts";
+import {
+  PausedCommand,
+  type ConsensusServer,
+  type StateMachine,
+  type StateCheck,
+} from "../../../ports/consensus.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { noMetrics } from "../../../lib/metrics.ts";
@@ -61,11 +66,15 @@ export class ListMachine implements StateMachine {
   prepareCount = 0;
   /** Called at each step of `prepare`, which continues until this returns false. */
   isSlow: (() => boolean) | undefined;
+  /** Called at each turn of a command, which pauses until this returns false. */
+  isPaused: ((item: string) => boolean) | undefined;
 
   apply(index: number, command: Uint8Array, decoded?: unknown): unknown {
     if (decoded !== undefined) this.decoded.set(index, decoded);
-    this.items.push(fromUtf8.decode(command));
-    return this.items.length;
+    const item = fromUtf8.decode(command);
+    const turn = (): unknown =>
+      this.isPaused?.(item) === true ? new PausedCommand(turn) : this.items.push(item);
+    return turn();
   }
   /** Rejects commands that start with a zero byte. */
   decode(command: Uint8Array): undefined {
