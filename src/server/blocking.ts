@@ -96,15 +96,19 @@ async function waitAndRead<T>(
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = caller.scope.changes.epoch !== epoch;
     // A read in progress during the restore may have seen the old state.
-    if (isRestored && isOvertaken) continue;
+    if (isRestored && isOvertaken) {
+      caller.assertToken?.();
+      continue;
+    }
     if (index < awaitedIndex && isBeyondLog(server, awaitedIndex)) awaitedIndex = index;
     const changed = index > awaitedIndex || result.index < seenIndex || isRestored;
     seenIndex = result.index;
     if (changed || leftMs <= 0 || caller.signal?.aborted === true) {
       return { value: result.value, meta: readMeta(server, options, index) };
     }
-    if (isOvertaken) continue;
+    // The next run sees a later state, which the token may have lost the right to read.
     caller.assertToken?.();
+    if (isOvertaken) continue;
     const { isReleased } = await waitForChange({ server, caller }, watch, { leftMs, interrupt });
     if (isReleased) deadlineMs = 0;
     caller.assertToken?.();

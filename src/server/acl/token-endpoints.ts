@@ -109,9 +109,8 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     const { value: Tokens, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const index = indexWithLinks(scope, "tokens");
-      const work = mapSliced(listedTokens(server, request, scope), (token) =>
-        redacted(token, caller.authorizer),
-      );
+      const { authorizer } = caller;
+      const work = mapSliced(listedTokens(server, request, scope), (token) => redacted(token, authorizer));
       return new SlicedResult(server.clock, work).with((value) => ({ index, value }));
     });
     return { Tokens, ...meta };

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { completeWork } from "../../lib/async/sliced-work.ts";
+import { TimeSlicer } from "../../lib/async/time-slicer.ts";
+import { messageOf } from "../../lib/errors.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
@@ -8,6 +10,8 @@ import type { StructCodec } from "../../wire/schema/struct.ts";
 import { AclTokenListRequest } from "../../wire/structs/acl-requests.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
 import { stoppedClock } from "../testing/kit.ts";
+import { aclTokenList } from "../../wire/rpc/acl-methods.ts";
+import { AclWorld } from "./testing/kit.ts";
 import { listedTokens } from "./token-list.ts";
 
 const encoded = <T>(codec: StructCodec<T>, row: T): Encoded<T> =>
@@ -32,3 +36,44 @@ test.each(["", "team"])(
     expect(completeWork(work).map(({ Policies }) => Policies?.[0]?.Name)).toEqual(Array(300).fill("before"));
   },
 );
+
+/** Returns a world in which a list pauses at each step, and a token with `acl:write` that can lose permissions. */
+async function slowWorld() {
+  const world = await AclWorld.open();
+  await world.policy({ Name: "writer", Rules: 'acl = "write"' });
+  await world.policy({ Name: "reader", Rules: 'acl = "read"' });
+  const { AccessorID, SecretID } = await world.token({ Policies: [{ ID: "", Name: "writer" }] });
+  for (let count = 0; count < 300; count += 1) await world.token({});
+  const request = AclTokenListRequest.make({ Datacenter: "dc1", Token: SecretID });
+  const { Index } = await world.server.call(aclTokenList, request);
+  const { clock } = world;
+  const now = clock.monotonicMs.bind(clock);
+  clock.monotonicMs = () => (clock.spend(5), now());
+  Object.assign(clock, { slicer: new TimeSlicer(clock) });
+  return {
+    world,
+    Index,
+    list: (MinQueryIndex: number) => world.server.call(aclTokenList, { ...request, MinQueryIndex }),
+    narrow: (...names: string[]) =>
+      world.token({ AccessorID, Policies: names.map((Name) => ({ ID: "", Name })) }),
+  };
+}
+
+test("a long list shows secrets by the permissions of its first step", async () => {
+  const { world, list, narrow } = await slowWorld();
+  const listing = list(0);
+  await narrow("reader");
+  await world.clock.pass(1_000);
+  const { Tokens } = await listing;
+  expect(Tokens?.length).toBe(303);
+  expect(Tokens?.filter((token) => token?.SecretID === "<hidden>").length).toBe(0);
+});
+
+test("a blocking list is refused if its token loses the permission between two slices", async () => {
+  const { world, Index, list, narrow } = await slowWorld();
+  const listing = list(Index).then(() => "listed", messageOf);
+  await narrow();
+  await world.token({ Description: "created afterwards" });
+  await world.clock.pass(1_000);
+  expect(await listing).toStartWith("Permission denied");
+});
