@@ -81,15 +81,15 @@ async function deleted(
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     const { authorizer } = caller;
     aclFilter = new AclFilter(caller);
+    aclFilter.pinPermissions();
     const mayReadAll = authorizer.isUnlimited;
     const mayReadSome = authorizer.maySome("key:read");
+    const rows = kvs.scan(scope, prefix).clone();
     let isFiltered = false;
     const isVisible = (key: string): boolean => {
       if (mayReadAll || (mayReadSome && permits(authorizer, keyRead, key))) return true;
       // Reports the first deleted key that is hidden, and looks up no others.
-      isFiltered ||=
-        !kvs.has(scope.unwatched("the listing watches the prefix"), key) &&
-        aclFilter.row(key, () => false) === undefined;
+      isFiltered ||= !rows.has(key) && !aclFilter.keeps(() => false);
       return false;
     };
     const work = kvDeletedKeys(scope, { prefix, after, limit, isVisible });
