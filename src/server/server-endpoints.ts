@@ -83,7 +83,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...sharedServiceEndpoints,
     ...statusEndpoints,
     ...streamEndpoints(),
-    ...txnEndpoints,
+    ...txnEndpoints(),
     ...coordinationEndpoints,
     ...virtualIpEndpoints,
   ];

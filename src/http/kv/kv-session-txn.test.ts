@@ -88,7 +88,7 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
       },
     }),
   };
-  const server = new Server(context, [...kvEndpoints, ...sessionEndpoints, ...txnEndpoints]);
+  const server = new Server(context, [...kvEndpoints, ...sessionEndpoints, ...txnEndpoints()]);
   const app = createApp({
     routes: [...kvRoutes, ...sessionRoutes, ...txnRoutes],
     context: {

@@ -3,6 +3,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { kvSet } from "../../state/kv/kv.ts";
 import { TimeSlicer } from "../../lib/async/time-slicer.ts";
+import { settled } from "../../lib/testing/manual-clock.ts";
 import { HttpWorld } from "../testing/world.ts";
 
 const writes = (count: number): readonly object[] =>
@@ -51,4 +52,28 @@ test("a long tree is filtered and rendered like a short one, also beside a write
   expect(await run("PUT txn?pretty", tree("t/"))).toEqual(long);
   const written = await run("PUT txn", tree("t/"), { KV: { Verb: "delete", Key: "t/shown/1" } });
   expect<unknown>(written).toEqual({ Results: long.Results, Errors: null });
+});
+
+test("many reads of a long tree take turns, and a read of a short one overtakes them", async () => {
+  const world = new HttpWorld();
+  for (let at = 0; at < 5_000; at += 1)
+    kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
+  world.store.commit();
+  const slicer = new TimeSlicer(world.clock);
+  Object.assign(world.clock, { slicer });
+  await slicer.next("queries");
+  world.clock.spend(10);
+  const rules = 'key_prefix "" { policy = "write" } key_prefix "t/" { policy = "deny" }';
+  const countKeys = async (Key: string): Promise<number> => {
+    const { text } = await world.send("PUT txn", [{ KV: { Verb: "get-tree", Key } }], rules);
+    return (JSON.parse(text) as { Results: readonly unknown[] }).Results.length;
+  };
+
+  const long = Promise.all([countKeys("t"), countKeys("t"), countKeys("t"), countKeys("t")]);
+  await settled();
+  await world.send("PUT kv/tardy", "value");
+  expect(await countKeys("tardy")).toBe(1);
+  await world.clock.pass(10);
+  // Only a read that has waited sees the later key.
+  expect(await long).toEqual([0, 0, 1, 1]);
 });

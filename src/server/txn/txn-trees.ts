@@ -24,6 +24,14 @@ export function treesError(txn: BoundTxn, ops: readonly TxnOp[]): TxnError | und
   return sizeError(listTrees(txn, ops, "delete-tree")) ?? sizeError(read) ?? overlapError(read);
 }
 
+/** Counts the keys that the `get-tree` operations would list. */
+export function countTreeKeys(txn: BoundTxn): number {
+  return listTrees(txn, txn.request.Ops ?? [], "get-tree").reduce(
+    (sum, { caller, prefix }) => sum + kvs.scan(caller.scope, prefix).countWithPrefix(prefix),
+    0,
+  );
+}
+
 function listTrees({ tenantOf }: BoundTxn, ops: readonly TxnOp[], verb: string): readonly Tree[] {
   const trees = ops.flatMap((op, OpIndex) => {
     if (op.KV?.Verb !== verb) return [];

@@ -22,6 +22,12 @@ import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeTxn } from "./propose-txn.ts";
 import { txnIdempotency } from "./idempotency-gate.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
+import { Semaphore } from "../../lib/async/semaphore.ts";
+import { countTreeKeys } from "./txn-trees.ts";
+
+/** A read holds its results across time slices, so long ones take turns to bound the memory. */
+const longReadsMax = 2;
+const longReadKeysMin = 4_096;
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
   const txn = bindTxn({ server, caller }, request);
@@ -50,13 +56,9 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
   return readable(txn, result, new AclFilter(caller));
 }
 
-async function read(
-  server: ServerContext,
-  request: TxnReadRequest,
-  caller: Caller,
-): Promise<TxnReadResponse> {
+async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> {
+  const { server, request, caller } = txn;
   const startMs = server.clock.monotonicMs();
-  const txn = bindTxn({ server, caller }, request);
   const scopeOf = (op: TxnOp): Scope => txn.tenantOf(op).caller.scope;
   const { value, meta } = await blockingRead(txn, { ...request, MinQueryIndex: 0 }, () => {
     const { ops, errors } = txnPreApply(txn);
@@ -90,11 +92,22 @@ async function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter
   return { ...result, Results };
 }
 
-export const txnEndpoints: readonly AnyEndpoint[] = [
-  endpoint({ method: applyMethod, handle: apply }),
-  endpoint({ method: readMethod, handle: read }),
-  endpoint({ method: txnApplyExtended, handle: apply }),
-  endpoint({ method: txnReadExtended, handle: read }),
-  endpoint({ method: txnApplyAcross, handle: apply, spansNamespaces: true }),
-  endpoint({ method: txnReadAcross, handle: read, spansNamespaces: true }),
-];
+export function txnEndpoints(): readonly AnyEndpoint[] {
+  const longReads = new Semaphore(longReadsMax);
+  const read = async (
+    server: ServerContext,
+    request: TxnReadRequest,
+    caller: Caller,
+  ): Promise<TxnReadResponse> => {
+    const txn = bindTxn({ server, caller }, request);
+    return countTreeKeys(txn) < longReadKeysMin ? readTxn(txn) : longReads.run(() => readTxn(txn));
+  };
+  return [
+    endpoint({ method: applyMethod, handle: apply }),
+    endpoint({ method: readMethod, handle: read }),
+    endpoint({ method: txnApplyExtended, handle: apply }),
+    endpoint({ method: txnReadExtended, handle: read }),
+    endpoint({ method: txnApplyAcross, handle: apply, spansNamespaces: true }),
+    endpoint({ method: txnReadAcross, handle: read, spansNamespaces: true }),
+  ];
+}
