@@ -46,7 +46,6 @@ export const stepsPerRowMax: Readonly<Record<string, number>> = {
   "GET internal/ui/gateway-intentions/gate": 26,
   "DELETE config/terminating-gateway/gate": 14,
   "GET exported-services": 17,
-  "PUT config, the proxy defaults": 94,
   // Filters, decodes or renders a whole table at once.
   "GET query": 4,
   "GET acl/policies": 9,

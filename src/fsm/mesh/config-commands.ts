@@ -1,4 +1,5 @@
 /** Log commands of config entries and intentions. Source: protocol reference, FSM sections 1 and 2. */
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Consensus } from "../../ports/consensus.ts";
@@ -35,16 +36,16 @@ export function isIntentionFormatSet(scope: Scope): boolean {
  * Applies intention commands. Consul before 1.9 stored legacy intentions outside config entries, until a newer leader
  * migrates them and sends `delete-all`. After that, a `Mutation` changes the service-intentions entries.
  */
-export function applyIntention(
+export function* applyIntention(
   scope: Scope,
   index: number,
   request: Encoded<IntentionRequest>,
-): boolean | Refusal | undefined {
+): SlicedWork<boolean | Refusal | undefined> {
   const op = request.get("Op");
   if (!request.isNil("Mutation")) {
     const change = entryChangeOf(scope, request.decode());
     if (change === undefined || change instanceof Refusal) return change;
-    const result = applyConfigEntry(scope, index, encodeMsgpack(ConfigEntryRequest, change));
+    const result = yield* applyConfigEntry(scope, index, encodeMsgpack(ConfigEntryRequest, change));
     return result === true ? undefined : result;
   }
   const row = request.child("Intention", Intention);
@@ -71,39 +72,43 @@ export function applyIntention(
 }
 
 /** Validates writing or deleting the entry against the others. */
-function checkGraph(
+function* checkGraph(
   scope: Scope,
   { qualified: entry }: StoredConfigEntry,
   isGone: boolean,
-): Refusal | undefined {
+): SlicedWork<Refusal | undefined> {
   // Consul leaders validate with the Protocol field, and derive it from Config only when storing the entry.
   const validated =
     entry?.Kind === "proxy-defaults" && !isGone
       ? { ...entry, Config: { ...entry.Config, protocol: entry.Protocol } }
       : entry;
-  const problem = validated && graphProblem(scope, { entry: validated, isGone });
+  const problem = validated && (yield* graphProblem(scope, { entry: validated, isGone }));
   return problem === undefined ? undefined : new Refusal(problem);
 }
 
-function applyConfigEntry(scope: Scope, index: number, body: Uint8Array): boolean | Refusal {
+function applyConfigEntry(scope: Scope, index: number, body: Uint8Array): SlicedWork<boolean | Refusal> {
   const given = new StoredConfigEntry(body);
   return scope.withStamp({ stamp: given.stamp ?? null }, () => applyOperation(scope, index, given));
 }
 
 /** Returns false if a check-and-set does not match. */
-function applyOperation(scope: Scope, index: number, given: StoredConfigEntry): boolean | Refusal {
+function* applyOperation(
+  scope: Scope,
+  index: number,
+  given: StoredConfigEntry,
+): SlicedWork<boolean | Refusal> {
   const before = configEntries.get(scope, given.key);
   const isSeen = (before?.fields.get("ModifyIndex") ?? 0) === given.fields.get("ModifyIndex");
   switch (given.op) {
     case "upsert-cas":
     case "upsert-with-status-cas":
-      return isSeen && upsertEntry(scope, index, given);
+      return isSeen && (yield* upsertEntry(scope, index, given));
     case "upsert":
-      return upsertEntry(scope, index, given);
+      return yield* upsertEntry(scope, index, given);
     case "delete-cas":
-      return isSeen && before !== undefined && deleteEntry(scope, index, given);
+      return isSeen && before !== undefined && (yield* deleteEntry(scope, index, given));
     case "delete":
-      return before === undefined || deleteEntry(scope, index, given);
+      return before === undefined || (yield* deleteEntry(scope, index, given));
     default:
       return new Refusal(`invalid config entry operation type: ${given.op}`);
   }
@@ -111,10 +116,10 @@ function applyOperation(scope: Scope, index: number, given: StoredConfigEntry): 
 
 const noStatus = encodeMsgpack(struct("Status", { Conditions: ptr(rawValueCodec) }), { Conditions: null });
 
-function upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): true | Refusal {
+function* upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): SlicedWork<true | Refusal> {
   const missing = given.namespace === anyNamespace ? undefined : namespaceProblem(scope, given.namespace);
   if (missing !== undefined) return new Refusal(missing);
-  const refusal = checkGraph(scope, given, false);
+  const refusal = yield* checkGraph(scope, given, false);
   if (refusal !== undefined) return refusal;
   const { kind, fields } = given;
   const protocol = kind === "proxy-defaults" ? protocolOf(fields) : "";
@@ -138,8 +143,8 @@ function upsertEntry(scope: Scope, index: number, given: StoredConfigEntry): tru
   return true;
 }
 
-function deleteEntry(scope: Scope, index: number, given: StoredConfigEntry): true | Refusal {
-  const refusal = checkGraph(scope, given, true);
+function* deleteEntry(scope: Scope, index: number, given: StoredConfigEntry): SlicedWork<true | Refusal> {
+  const refusal = yield* checkGraph(scope, given, true);
   if (refusal !== undefined) return refusal;
   configEntries.delete(scope, index, given.key);
   unlinkConfig(scope, index, given);
@@ -167,11 +172,14 @@ function protocolOf(fields: EntryFields): string | undefined {
   return kind === "int" || kind === "float" ? String(value.float()) : undefined;
 }
 
+/** Validating an entry may visit all others. */
+const isLong = (scope: Scope): boolean => configEntries.scan(scope).size >= stepsPerYield;
+
 export const configCommands: readonly AnyCommand[] = [
   encodedCommand({ type: commandType.intention, codec: IntentionRequest }, applyIntention),
   lazyCommand(commandType.configEntry, applyConfigEntry),
   lazyCommand(commandType.addedKindEntry, applyConfigEntry),
-];
+].map((command) => ({ ...command, isLong }));
 
 /**
  * Proposes a config entry request and resolves to true if it was applied. Rejects like `Consensus.propose`, and with

@@ -3,9 +3,11 @@
  * writes cannot combine into an invalid graph, and Proconsul and Consul servers keep the same state.
  * Source: Consul's state/config_entry.go.
  */
+import type { ServiceIntentions } from "../../wire/structs/config/intentions.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { chainProblems } from "../../mesh/chain/changes.ts";
-import type { ListEntries } from "../../mesh/chain/entries.ts";
+import type { ListEntries, SlicedProblems } from "../../mesh/chain/entries.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { graphCheckProblems } from "../../mesh/chain/graph-check.ts";
@@ -18,7 +20,7 @@ import type { Problems } from "../../wire/structs/config/rules/problems.ts";
 import {
   entriesOf,
   readConfigEntry,
-  readEntriesOf,
+  walkEntriesOf,
   servicesRoutingTo,
 } from "../../state/mesh/config-entries.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -35,24 +37,25 @@ const datacenter = "dc1";
 const namelessText = "failed inserting config entry: object missing primary index";
 
 /** Returns the first validation error that the change would cause. */
-export function graphProblem(scope: Scope, change: Change): string | undefined {
-  const [problem] = graphProblems(scope, change);
-  return problem;
+export function* graphProblem(scope: Scope, change: Change): SlicedWork<string | undefined> {
+  for (const problem of graphProblems(scope, change)) {
+    if (problem !== undefined) return problem;
+    yield;
+  }
+  return undefined;
 }
 
-function* graphProblems(scope: Scope, change: Change): Problems {
+function* graphProblems(scope: Scope, change: Change): SlicedProblems {
   const { entry, isGone } = change;
   if (!isGone && (entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults"))
     yield* permissiveProblems(scope, entry);
-  const listed: ListEntries = (kind) => {
-    const stored = readEntriesOf(scope, kind);
-    if (!isOf(kind, entry)) return stored;
-    const others = stored.filter((one) => !isSame(one, entry));
-    return isGone ? others : [...others, entry];
+  const listed: ListEntries = function* (kind) {
+    for (const one of walkEntriesOf(scope, kind)) if (!isSame(one, entry)) yield one;
+    if (!isGone && isOf(kind, entry)) yield entry;
   };
   if (isGone) yield* providerUseProblems(listed, entry);
   else {
-    yield* missingProviderProblems(listed("jwt-provider"), entry);
+    yield* missingProviderProblems([...listed("jwt-provider")], entry);
     yield* clashProblems(listed, entry);
   }
   const leadingTo = (service: string): readonly string[] => servicesRoutingTo(scope, service);
@@ -84,9 +87,13 @@ function* permissiveProblems(
   yield `cannot set MutualTLSMode=permissive because ${reason}`;
 }
 
-function* providerUseProblems(listed: ListEntries, gone: ConfigEntry): Problems {
+function* providerUseProblems(listed: ListEntries, gone: ConfigEntry): SlicedProblems {
   if (gone.Kind !== "jwt-provider") return;
-  const user = listed("service-intentions").find((one) => providersOf(one).includes(gone.Name));
+  let user: ServiceIntentions | undefined;
+  for (const one of listed("service-intentions")) {
+    if (user === undefined && providersOf(one).includes(gone.Name)) user = one;
+    yield;
+  }
   if (user === undefined) return;
   const names = `Provider name: ${gone.Name}, intention name: ${user.Name}`;
   yield `cannot delete jwt provider config entry referenced by an intention. ${names}`;

@@ -17,13 +17,19 @@ import { StateStore } from "../../state/store/store.ts";
 import { assert } from "../../lib/assert.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { withExpiry } from "../kv/commands.ts";
-import { type SlicedWork, asSliced } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, asSliced, completeWork } from "../../lib/async/sliced-work.ts";
 
 /** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
 function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
   for (const { Intention } of ops)
     if (Intention?.Mutation === null && Intention.Op !== "delete-all")
-      applyIntention(scope, index, new Encoded(IntentionRequest, encodeMsgpack(IntentionRequest, Intention)));
+      completeWork(
+        applyIntention(
+          scope,
+          index,
+          new Encoded(IntentionRequest, encodeMsgpack(IntentionRequest, Intention)),
+        ),
+      );
   return TxnResponse.make({ Index: index });
 }
 

@@ -31,6 +31,16 @@ export interface BindOptions {
   readonly nowNs: bigint;
 }
 
+/** The kinds that `bindRoutes` reads. */
+export const bindingKinds = [
+  "api-gateway",
+  "bound-api-gateway",
+  "http-route",
+  "tcp-route",
+  "jwt-provider",
+  ...certificateKinds,
+] as const;
+
 /** Writes needed to bring the config entries up to date. */
 export interface BindChanges {
   /** Entries whose status changed. */
@@ -208,7 +218,7 @@ const nameOf = ({ Name }: { readonly Name: string }): string => Name.toLowerCase
 
 /** Takes and returns entries in their qualified form, and ignores unrelated kinds. */
 export function bindRoutes(entries: readonly ConfigEntry[], options: BindOptions): BindChanges {
-  const ofKind = <K extends ConfigEntry["Kind"]>(
+  const ofKind = <K extends (typeof bindingKinds)[number]>(
     kind: K,
   ): readonly Extract<ConfigEntry, { readonly Kind: K }>[] =>
     entries.filter((one): one is Extract<ConfigEntry, { readonly Kind: K }> => one.Kind === kind);

@@ -28,7 +28,7 @@ export function normalizeForValidation(change: Change): Change {
 export function* chainProblems(given: Change): Iterable<string> {
   const change = normalizeForValidation(given);
   const { before, entry } = change;
-  yield* exportProblems(change);
+  yield* [...exportProblems(change)].filter((one) => one !== undefined);
   const after = changedEntries(before, entry, change.isGone);
   const touched = servicesTouched(change);
   if (touched.size === 0) return;
@@ -43,7 +43,8 @@ export function* chainProblems(given: Change): Iterable<string> {
   }
   // Proxy defaults, intentions and gateways cannot change a chain's targets.
   const { role } = rowOfKind(entry.Kind).chain;
-  if (role === "defaults" || role === "routing") yield* exportedChainProblems(change, after, changed);
+  if (role === "defaults" || role === "routing")
+    yield* [...exportedChainProblems(change, after, changed)].filter((one) => one !== undefined);
   for (const gateway of change.listed("ingress-gateway"))
     yield* listenerProblems(gateway, (name) => chains.get(fold(name)), gateway === entry);
   for (const [service, { Protocol: protocol }] of chains) {
@@ -82,11 +83,11 @@ function changesDefaultProtocol({ before, entry, isGone }: Change): boolean {
 
 /** Lists the services that are routed, or whose protocol an entry relies on. */
 function servicesWithRules({ listed }: Change): readonly string[] {
-  const routed = routingKinds.flatMap((kind) => listed(kind).map(({ Name }) => Name));
+  const routed = routingKinds.flatMap((kind) => Array.from(listed(kind), ({ Name }) => Name));
   // Sorted, because the order decides which of several problems is reported.
   const consumed = configKinds.toSorted().flatMap((kind) => {
     const { chain } = rowOfKind(kind);
-    return chain.role === "consumer" ? listed(kind).flatMap(chain.services) : [];
+    return chain.role === "consumer" ? [...listed(kind)].flatMap(chain.services) : [];
   });
   return [...routed, ...consumed];
 }
@@ -101,7 +102,7 @@ function indirectDependents({ before, listed, leadingTo }: Change, service: stri
   for (const name of leading) for (const next of leadingTo(name)) leading.add(next);
   const intended = [...leading].flatMap((name) => before("service-intentions", name)?.Name ?? []);
   const isBeside = (names: readonly string[]): boolean => names.some((name) => fold(name) === fold(service));
-  return [...intended, ...listed("ingress-gateway").map(ingressServices).filter(isBeside).flat()];
+  return [...intended, ...Array.from(listed("ingress-gateway"), ingressServices).filter(isBeside).flat()];
 }
 
 /** Returns the compiled chain, or the error message. */

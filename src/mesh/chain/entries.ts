@@ -1,4 +1,5 @@
 /** Config entry lookups for discovery chains. */
+import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import type { ProxyDefaults } from "../../wire/structs/config/defaults.ts";
 import type { ConfigEntry, KindWith } from "../../wire/structs/config/entry.ts";
 
@@ -10,7 +11,10 @@ type EntryOf<K> = Extract<ConfigEntry, { readonly Kind: K }>;
 /** Finds an entry, in its qualified form, by kind and qualified name. Ignores case. */
 export type FindEntry = <K extends ChainKind>(kind: K, name: string) => EntryOf<K> | undefined;
 
-export type ListEntries = <K extends ConfigEntry["Kind"]>(kind: K) => readonly EntryOf<K>[];
+export type ListEntries = <K extends ConfigEntry["Kind"]>(kind: K) => Iterable<EntryOf<K>>;
+
+/** Error messages. `undefined` marks a chance to pause in the search for the next one. */
+export type SlicedProblems = SlicedItems<string>;
 
 /** A write or deletion of an entry, with access to the other entries. */
 export interface Change {

@@ -14,12 +14,18 @@ import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import { ingressServices } from "../../wire/structs/config/named-services.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
-import { isL7Protocol, type Change, type FindEntry } from "./entries.ts";
+import {
+  isL7Protocol,
+  type Change,
+  type FindEntry,
+  type ListEntries,
+  type SlicedProblems,
+} from "./entries.ts";
 import { serviceOfTarget } from "./targets.ts";
 
 /** Returns the service names exported to peers. */
 function namesForPeers({ listed }: Change): ReadonlySet<string> {
-  const services = listed("exported-services").flatMap(({ Services }) => Services ?? []);
+  const services = [...listed("exported-services")].flatMap(({ Services }) => Services ?? []);
   const forPeers = services.filter(({ Consumers }) => (Consumers ?? []).some(({ Peer }) => Peer !== ""));
   return new Set(forPeers.map(({ Name }) => Name));
 }
@@ -34,24 +40,38 @@ function isExported(change: Change, forPeers: ReadonlySet<string>, name: Qualifi
 }
 
 /** Validates exported services that a change references without altering their chains. */
-export function* exportProblems(change: Change): Iterable<string> {
+export function* exportProblems(change: Change): SlicedProblems {
   const forPeers = namesForPeers(change);
   if (forPeers.size === 0) return;
-  for (const name of new Set(servicesNamed(change, forPeers)))
+  const names = new Set<string>();
+  for (const name of servicesNamed(change, forPeers)) {
+    names.add(name);
+    yield;
+  }
+  for (const name of names) {
     if (isExported(change, forPeers, name)) yield* localityProblems(change.before, name);
+    yield;
+  }
 }
 
-function servicesNamed({ entry, isGone, listed }: Change, forPeers: ReadonlySet<string>): readonly string[] {
-  const withEntries = (): readonly string[] =>
-    routingKinds.flatMap((kind) => listed(kind).map(({ Name }) => Name));
+/** Lists the services that have a router, splitter or resolver after the change. */
+export function* routedServices(listed: ListEntries): Iterable<string> {
+  for (const kind of routingKinds) for (const { Name } of listed(kind)) yield Name;
+}
+
+function* servicesNamed({ entry, isGone, listed }: Change, forPeers: ReadonlySet<string>): Iterable<string> {
   if (entry.Kind === "proxy-defaults") {
-    const letIn = listed("ingress-gateway").flatMap(ingressServices);
-    return [...withEntries(), ...letIn, ...listed("service-intentions").map(({ Name }) => Name)];
+    yield* routedServices(listed);
+    for (const gateway of listed("ingress-gateway")) yield* ingressServices(gateway);
+    for (const { Name } of listed("service-intentions")) yield Name;
   }
-  if (isGone) return [];
-  if (entry.Kind === "exported-services") return [...forPeers, ...withEntries()];
-  if (entry.Kind === "ingress-gateway") return ingressServices(entry);
-  return entry.Kind === "service-intentions" ? [entry.Name] : [];
+  if (isGone) return;
+  if (entry.Kind === "exported-services") {
+    yield* forPeers;
+    yield* routedServices(listed);
+  }
+  if (entry.Kind === "ingress-gateway") yield* ingressServices(entry);
+  if (entry.Kind === "service-intentions") yield entry.Name;
 }
 
 /** A chain before and after a change. A string is a compile error. */
@@ -66,10 +86,11 @@ export function* exportedChainProblems(
   change: Change,
   after: FindEntry,
   chains: Iterable<ChangedChain>,
-): Iterable<string> {
+): SlicedProblems {
   const forPeers = namesForPeers(change);
   if (forPeers.size === 0) return;
   for (const chain of chains) {
+    yield;
     if (!isExported(change, forPeers, chain.name)) continue;
     yield* localityProblems(after, chain.name);
     if (!isL7Protocol(chain.after.Protocol)) yield* targetProblems(chain);

@@ -9,7 +9,7 @@ const entry = (Kind: ConfigKind, Name: string, more: JsonObject = {}): ConfigEnt
   entryFromJson({ Kind, Name, ...more });
 
 function problem(written: ConfigEntry, stored: readonly ConfigEntry[]): string | undefined {
-  const [first] = graphCheckProblems({
+  const problems = graphCheckProblems({
     entry: written,
     isGone: false,
     datacenter: "dc1",
@@ -17,7 +17,7 @@ function problem(written: ConfigEntry, stored: readonly ConfigEntry[]): string |
     listed: (kind) => stored.filter(({ Kind }) => Kind === kind) as never[],
     leadingTo: () => stored.flatMap((one) => ("Name" in one ? [one.Name] : [])),
   });
-  return first;
+  return [...problems].find((one) => one !== undefined);
 }
 
 const http = (name: string): ConfigEntry => entry("service-defaults", name, { Protocol: "http" });

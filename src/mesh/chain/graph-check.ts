@@ -5,6 +5,7 @@
  * stored one only under its exact spelling, links between entries are case-sensitive, and a broken chain of any
  * destination of intentions blocks most writes. Source: validateProposedConfigEntryInServiceGraph.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespacePart, qualify } from "../../domain/qualified-name.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { nameOfEntry, routingKinds } from "../../wire/structs/config/entry.ts";
@@ -15,44 +16,79 @@ import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { hasL7Permissions, ingressServices } from "../../wire/structs/config/named-services.ts";
 import { normalizeForValidation, compiled, listenerProblems } from "./changes.ts";
-import { entriesIn, type Change, type FindEntry } from "./entries.ts";
-import { exportedChainProblems, exportProblems, type ChangedChain } from "./exported-changes.ts";
+import { entriesIn, type Change, type FindEntry, type SlicedProblems } from "./entries.ts";
+import {
+  exportedChainProblems,
+  exportProblems,
+  type ChangedChain,
+  routedServices,
+} from "./exported-changes.ts";
 
 /** The chains to compile, and the entries that depend on them. */
 interface Scope {
-  readonly services: readonly string[];
-  readonly gateways: readonly IngressGateway[];
-  readonly intentions: readonly ServiceIntentions[];
+  readonly services: Iterable<string>;
+  readonly gateways: Iterable<IngressGateway>;
+  readonly intentions: Iterable<ServiceIntentions>;
+  /** Selects among the gateways and intentions. Default: all. */
+  readonly isAffected?: (one: IngressGateway | ServiceIntentions) => boolean;
 }
 const nothing: Scope = { services: [], gateways: [], intentions: [] };
 
 /** Yields the problems that a change would cause, with Consul's messages. */
-export function* graphCheckProblems(given: Change): Iterable<string> {
+export function* graphCheckProblems(given: Change): SlicedProblems {
   const change = normalizeForValidation(given);
   if (change.entry.Kind === "exported-services") return yield* exportProblems(change);
-  const { services, gateways, intentions } = scopeOf(change);
   const after = overridden(change);
-  // Without entries of its own a chain cannot fail, and most destinations have none.
-  const counted = intentions.filter(
-    (one) => hasL7Permissions(one) || routingKinds.some((kind) => after(kind, one.Name) !== undefined),
-  );
+  const { names, gateways, intentions } = yield* collectDependents(scopeOf(change), after);
   const chains = new Map<string, CompiledDiscoveryChain>();
   const changed: ChangedChain[] = [];
-  for (const name of new Set([
-    ...services,
-    ...gateways.flatMap(ingressServices),
-    ...counted.map(({ Name }) => Name),
-  ])) {
+  for (const name of names) {
+    yield;
     const chain = compiled(gathered(after, name), change, name);
     if (typeof chain === "string") return yield chain;
     chains.set(name, chain);
     changed.push({ name, after: chain, before: () => compiled(gathered(change.before, name), change, name) });
   }
   if (changed.length > 0) yield* exportedChainProblems(change, after, changed);
-  for (const gateway of gateways)
+  for (const gateway of gateways) {
     yield* listenerProblems(gateway, (name) => chains.get(name), gateway === change.entry);
-  for (const one of counted.filter(hasL7Permissions))
-    yield* l7ProtocolProblems(one, chains.get(one.Name)?.Protocol ?? "");
+    yield;
+  }
+  for (const one of intentions) {
+    if (hasL7Permissions(one)) yield* l7ProtocolProblems(one, chains.get(one.Name)?.Protocol ?? "");
+    yield;
+  }
+}
+
+interface Dependents {
+  /** The chains to compile, in the order that decides which problem is reported. */
+  readonly names: Set<string>;
+  readonly gateways: IngressGateway[];
+  readonly intentions: ServiceIntentions[];
+}
+
+function* collectDependents(scope: Scope, after: FindEntry): SlicedWork<Dependents> {
+  const { isAffected = () => true } = scope;
+  const found: Dependents = { names: new Set(), gateways: [], intentions: [] };
+  for (const name of scope.services) {
+    found.names.add(name);
+    yield;
+  }
+  for (const gateway of scope.gateways) {
+    yield;
+    if (!isAffected(gateway)) continue;
+    found.gateways.push(gateway);
+    for (const name of ingressServices(gateway)) found.names.add(name);
+  }
+  for (const one of scope.intentions) {
+    yield;
+    if (!isAffected(one)) continue;
+    // Without entries of its own a chain cannot fail, and most destinations have none.
+    if (!hasL7Permissions(one) && routingKinds.every((kind) => after(kind, one.Name) === undefined)) continue;
+    found.intentions.push(one);
+    found.names.add(one.Name);
+  }
+  return found;
 }
 
 function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
@@ -67,7 +103,7 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
       return isGone ? nothing : { ...nothing, gateways: [entry] };
     case "proxy-defaults":
       return {
-        services: routingKinds.flatMap((kind) => listed(kind).map(({ Name }) => Name)),
+        services: routedServices(listed),
         gateways: listed("ingress-gateway"),
         intentions: listed("service-intentions"),
       };
@@ -93,8 +129,12 @@ function scopeOf({ entry, isGone, listed, leadingTo, before }: Change): Scope {
       const affected = new Set([...dependents].map(namespacePart));
       return {
         services: [Name, ...linking.map((one) => one.Name)],
-        gateways: listed("ingress-gateway").filter((one) => ingressServices(one).includes(Name)),
-        intentions: listed("service-intentions").filter((one) => affected.has(namespacePart(one.Name))),
+        gateways: listed("ingress-gateway"),
+        intentions: listed("service-intentions"),
+        isAffected: (one) =>
+          one.Kind === "ingress-gateway"
+            ? ingressServices(one).includes(Name)
+            : affected.has(namespacePart(one.Name)),
       };
     }
     default:

@@ -1,11 +1,11 @@
 /** Leader controller that binds routes to API gateways and updates their status. */
 import { namespacePart, splitQualified } from "../../domain/qualified-name.ts";
-import { readConfigEntries } from "../../state/mesh/config-entries.ts";
+import { readConfigEntries, entriesOf } from "../../state/mesh/config-entries.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { bindRoutes, fitsRoute } from "../../mesh/api-gateway/bind.ts";
+import { bindRoutes, fitsRoute, bindingKinds } from "../../mesh/api-gateway/bind.ts";
 import { compileChain } from "../../mesh/chain/compile.ts";
-import { entriesIn } from "../../mesh/chain/entries.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import { ChainError } from "../../mesh/chain/error.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import type { BoundAPIGateway } from "../../wire/structs/config/api-gateway.ts";
@@ -21,19 +21,20 @@ import { byKey } from "./config/entry-plan.ts";
 
 export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
-    settle: (scope, signal) => bind(context, readConfigEntries(scope, ""), signal),
+    settle: (scope, signal) => bind(context, scope, signal),
     failed: (error) => log.warn("failed to bind routes to API gateways", { error: messageOf(error) }),
   });
 }
 
 async function bind(
   { clock, consensus, settings }: RootContext,
-  written: readonly ConfigEntry[],
+  scope: Scope,
   signal: AbortSignal,
 ): Promise<void> {
+  const written = bindingKinds.flatMap((kind) => readConfigEntries(scope, kind));
   const entries = written.map(qualifiedEntry);
   const stored = byKey(written);
-  const find = entriesIn(entries);
+  const find = entriesOf(scope.unwatched("the lists above watch all entries"));
   const problemOf = (service: string, protocol: string): string | undefined => {
     try {
       const chain = compileChain(find, { service, datacenter: "dc1", trustDomain: "consul.domain" });

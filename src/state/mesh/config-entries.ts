@@ -135,6 +135,18 @@ export function entryRows(scope: Scope, kind: string): readonly StoredConfigEntr
     .concat(configEntries.list(scope.unwatched("the scan above watches the whole table"), "byKind", kind));
 }
 
+/** Like `entryRows`, for work that pauses. Returns the present rows in O(log n). */
+export function walkEntryRows(scope: Scope, kind: string): Iterable<StoredConfigEntry> {
+  const rows = configEntries.scan(scope).walk(kind && configKey(kind, ""));
+  if (kind === "") return rows;
+  const covered = scope.unwatched("the scan above watches the whole table");
+  return chained(rows, configEntries.walkGroup(covered, "byKind", kind));
+}
+
+function* chained<T>(...parts: readonly Iterable<T>[]): Iterable<T> {
+  for (const part of parts) yield* part;
+}
+
 /** Like `entryRows`, for the scope's namespace. Outside the default one it depends on that namespace alone. */
 export function ownEntryRows(scope: Scope, kind: string): readonly StoredConfigEntry[] {
   if (scope.namespace === "")
@@ -166,6 +178,15 @@ export function readConfigEntries(scope: Scope, kind: string): readonly ConfigEn
 /** Lists the entries of a kind in all namespaces, in their qualified form. */
 export function readEntriesOf<K extends ConfigKind>(scope: Scope, kind: K): readonly EntryOf<K>[] {
   return entryRows(scope, kind).flatMap(({ qualified }) => (qualified as EntryOf<K> | undefined) ?? []);
+}
+
+/** Like `readEntriesOf`, for work that pauses. Decodes each of the present entries on demand. */
+export function walkEntriesOf<K extends ConfigKind>(scope: Scope, kind: K): Iterable<EntryOf<K>> {
+  return qualifiedForms(walkEntryRows(scope, kind)) as Iterable<EntryOf<K>>;
+}
+
+function* qualifiedForms(rows: Iterable<StoredConfigEntry>): Iterable<ConfigEntry> {
+  for (const { qualified } of rows) if (qualified !== undefined) yield qualified;
 }
 
 /** Lists the services whose routers, splitters or resolvers route to `service`. */

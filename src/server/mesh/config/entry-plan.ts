@@ -7,6 +7,7 @@
  * temporary writes that lift a constraint. Plans are tried on a copy of the state, so the log only gets one that works,
  * with no detour that it could do without.
  */
+import { completeCommand } from "../../../ports/consensus.ts";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import { StateStore } from "../../../state/store/store.ts";
@@ -119,7 +120,9 @@ async function simulate(
 ): Promise<{ readonly taken: readonly Step[]; readonly left: readonly Step[] }> {
   const scratch = StateStore.copyOf(store);
   const fsm = stateMachine(scratch);
-  const log = { propose: async (command: Uint8Array): Promise<unknown> => fsm.apply(0, command) };
+  const log = {
+    propose: async (command: Uint8Array): Promise<unknown> => completeCommand(fsm.apply(0, command)),
+  };
   const taken: Step[] = [];
   let tries = 0;
   const take: TakeStep = async ({ Entry, Op }) => {
