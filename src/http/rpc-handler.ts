@@ -11,10 +11,11 @@ import { datacenterOf, readParams, tokenOf } from "./read-params.ts";
 import { declaredFields } from "./request-fields.ts";
 import { jsonResponse, metaHeaders, plainResponse } from "./respond.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "./types.ts";
-import { listResponse, type SharedList } from "./list-response.ts";
+import { listResponse, type SharedList, piecedRowsMin, wholeResponse } from "./list-response.ts";
 import { cursorOf } from "./paging.ts";
 import { assert } from "../lib/assert.ts";
 import { Addressed } from "./namespaces/tenancy.ts";
+import type { WriteJson } from "../wire/schema/json-writer.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
 export type Parser<Parsed> = (
@@ -98,6 +99,22 @@ function respond(
     throw new HttpError(404, text, rpc.absentHasHeaders === true ? headers : {});
   }
   const codec = response as Codec<unknown>;
+  const { form } = codec;
+  if (
+    rpc.list === undefined &&
+    form?.kind === "list" &&
+    Array.isArray(value) &&
+    value.length >= piecedRowsMin
+  ) {
+    const write: WriteJson<unknown> = (writer, row) => writeJson(writer, form.item, row);
+    return wholeResponse(request, context, {
+      shared: value,
+      variant: "declared",
+      headers,
+      write,
+      cursorOf: () => cursorOf(),
+    });
+  }
   if (rpc.list === undefined) return jsonResponse(request, codec.json(value ?? emptyOf(codec)), headers);
   return listResponse(request, context, {
     shared: value ?? [],

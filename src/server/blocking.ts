@@ -13,6 +13,7 @@ import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
+import { SlicedResult, type SlicedWork } from "../lib/async/sliced-work.ts";
 
 const afterRestoreMs = 2000;
 /** Wait for an index that a restore has discarded or skipped. With 0, a client that keeps its index would spin. */
@@ -34,6 +35,15 @@ export interface ReadResult<T> {
 
 /** One run of a read. A long read returns a promise, and must have used `scope` for all that it reads by then. */
 export type Read<T> = (scope: Scope) => ReadResult<T> | Promise<ReadResult<T>>;
+
+/** Returns the result of a read whose work has taken its rows already, as from `OrderedMap.walk`. */
+export function slicedRead<T>(
+  { clock }: Pick<ServerContext, "clock">,
+  index: number,
+  work: SlicedWork<T>,
+): ReturnType<Read<T>> {
+  return new SlicedResult(clock, work).with((value) => ({ index, value }));
+}
 
 /** The QueryMeta of a reply. */
 export interface ReadMeta {

@@ -1,12 +1,5 @@
 /** The scenarios whose longest turn grows, each with the most steps that it may take per row of the larger size. */
 export const stepsPerRowMax: Readonly<Record<string, number>> = {
-  // Validates a batch at once, up to `batchOpsMax` operations.
-  "PUT kv-batch": 6,
-  // Erases values from the change log at the commit, up to its `changesMax` rows.
-  "PUT kv-history/purge?key=a/000001": 5,
-  "PUT kv-history/purge?key=a/&recurse": 10,
-  "PUT kv-history/limits": 7,
-  "DELETE namespace/team": 5,
   // Copies the references to a whole table before its first pause.
   "GET catalog/nodes": 2,
   "GET catalog/services": 4,
@@ -19,10 +12,6 @@ export const stepsPerRowMax: Readonly<Record<string, number>> = {
   "GET stream?topic=services": 12,
   "GET stream?topic=nodes": 9,
   "GET stream?topic=catalog": 5,
-  "GET coordinate/nodes": 2,
-  "the leader's periodic routines": 5,
-  "GET session/list": 2,
-  "GET session/node/server": 2,
   // Joins the instances of one service, or those of one node, at once.
   "GET catalog/service/web": 6,
   "GET catalog/connect/web": 11,
@@ -47,13 +36,6 @@ export const stepsPerRowMax: Readonly<Record<string, number>> = {
   "DELETE config/terminating-gateway/gate": 14,
   "GET exported-services": 17,
   // Filters, decodes or renders a whole table at once.
-  "GET query": 4,
-  "GET acl/policies": 9,
-  "GET acl/roles": 9,
-  "GET leases": 7,
-  "GET acl/auth-methods": 13,
-  "GET internal/ui/oidc-auth-methods": 13,
-  "GET acl/binding-rules": 11,
   "GET config/service-resolver": 8,
   "GET connect/intentions": 12,
   "GET connect/intentions/match?by=source&name=web": 13,

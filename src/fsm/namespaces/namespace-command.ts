@@ -93,7 +93,7 @@ function* remove(scope: Scope, index: number, { Name }: Namespace): SlicedWork<u
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))
     systemMetadata.delete(scope, index, Key);
   for (const catalog of [removed, ...removed.peers()]) yield* forgetTenant(catalog);
-  scope.onCommit(() => scope.changes.erase((entry) => entry.Namespace === Name));
+  yield* scope.eraseChanges((entry) => entry.Namespace === Name);
   removed.discardNamespace();
   yield* freeNamespaceVirtualIps(removed, index);
   namespaces.delete(scope, index, Name);

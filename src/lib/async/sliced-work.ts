@@ -132,6 +132,23 @@ export function* forEachSliced<T>(
   }
 }
 
+/** Returns the results of `pick` that are not `undefined`. */
+export function* collectSliced<T, U>(
+  items: Iterable<T>,
+  pick: (item: T) => U | undefined,
+  itemsPerYield = stepsPerYield,
+): SlicedWork<U[]> {
+  const picked: U[] = [];
+  let count = 0;
+  for (const item of items) {
+    const one = pick(item);
+    if (one !== undefined) picked.push(one);
+    count += 1;
+    if (count % itemsPerYield === 0) yield;
+  }
+  return picked;
+}
+
 /** Maps a list, or the list that other work returns. */
 export function* mapSliced<T, U>(
   source: readonly T[] | SlicedWork<readonly T[]>,

@@ -16,7 +16,7 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -46,10 +46,13 @@ const list = endpoint({
   merge: concatLists,
   validate: requireLogins,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: aclAuthMethods.all(scope).map((method) => scope.own(stubOf(method))),
-      index: aclAuthMethods.index(scope),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(
+        server,
+        aclAuthMethods.index(scope),
+        aclAuthMethods.collect(scope, (method) => scope.own(stubOf(method))),
+      ),
+    );
     return { AuthMethods: value, ...meta };
   },
 });

@@ -8,7 +8,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclBindingRule } from "../../wire/structs/acl.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -17,6 +17,7 @@ import { requireLogins } from "./login-access.ts";
 import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkBindingRuleLimits } from "../namespaces/selector-limits.ts";
+import { type SlicedWork, completeWork } from "../../lib/async/sliced-work.ts";
 
 /** Looks up a rule. Throws `RpcError` for a malformed ID. */
 function ruleById(scope: Scope, id: string): AclBindingRule | undefined {
@@ -27,10 +28,14 @@ function ruleById(scope: Scope, id: string): AclBindingRule | undefined {
 
 /** Returns the rules of an auth method, or all rules for "". */
 export function rulesOf(scope: Scope, method: string): readonly AclBindingRule[] {
+  return completeWork(listRules(scope, method));
+}
+
+function listRules(scope: Scope, method: string): SlicedWork<readonly AclBindingRule[]> {
   const wanted = method.toLowerCase();
-  return aclBindingRules
-    .all(scope)
-    .filter(({ AuthMethod }) => wanted === "" || AuthMethod.toLowerCase() === wanted);
+  return aclBindingRules.collect(scope, (rule) =>
+    wanted === "" || rule.AuthMethod.toLowerCase() === wanted ? rule : undefined,
+  );
 }
 
 const read = endpoint({
@@ -50,10 +55,9 @@ const list = endpoint({
   merge: concatLists,
   validate: requireLogins,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: rulesOf(scope, request.AuthMethod),
-      index: aclBindingRules.index(scope),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(server, aclBindingRules.index(scope), listRules(scope, request.AuthMethod)),
+    );
     return { BindingRules: value, ...meta };
   },
 });

@@ -22,7 +22,7 @@ import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { AclToken, type AclAuthMethod } from "../../wire/structs/acl.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import {
   type AnyEndpoint,
   endpoint,
@@ -160,13 +160,12 @@ const browserMethods = endpoint({
   method: aclBrowserMethods,
   handle: async (server, request, caller) => {
     requireLogins(server);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      value: aclAuthMethods
-        .all(scope)
-        .filter(({ Type }) => Type === "oidc")
-        .map(({ Name, DisplayName, Config }) => ({ Name, DisplayName, Kind: providerKind(Config) })),
-      index: aclAuthMethods.index(scope),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+      const listing = aclAuthMethods.collect(scope, ({ Type, Name, DisplayName, Config }) =>
+        Type === "oidc" ? { Name, DisplayName, Kind: providerKind(Config) } : undefined,
+      );
+      return slicedRead(server, aclAuthMethods.index(scope), listing);
+    });
     return { Methods: value, ...meta };
   },
 });

@@ -10,7 +10,7 @@ import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclPolicyListStub, type AclPolicy } from "../../wire/structs/acl.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -60,11 +60,14 @@ const list = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     requireAcls(server);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: aclPolicies.index(scope),
-      value: aclPolicies.all(scope),
-    }));
-    return { Policies: value.map((policy) => AclPolicyListStub.make(policy)), ...meta };
+    const { value: Policies, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(
+        server,
+        aclPolicies.index(scope),
+        aclPolicies.collect(scope, (policy) => AclPolicyListStub.make(policy)),
+      ),
+    );
+    return { Policies, ...meta };
   },
 });
 

@@ -1,14 +1,14 @@
 /** The `ACL.Role*` endpoints. Source: Consul's acl_endpoint.go. */
 import { roleHash } from "../../acl/hashes.ts";
 import { isRoleName } from "../../acl/rules/names.ts";
-import { aclPolicies, aclRoles } from "../../state/acl/tables.ts";
+import { aclPolicies, aclRoles, decodedPerYield } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclRole } from "../../wire/structs/acl.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -60,13 +60,13 @@ const list = endpoint({
     const { Policy } = request;
     const { value: Roles, meta } = await blockingRead({ server, caller }, request, (scope) => {
       if (Policy !== "") checkIndexed(Policy);
-      const wanted = aclRoles.all(scope).filter(({ Policies }) => Policy === "" || hasLink(Policies, Policy));
-      return {
-        index: indexWithLinks(scope, "roles"),
-        value: wanted.map((role) =>
-          withRoleLinkNames(scope.unwatched("indexWithLinks watches the linked tables"), role),
-        ),
-      };
+      const live = scope.unwatched("indexWithLinks watches the linked tables");
+      // A short list ends before it yields.
+      const linked = aclRoles.table.scan(live).size < decodedPerYield ? live : live.frozen();
+      const listing = aclRoles.collect(scope, (role) =>
+        Policy === "" || hasLink(role.Policies, Policy) ? withRoleLinkNames(linked, role) : undefined,
+      );
+      return slicedRead(server, indexWithLinks(scope, "roles"), listing);
     });
     return { Roles, ...meta };
   },

@@ -9,7 +9,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { coordinateDatacenters, coordinateUpdate } from "../../wire/rpc/operator-methods.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, slicedRead } from "../blocking.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { proposeCoordinates } from "./coordinate-batch.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
@@ -17,6 +17,7 @@ import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } fr
 import { serverMembers } from "../known-servers.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { nodeRead, nodeWrite } from "../../wire/acl/row-checks.ts";
+import { collectSliced } from "../../lib/async/sliced-work.ts";
 
 /** The initial coordinate of a node. Source: Serf's defaults. */
 const originError = 1.5;
@@ -25,12 +26,17 @@ const originHeight = 1e-5;
 const nodes = endpoint({
   method: methods.coordinateNodes,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex(coordinates.index),
-      value: coordinates.all(scope),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(
+        server,
+        scope.maxIndex(coordinates.index),
+        collectSliced(coordinates.walk(scope), (row) => row),
+      ),
+    );
     const aclFilter = new AclFilter(caller);
-    const Coordinates = aclFilter.rows(value, (authorizer, row) => permits(authorizer, nodeRead, row.Node));
+    const Coordinates = await aclFilter.slicedRows(server, value, {
+      may: (authorizer, row) => permits(authorizer, nodeRead, row.Node),
+    });
     return { Coordinates, ...aclFilter.markFiltered(meta) };
   },
 });

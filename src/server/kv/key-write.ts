@@ -39,7 +39,7 @@ export interface KeyWrite<Body extends LeaderFields, Result> {
         log: (body: Draft<NoInfer<Body>>) => Promise<NoInfer<Result>>,
       ) => Promise<NoInfer<Result>>)
     | undefined;
-  /** Upper bound of the size of a command of many megabytes, which is then encoded in time slices. */
+  /** Upper bound of the size of a command of many megabytes, which is then encoded in slices. It takes no TTL. */
   readonly largeBytes?: number;
 }
 
@@ -89,9 +89,9 @@ function logWrite<Body extends LeaderFields, Result>(
   const { consensus, clock, expiryClock } = leader.server;
   const { command, body: given, largeBytes: capacity } = write;
   const { keys } = command;
-  // The leader's own expiry times are on its clock already.
+  // The leader's own expiry times are on its clock already, and a batch has none.
   const expiring =
-    write.author.kind === "caller" && keys.withExpiries !== undefined
+    write.author.kind === "caller" && capacity === undefined && keys.withExpiries !== undefined
       ? keys.withExpiries(given, (ttlNs) => expiryClock.expiryAfter(clock, ttlNs / millisecondNs))
       : given;
   const Stamp = keys.isKeyless?.(given) === true ? null : keyStamp(leader, write);

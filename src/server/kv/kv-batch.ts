@@ -8,7 +8,7 @@ import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { kvsApplyBatch, encodedBatchBytesMax } from "../../wire/txn/methods.ts";
+import { kvsApplyBatch, batchOpBytesMax } from "../../wire/txn/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   TxnRequest,
@@ -25,6 +25,7 @@ import { bindTxn } from "../txn/txn-tenants.ts";
 import { kvVerb, listKvVerbs } from "../../domain/kv-verbs.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeKeyWrite } from "./key-write.ts";
+import { SlicedResult, type SlicedWork, forEachSliced, stepsPerYield } from "../../lib/async/sliced-work.ts";
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.
@@ -51,28 +52,31 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
   const { server, caller } = tenant;
   const startMs = server.clock.monotonicMs();
   const ops = given ?? [];
-  validate(ops);
+  const largeBytes = await new SlicedResult(server.clock, validate(ops)).done();
   const { Ops, errors } = await preApply(tenant, ops);
   if (errors.length > 0) return { Index: 0, Errors: errors.slice(0, batchErrorsMax) };
-  refuseOverQuota(caller.scope, ops);
+  await new SlicedResult(server.clock, refuseOverQuota(caller.scope, ops)).done();
   const { Index, Errors } = await proposeKeyWrite(
     { server, scope: caller.scope },
     {
       command: txnCommand,
       body: TxnRequest.make({ Datacenter, Ops }),
       author: { kind: "caller", caller },
-      largeBytes: encodedBatchBytesMax(ops),
+      largeBytes,
     },
   ).catch(mirroredKeysResponse);
   server.metrics.timer("txn.apply", server.clock.monotonicMs() - startMs);
   return { Index, Errors: Errors && Errors.slice(0, batchErrorsMax) };
 }
 
-function validate(ops: readonly KVBatchOp[]): void {
-  const bytes = ops.reduce((sum, op) => sum + sizeOf(op), 0);
+/** Returns an upper bound of the size of the encoded batch. Throws `RpcError`. */
+function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
+  let bytes = 0;
+  yield* forEachSliced(ops, (op) => (bytes += sizeOf(op)));
   const problem = batchSizeProblem({ count: ops.length, bytes });
   if (problem !== undefined) throw new RpcError(problem);
   const keys = new Set<string>();
+  let writes = false;
   for (const { Verb, Key } of ops) {
     if (!kvVerb(Verb).fitsBatch)
       throw new RpcError(
@@ -81,10 +85,12 @@ function validate(ops: readonly KVBatchOp[]): void {
     if (keys.has(Key))
       throw new RpcError(`${codes.invalidRequest.text}: the key ${quoteGoBytes(Key)} has two operations`);
     keys.add(Key);
+    writes ||= kvVerb(Verb).writes;
+    if (keys.size % stepsPerYield === 0) yield;
   }
   // Checks alone would let a reader of the keys fill the log.
-  if (!ops.some(({ Verb }) => kvVerb(Verb).writes))
-    throw new RpcError(`${codes.invalidRequest.text}: a batch must have an operation that writes`);
+  if (!writes) throw new RpcError(`${codes.invalidRequest.text}: a batch must have an operation that writes`);
+  return bytes + (ops.length + 1) * batchOpBytesMax;
 }
 
 /** Runs the checks of a transaction in time slices, and stops after the first slice with an error. */
@@ -119,17 +125,19 @@ function toTxnOp({ Verb, Key, Value, Flags, Index }: KVBatchOp): TxnOp {
 }
 
 /** The state machine enforces the quota too, but only after every server has stored the batch. */
-function refuseOverQuota(scope: Scope, ops: readonly KVBatchOp[]): void {
+function* refuseOverQuota(scope: Scope, ops: readonly KVBatchOp[]): SlicedWork<void> {
   const quota = quotaOf(scope);
   if (quota === undefined) return;
   const before = usageOf(scope);
   const after = { ...before };
-  for (const op of ops.filter(({ Verb }) => kvVerb(Verb).writes)) {
-    const stored = kvs.get(scope, op.Key);
+  const rows = kvs.scan(scope).clone();
+  yield* forEachSliced(ops, (op) => {
+    if (!kvVerb(op.Verb).writes) return;
+    const stored = rows.get(op.Key);
     const isStoring = kvVerb(op.Verb).effect === "store";
     after.Keys += Number(isStoring) - Number(stored !== undefined);
     after.Bytes += (isStoring ? sizeOf(op) : 0) - (stored === undefined ? 0 : sizeOf(stored));
-  }
+  });
   const problem = quotaProblem(scope, quota, { before, after });
   if (problem !== undefined) throw new RpcError(problem);
 }

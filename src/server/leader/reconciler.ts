@@ -32,6 +32,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
+import { SlicedResult, collectSliced } from "../../lib/async/sliced-work.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
@@ -108,7 +109,10 @@ export class Reconciler {
   async #reconcileUnknown(members: readonly Member[], leaderForMs: number): Promise<boolean> {
     const { store, datacenter, nodeName: ownName, clock, rememberMs } = this.#deps;
     const known = new Set(members.map(({ name }) => name.toLowerCase()));
-    const unknown = nodes.all(store).filter(({ Node }) => !known.has(Node.toLowerCase()));
+    const listing = collectSliced(nodes.walk(store), (node) =>
+      known.has(node.Node.toLowerCase()) ? undefined : node,
+    );
+    const unknown = await new SlicedResult(clock, listing).with((found) => found);
     return this.#inBatches(unknown, async ({ Node: name }) => {
       const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
       if (node === undefined || gossipCheck === undefined || sameName(name, ownName)) return true;

@@ -8,6 +8,13 @@ import { readMeta } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { mayReadCheck } from "../catalog/visible-rows.ts";
 import type { LeaseStore } from "./lease-store.ts";
+import {
+  SlicedResult,
+  type SlicedWork,
+  collectSliced,
+  forEachSliced,
+  mapSliced,
+} from "../../lib/async/sliced-work.ts";
 
 const listedMax = 1000;
 
@@ -22,22 +29,32 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
       const filter = (lease: HealthCheck): boolean =>
         `${leaseOf(lease).ID} ${lease.ServiceName}`.toLowerCase().includes(search);
       const aclFilter = new AclFilter(caller);
-      const all = caller.authorizer.maySome("node:read") ? checks.list(scope, "leases", "") : [];
-      const found = aclFilter.rows(all, mayReadCheck, { filter });
+      const index = Math.max(1, checks.lastIndex(scope));
+      const leased = caller.authorizer.maySome("node:read") ? checks.walkGroup(scope, "leases", "") : [];
+      const all = await new SlicedResult(
+        clock,
+        collectSliced(leased, (lease) => lease),
+      ).done();
+      const found = await aclFilter.slicedRows(server, all, { may: mayReadCheck, filter });
       const renewals = consensus.status().role === "leader" ? leases.renewals : undefined;
-      const Leases = found
-        .toSorted((a, b) => Number(a.Status === "passing") - Number(b.Status === "passing"))
-        .slice(0, listedMax)
-        .map((lease) => {
-          const atMs = renewals?.lastRenewalMs(lease);
-          const LastRenewal =
-            atMs === undefined ? 0 : Math.round(clock.wallMs() - (clock.monotonicMs() - atMs));
-          return { ...leaseOf(lease), ServiceName: lease.ServiceName, Status: lease.Status, LastRenewal };
-        });
-      const meta = readMeta(server, request, Math.max(1, checks.lastIndex(scope)));
+      const listing = mapSliced(failingFirst(found), (lease) => {
+        const atMs = renewals?.lastRenewalMs(lease);
+        const LastRenewal =
+          atMs === undefined ? 0 : Math.round(clock.wallMs() - (clock.monotonicMs() - atMs));
+        return { ...leaseOf(lease), ServiceName: lease.ServiceName, Status: lease.Status, LastRenewal };
+      });
+      const Leases = await new SlicedResult(clock, listing).done();
+      const meta = readMeta(server, request, index);
       return { Leases, Total: found.length, ...aclFilter.markFiltered(meta) };
     },
   });
+}
+
+/** Returns the leases to list. */
+function* failingFirst(leases: readonly HealthCheck[]): SlicedWork<readonly HealthCheck[]> {
+  const [failing, passing]: [HealthCheck[], HealthCheck[]] = [[], []];
+  yield* forEachSliced(leases, (lease) => (lease.Status === "passing" ? passing : failing).push(lease));
+  return failing.concat(passing.slice(0, listedMax)).slice(0, listedMax);
 }
 
 export function leaseOf({ Node, ServiceID, Definition }: HealthCheck): Lease {

@@ -9,9 +9,9 @@ import { parseGoDuration } from "../../lib/go/duration.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
 import {
   preparedQueryGet,
-  preparedQueryList,
   preparedQueryMaxIndex,
   preparedQueryResolve,
+  preparedQueries,
 } from "../../state/queries/prepared-queries.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
@@ -26,7 +26,7 @@ import {
   type ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, readMeta, type ReadOptions } from "../blocking.ts";
+import { blockingRead, readMeta, type ReadOptions, slicedRead } from "../blocking.ts";
 import { TokenCaller } from "../caller.ts";
 import {
   endpoint,
@@ -40,6 +40,7 @@ import { queryAccess, redactedToken } from "./prepared-query-access.ts";
 import { runQuery, runNearest } from "./prepared-query-run.ts";
 import { failOver } from "./query-failover.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { SlicedResult, collectSliced, mapSliced } from "../../lib/async/sliced-work.ts";
 
 /** The index of replies that do not support blocking. */
 const noIndex = 1;
@@ -112,14 +113,18 @@ const get = endpoint({
 const list = endpoint({
   method: methods.preparedQueryList,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: preparedQueryMaxIndex(scope),
-      value: preparedQueryList(scope),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(
+        server,
+        preparedQueryMaxIndex(scope),
+        collectSliced(preparedQueries.walk(scope), ({ query }) => query),
+      ),
+    );
     const access = queryAccess(caller.authorizer);
     const aclFilter = new AclFilter(caller);
-    const queries = aclFilter.rows(value, (_, query) => access.mayRead(query));
-    const Queries = queries.length === 0 ? null : queries.map((query) => access.redacted(query));
+    const queries = await aclFilter.slicedRows(server, value, { may: (_, query) => access.mayRead(query) });
+    const redacting = mapSliced(queries, (query) => access.redacted(query));
+    const Queries = queries.length === 0 ? null : await new SlicedResult(server.clock, redacting).done();
     return { Queries, ...aclFilter.markFiltered(meta) };
   },
 });

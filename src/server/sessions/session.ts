@@ -5,13 +5,7 @@ import { sessionCommand } from "../../fsm/sessions/commands.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration, renderGoDurationMs } from "../../lib/go/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import {
-  nodeSessions,
-  sessionGet,
-  sessionList,
-  sessionMaxIndex,
-  type SessionListing,
-} from "../../state/sessions/session.ts";
+import { sessionGet, sessionMaxIndex } from "../../state/sessions/session.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
   sessionApply,
@@ -27,7 +21,7 @@ import {
   type Session,
   type SessionSpecificRequest,
 } from "../../wire/sessions/structs.ts";
-import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type ReadOptions, slicedRead } from "../blocking.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
 import {
   endpoint,
@@ -35,6 +29,7 @@ import {
   type Caller,
   type ServerContext,
   type ScopedContext,
+  type Tenant,
 } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
@@ -44,6 +39,11 @@ import { checkRowSize } from "../namespaces/row-limits.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { sessionRead, sessionWrite } from "../../wire/acl/row-checks.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { Scope } from "../../state/store/scope.ts";
+import { collectSliced } from "../../lib/async/sliced-work.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { sessions } from "../../state/sessions/table.ts";
 
 const ttlMsMax = 24 * 3600e3;
 
@@ -166,10 +166,7 @@ async function list(
   request: SessionSpecificRequest,
   caller: Caller,
 ): Promise<IndexedSessions> {
-  return readable(
-    caller,
-    await blockingRead({ server, caller }, request, (scope) => listed(sessionList(scope))),
-  );
+  return listSessions({ server, caller }, request, (scope) => sessions.walk(scope));
 }
 
 async function ofNode(
@@ -177,9 +174,8 @@ async function ofNode(
   request: NodeSpecificRequest,
   caller: Caller,
 ): Promise<IndexedSessions> {
-  return readable(
-    caller,
-    await blockingRead({ server, caller }, request, (scope) => listed(nodeSessions(scope, request.Node))),
+  return listSessions({ server, caller }, request, (scope) =>
+    sessions.walkGroup(scope, "byNode", foldName(request.Node)),
   );
 }
 
@@ -212,8 +208,25 @@ function idOf({ SessionID, Session }: SessionSpecificRequest): string {
   return SessionID === "" ? Session : SessionID;
 }
 
-function listed({ index, sessions }: SessionListing): ReadResult<readonly Session[]> {
-  return { index, value: sessions };
+async function listSessions(
+  { server, caller }: Tenant,
+  options: ReadOptions,
+  rowsOf: (scope: Scope) => Iterable<Session>,
+): Promise<IndexedSessions> {
+  const { value, meta } = await blockingRead({ server, caller }, options, (scope) =>
+    slicedRead(
+      server,
+      sessionMaxIndex(scope),
+      collectSliced(rowsOf(scope), (session) => session),
+    ),
+  );
+  const aclFilter = new AclFilter(caller);
+  const seen = await aclFilter.slicedRows(server, value, { may: mayReadSession });
+  return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
+}
+
+function mayReadSession(authorizer: Authorizer, { Node }: Session): boolean {
+  return permits(authorizer, sessionRead, Node);
 }
 
 function readable(
@@ -221,7 +234,7 @@ function readable(
   { value, meta }: { readonly value: readonly Session[]; readonly meta: ReadMeta },
 ): IndexedSessions {
   const aclFilter = new AclFilter(caller);
-  const seen = aclFilter.rows(value, (authorizer, session) => permits(authorizer, sessionRead, session.Node));
+  const seen = aclFilter.rows(value, mayReadSession);
   return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
 }
 

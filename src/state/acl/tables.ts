@@ -7,6 +7,7 @@ import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
 import { topicAt } from "../store/watch.ts";
 import { LastIndex } from "../store/last-index.ts";
+import { type SlicedWork, collectSliced, completeWork } from "../../lib/async/sliced-work.ts";
 
 /** Index of the ACL bootstrap. */
 export const bootstrapIndex = new LastIndex("acl-token-bootstrap", "cluster");
@@ -54,9 +55,14 @@ export class AclTable<T, Group extends string = never> {
 
   /** Lists rows in Consul's order: by alias if the table has one, else by ID. */
   all(scope: Scope): readonly T[] {
+    return completeWork(this.collect(scope, (row) => row));
+  }
+
+  /** Like `all`, in steps, with the results of `pick` that are not `undefined`. Takes the rows at the call. */
+  collect<U>(scope: Scope, pick: (row: T) => U | undefined): SlicedWork<U[]> {
     const { table } = this;
     const rows = table.spec.unique === undefined ? table.scan(scope) : table.scanIndex(scope, "byAlias");
-    return Array.from(rows.values(), (row) => row.decode());
+    return collectSliced(rows.walk(""), (row) => pick(row.decode()), decodedPerYield);
   }
 
   /** Returns the index of the table's last change. */
@@ -64,6 +70,9 @@ export class AclTable<T, Group extends string = never> {
     return this.table.lastIndex(scope);
   }
 }
+
+/** Decoding a row is not a cheap step. */
+export const decodedPerYield = 16;
 
 const instantDigits = 16;
 const localityOf = (isLocal: boolean): string => (isLocal ? "local" : "global");

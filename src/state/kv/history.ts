@@ -186,11 +186,8 @@ export function* applyHistoryLimits(scope: Scope, index: number, limits: History
 function* eraseReplaced(scope: Scope, matches: (key: string) => boolean): SlicedWork<void> {
   const log = kvMetadataLog.write(scope);
   yield* log.replace(yield* log.filter(({ Key }) => !matches(Key)));
-  scope.onCommit(() =>
-    scope.changes.erase(
-      (entry) =>
-        (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
-    ),
+  yield* scope.eraseChanges(
+    (entry) => (entry.Namespace ?? "") === scope.namespace && matches(entry.Key) && isReplaced(scope, entry),
   );
 }
 

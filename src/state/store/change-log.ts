@@ -93,6 +93,8 @@ export class PendingChanges {
   /** See `Scope.defer` and `Scope.onCommit`. */
   deferred: SlicedWork<void>[] | undefined;
   effects: (() => void)[] | undefined;
+  /** The retained commits without the values that the command has erased. */
+  erasure: { readonly commits: (RetainedCommit | undefined)[]; count: number; through: number } | undefined;
   /** Set before the commit of a large command. */
   lookup: ChangeLookup | undefined;
 
@@ -160,22 +162,23 @@ export class ChangeLog {
     return this.#erasures;
   }
 
-  /** Removes the values of the matching KV entries from the retained commits. O(retained changes). */
-  erase(matches: (entry: DirEntry) => boolean): void {
-    const isDue = (change: RowChange): change is RowChange & { table: "kvs"; after: DirEntry } =>
-      change.table === "kvs" &&
-      change.after !== undefined &&
-      change.isErased !== true &&
-      matches(change.after);
-    for (const [at, commit] of this.#commits.entries()) {
-      if (commit?.changes.some(isDue) !== true) continue;
-      const changes = commit.changes.map((change): RowChange => {
-        if (!isDue(change)) return change;
-        this.#erasures += 1;
-        return { ...change, after: { ...change.after, Value: null, Flags: 0n }, isErased: true };
-      });
-      this.#commits[at] = { ...commit, changes };
-      this.#erasedThrough = Math.max(this.#erasedThrough, commit.index);
+  /** Prepares to remove the values of the matching KV entries from the retained commits, at the command's commit. */
+  *erase(pending: PendingChanges, matches: (entry: DirEntry) => boolean): SlicedWork<void> {
+    const draft = (pending.erasure ??= { commits: this.#commits.slice(), count: 0, through: 0 });
+    for (let at = this.#evicted; at < draft.commits.length; at += 1) {
+      const commit = draft.commits[at] as RetainedCommit;
+      let changes: RowChange[] | undefined;
+      for (const [position, change] of commit.changes.entries()) {
+        yield;
+        if (change.table !== "kvs" || change.after === undefined || change.isErased === true) continue;
+        if (!matches(change.after)) continue;
+        changes ??= commit.changes.slice();
+        changes[position] = { ...change, after: { ...change.after, Value: null, Flags: 0n }, isErased: true };
+        draft.count += 1;
+      }
+      if (changes === undefined) continue;
+      draft.commits[at] = { ...commit, changes };
+      draft.through = Math.max(draft.through, commit.index);
     }
   }
 
@@ -223,9 +226,14 @@ export class ChangeLog {
     this.#isFresh = true;
   }
 
-  /** Appends the changes of one command. Too many to retain are not even listed. */
+  /** Applies the erasures of one command, and appends its changes. Too many to retain are not even listed. */
   appendPending(index: number, pending: PendingChanges): void {
-    const count = pending.rowCount;
+    const { erasure, rowCount: count } = pending;
+    if (erasure !== undefined) {
+      this.#commits = erasure.commits;
+      this.#erasures += erasure.count;
+      this.#erasedThrough = Math.max(this.#erasedThrough, erasure.through);
+    }
     if (count <= this.#limits.changesMax) return this.append(index, pending.list());
     this.#push({ index, changes: [], count, bytes: 0 });
   }

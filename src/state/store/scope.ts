@@ -18,7 +18,7 @@ import { slot, type Cloneable, type Level, type Slot } from "./slot.ts";
 import type { LockDelays, Storage, Attribution } from "./storage.ts";
 import { type WatchRegistry, type WatchSet, type WatchTopic, levelOfTopic } from "./watch.ts";
 import type { LastIndex } from "./last-index.ts";
-import type { ChangeStamp } from "../../wire/kv/structs.ts";
+import { type ChangeStamp, DirEntry } from "../../wire/kv/structs.ts";
 import { qualifiedId, hiddenScopePrefix, scopePrefix } from "../../domain/qualified-name.ts";
 import { type SlicedWork, completeWork, isSliced } from "../../lib/async/sliced-work.ts";
 
@@ -313,6 +313,12 @@ export class Scope implements ScopeName {
     const { pending } = this.#storage;
     if (pending === undefined) completeWork(work);
     else (pending.deferred ??= []).push(work);
+  }
+
+  /** Removes the values of the matching KV entries from the change log. Readers see that at the commit. */
+  *eraseChanges(matches: (entry: DirEntry) => boolean): SlicedWork<void> {
+    const { pending, changes } = this.#storage;
+    if (pending !== undefined) yield* changes.erase(pending, matches);
   }
 
   /** Calls `effect` at the commit, before any watch fires. For a change that readers would see outside the tables. */

@@ -53,6 +53,7 @@ export class Storage {
   #saved: Map<Cloneable, Saved> | undefined;
   #savepointDepth = 0;
   #isFrozen = false;
+  #frozenCopy: Storage | undefined;
   /** Present during a command that may pause. */
   hidden: HiddenWrites | undefined;
 
@@ -86,6 +87,7 @@ export class Storage {
   /** Saves the data at its first write after a savepoint, so a savepoint costs nothing for data that stays. */
   write<Data extends Cloneable>(id: string, slot: Slot<Data>): Data {
     assert(!this.#isFrozen, "a frozen scope is only read");
+    this.#frozenCopy = undefined;
     const slots = this.slotsOf(id) ?? this.#createScope(id);
     let data = slots.get(slot) as Data | undefined;
     if (data === undefined) slots.set(slot, (data = slot.create()));
@@ -121,13 +123,22 @@ export class Storage {
     this.pending = new PendingChanges();
   }
 
-  /** Returns a copy of the data that nothing writes. */
+  /** Returns a copy of the data that nothing writes. Readers share it until the data changes. */
   frozen(): Storage {
     if (this.#isFrozen) return this;
-    const copy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
-    copy.copyFrom(this);
-    copy.#isFrozen = true;
-    return copy;
+    if (this.#frozenCopy === undefined) {
+      this.#frozenCopy = new Storage(this.lockDelays, new ChangeLog(), new Retention());
+      this.#frozenCopy.copyFrom(this);
+      this.#frozenCopy.#isFrozen = true;
+    }
+    return this.#frozenCopy;
+  }
+
+  /** Ends the writes of a command. */
+  endCommand(): void {
+    this.hidden = undefined;
+    this.pending = new PendingChanges();
+    this.#frozenCopy = undefined;
   }
 
   /** Takes a copy of the data of `other`. O(scopes × tables). */
@@ -137,7 +148,6 @@ export class Storage {
     this.namespaces = new Map(Array.from(other.namespaces, ([id, slots]) => [id, cloneSlots(slots)]));
     this.cache.clear();
     this.index = other.index;
-    this.hidden = undefined;
-    this.pending = new PendingChanges();
+    this.endCommand();
   }
 }

@@ -112,8 +112,7 @@ export class StateStore extends Scope {
     const storage = this.#storage;
     const { pending = new PendingChanges() } = storage;
     assert(storage.hidden?.isPaused !== true, "a paused command does not commit");
-    storage.hidden = undefined;
-    storage.pending = new PendingChanges();
+    storage.endCommand();
     if (pending.effects !== undefined) for (const effect of pending.effects) effect();
     storage.changes.appendPending(storage.index, pending);
     if (pending.amendedKeys !== undefined) {

@@ -245,6 +245,11 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#entries(scope, group, value).valuesWithPrefix(value + keySeparator);
   }
 
+  /** Like `all`, for a long loop that pauses or writes the table. O(log n). */
+  walk(scope: Scope): Iterable<Row> {
+    return this.scan(scope).walk("");
+  }
+
   /** Like `ownedBy`, for a long loop that writes the table. O(log n). */
   walkOwned(scope: Scope, owner: string): Iterable<Row> {
     assert(this.spec.hasOwners === true, "the table's keys begin with an owner");

@@ -28,13 +28,13 @@ export const txnReadExtended = read("Txn.ReadExtended", {
 });
 
 /** Upper bound of an operation's encoding beyond its key and value. */
-const opBytesMax = 160;
+export const batchOpBytesMax = 160;
 
 /** Bounds the encoding of a batch's operations, in its request and in its log command. */
 export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
   return ops.reduce(
-    (sum, { Key, Value }) => sum + opBytesMax + Key.length + (Value?.length ?? 0),
-    opBytesMax,
+    (sum, { Key, Value }) => sum + batchOpBytesMax + Key.length + (Value?.length ?? 0),
+    batchOpBytesMax,
   );
 }
 
