@@ -303,11 +303,18 @@ function lists(): readonly Scenario[] {
     list("GET acl/tokens", "PUT acl/token", () => ({})),
     list("GET acl/policies", "PUT acl/policy", (id) => ({ Name: `p${id}` })),
     list("GET acl/roles", "PUT acl/role", (id) => ({ Name: `r${id}` })),
-    list("GET leases", "PUT lease/register", (id) => ({
-      Node: "leased",
-      TTL: "1h",
-      Service: { Name: "web", ID: id },
-    })),
+    {
+      name: "GET leases",
+      // Fewer rows would not fill one chunk of the ACL filter.
+      prepare: async (world) => {
+        for (const Node of ["leased-1", "leased-2", "leased-3"])
+          await sendEach(world, "PUT lease/register", (ID) => ({
+            Node,
+            TTL: "1h",
+            Service: { Name: "web", ID },
+          }));
+      },
+    },
     list("GET acl/auth-methods", "PUT acl/auth-method", (id) => ({
       Name: `m${id}`,
       Type: "aws-iam",
@@ -348,7 +355,7 @@ export const sizeFactor = 3;
 export const groups: Readonly<Record<string, Group>> = {
   keyReads: { size: 3_400, batchSteps: 9_000, scenarios: keyReads },
   keyWrites: { size: 1_400, scenarios: keyWrites() },
-  routines: { size: 1_400, scenarios: routines },
+  routines: { size: 1_400, batchSteps: 1_700, scenarios: routines },
   catalog: { size: 600, scenarios: catalog },
   lists: { size: 200, scenarios: lists() },
 };

@@ -16,6 +16,7 @@ import { emptyNodeOps, findLease } from "./catalog-ops.ts";
 import type { LeaseStore } from "./lease-store.ts";
 import { Renewals } from "./renewals.ts";
 import { nodes, checks } from "../../state/catalog/tables.ts";
+import { SlicedResult, type SlicedWork, collectSliced, forEachSliced } from "../../lib/async/sliced-work.ts";
 
 const tickMs = 500;
 /** A tick that is this late indicates a paused process. */
@@ -61,19 +62,25 @@ function hasOlderServer(context: RootContext): boolean {
   return !clusterLevel(context, ({ status }) => status === "alive").supports(featureLevels.operations);
 }
 
-async function scan({ store, clock }: RootContext, leases: LeaseStore): Promise<void> {
-  const { renewals } = leases;
+async function scan(server: RootContext, leases: LeaseStore): Promise<void> {
+  const empty = await new SlicedResult(server.clock, sweep(server, leases.renewals)).done();
+  await Promise.all(empty.slice(0, batchMax).map((node) => leases.removeEmptyNode(node)));
+}
+
+/** Aligns the renewals with the catalog, and returns the empty nodes. Each step reads the present state. */
+function* sweep({ store, clock }: RootContext, renewals: Renewals): SlicedWork<readonly string[]> {
   // A lease that was deregistered from the catalog would count against the limit until its TTL ends.
-  renewals.forgetAll(
+  yield* renewals.forgetAll(
     ({ Node, ServiceID, Namespace = "" }) => findLease(store.in(Namespace), Node, ServiceID) === undefined,
   );
   for (const scope of namespaceScopes(store))
-    for (const check of checks.list(scope, "leases", ""))
-      if (!renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
-  const empty = nodes
-    .all(store)
-    .filter((node) => hasMeta(node, leasedNodeMeta) && emptyNodeOps(store, node.Node).length > 0);
-  await Promise.all(empty.slice(0, batchMax).map(({ Node }) => leases.removeEmptyNode(Node)));
+    yield* forEachSliced(checks.walkGroup(scope, "leases", ""), ({ Node, ServiceID }) => {
+      const check = findLease(scope, Node, ServiceID);
+      if (check !== undefined && !renewals.has(check)) renewals.adopt(check, clock.monotonicMs() + graceMs);
+    });
+  return yield* collectSliced(nodes.walk(store), (node) =>
+    hasMeta(node, leasedNodeMeta) && emptyNodeOps(store, node.Node).length > 0 ? node.Node : undefined,
+  );
 }
 
 async function expireDue(

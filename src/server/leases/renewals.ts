@@ -3,6 +3,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { rowKey } from "../../state/catalog/tables.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
+import { type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
 
 export type LeasePhase = "live" | "expired" | "abandoned";
 
@@ -45,8 +46,8 @@ export class Renewals {
     this.#byKey.delete(keyOf(lease));
   }
 
-  forgetAll(isGone: (lease: HealthCheck) => boolean): void {
-    for (const [key, { lease }] of this.#byKey) if (isGone(lease)) this.#byKey.delete(key);
+  forgetAll(isGone: (lease: HealthCheck) => boolean): SlicedWork<void> {
+    return forEachSliced(this.#byKey, ([key, { lease }]) => isGone(lease) && this.#byKey.delete(key));
   }
 
   /** Stops `due` from returning an expired lease until it is abandoned. */
