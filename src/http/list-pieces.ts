@@ -31,8 +31,8 @@ const defaultLimits: PieceLimits = {
 const gzipHeader = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff);
 
 export interface PiecedList<T> {
-  /** Names the list, its rendering and its encoding, across changes. */
-  readonly key: string;
+  /** Names the list, its rendering and its encoding, across changes. `undefined` retains no piece. */
+  readonly key: string | undefined;
   /** Not empty. */
   readonly rows: readonly T[];
   readonly write: WriteJson<T>;
@@ -86,8 +86,8 @@ export class ListPieces {
     const { key, rows } = list;
     const { lengthMin, listBytesMax } = this.#limits;
     // Concurrent renderings share `known`, and so each other's new pieces.
-    const known = this.#lists.get(key) ?? new Map<string, Piece>();
-    if (known.size === 0) this.#lists.set(key, known);
+    const known = (key === undefined ? undefined : this.#lists.get(key)) ?? new Map<string, Piece>();
+    if (key !== undefined && known.size === 0) this.#lists.set(key, known);
     const used: Pieces = new Map();
     let usedBytes = 0;
     try {
@@ -95,7 +95,7 @@ export class ListPieces {
         await this.#pause();
         const cursor = list.cursorOf(rows[at] as T);
         const piece = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
-        if (piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
+        if (key !== undefined && piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
           known.set(cursor, piece);
           used.set(cursor, piece);
           usedBytes += costOf(piece);
@@ -104,7 +104,7 @@ export class ListPieces {
         yield piece;
       }
     } finally {
-      this.#lists.set(key, used, usedBytes);
+      if (key !== undefined) this.#lists.set(key, used, usedBytes);
     }
   }
 

@@ -115,7 +115,10 @@ async function piecedResponse<T>(
 /** Responds with an object around a list of at least `piecedRowsMin` rows that no other reader shares. */
 export async function enclosedListResponse<T>(
   request: RoutedRequest,
-  list: Required<Pick<PiecedList<T>, "rows" | "write" | "cursorOf" | "enclosure">>,
+  list: Required<Pick<PiecedList<T>, "rows" | "write" | "cursorOf" | "enclosure">> & {
+    /** The order is random, so no piece would be used again. */
+    readonly isShuffled?: true;
+  },
   givenHeaders: Readonly<Record<string, string>>,
 ): Promise<HttpResponse> {
   const { gzip, pieces } = request.context.renderings;
@@ -128,7 +131,7 @@ export async function enclosedListResponse<T>(
   };
   const first = list.cursorOf(list.rows[0] as T);
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
-  const parts = pieces.render({ ...list, key, isPretty, deflate });
+  const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
   return { status: 200, headers, body: list.rows.length >= streamedRowsMin ? parts : await collect(parts) };
 }
 

@@ -14,7 +14,7 @@ export interface Narrowing<T> {
    * Reads the list without the selectors, such as tags and node metadata, that the store has applied already.
    * `undefined` if the request has none.
    */
-  readonly unselected?: (() => readonly T[]) | undefined;
+  readonly unselected?: (() => readonly T[] | Promise<readonly T[]>) | undefined;
 }
 
 export class AclFilter {
@@ -49,13 +49,14 @@ export class AclFilter {
   /** Like `rows`, and lets other requests run while it checks a long list. The permissions are those at its start. */
   async slicedRows<T>(
     server: { readonly clock: Clock },
-    all: readonly T[],
+    found: readonly T[] | Promise<readonly T[]>,
     { may, filter, unselected }: Narrowing<T> & { readonly may: MayRead<T> },
   ): Promise<readonly T[]> {
     const authorizer = peerAuthorizer(this.#caller.authorizer, this.#peer);
-    if (authorizer.isUnlimited && filter === undefined) return all;
+    if (authorizer.isUnlimited && filter === undefined) return found;
     // Read before the first pause, so that both lists are of one state.
     const others = !authorizer.isUnlimited && this.#reportsFiltering ? unselected?.() : undefined;
+    const all = found instanceof Promise ? await found : found;
     const parts = await mapChunks(server.clock, all, (slice) =>
       visibleRows(authorizer, slice, { may, filter }),
     );
@@ -63,7 +64,7 @@ export class AclFilter {
     this.#hides ||= hides;
     if (others !== undefined)
       this.#hides ||= (
-        await mapChunks(server.clock, others, (slice) => slice.every((row) => may(authorizer, row)))
+        await mapChunks(server.clock, await others, (slice) => slice.every((row) => may(authorizer, row)))
       ).includes(false);
     return hides || filter !== undefined
       ? ([] as readonly T[]).concat(...parts.map(({ rows }) => rows))

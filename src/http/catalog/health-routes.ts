@@ -6,13 +6,14 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { CheckServiceNode, TimedCheckServiceNode } from "../../wire/structs/catalog.ts";
 import { callCached, serviceArgs } from "./discovery.ts";
 import { withLists } from "../../wire/summaries/lists.ts";
-import { usableInstances } from "../../wire/summaries/healthy.ts";
+import { isHealthy, selectUsable, usableInstances } from "../../wire/summaries/healthy.ts";
 import { floorHeader } from "./floor-header.ts";
 import { cursorOf } from "../paging.ts";
 import { listResponse } from "../list-response.ts";
 import { metaHeaders } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { chunkRows } from "../../lib/async/time-slicer.ts";
 
 type InstanceKind = "service" | "connect" | "ingress";
 
@@ -39,11 +40,17 @@ async function instances(
   const shared = reply.Nodes ?? [];
   const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
+  const usable =
+    passing && shared.length > chunkRows
+      ? await context.renderings.resultOf(shared, "passing instances", () =>
+          selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
+        )
+      : undefined;
   return listResponse(request, context, {
     shared,
     variant: (passing ? "passing" : "all") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
-    rows: () => (passing ? usableInstances(reply, true) : shared),
+    rows: () => usable ?? (passing ? usableInstances(reply, true) : shared),
     write: (writer, row) => codec.writeJson(writer, withLists(row)),
     cursorOf: instanceCursor,
   });

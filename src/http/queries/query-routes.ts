@@ -22,6 +22,10 @@ import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts"
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { floorHeader } from "../catalog/floor-header.ts";
+import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
+import { CheckServiceNode } from "../../wire/structs/catalog.ts";
+
+const nodesMember = '"Nodes":';
 
 async function parseUpdate(request: RoutedRequest): Promise<Partial<PreparedQueryRequest>> {
   const body = await request.body();
@@ -41,7 +45,15 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
     ConsistencyLevel: reply.ConsistencyLevel || consistencyOf(args),
   };
   const headers = { ...metaHeaders(shown), ...cacheHeaders, ...floorHeader(reply.HealthFloor) };
-  return jsonResponse(request, renderJson(PreparedQueryExecuteResponse, shown), headers);
+  if (shown.Nodes.length < piecedRowsMin)
+    return jsonResponse(request, renderJson(PreparedQueryExecuteResponse, shown), headers);
+  // A string cannot contain the member's name, since its quotes would be escaped.
+  const [start, after = ""] = renderJson(PreparedQueryExecuteResponse, { ...shown, Nodes: [] }).split(
+    `${nodesMember}[]`,
+  );
+  const enclosure = { before: start + nodesMember, after };
+  const list = { rows: shown.Nodes, write: CheckServiceNode.writeJson, cursorOf: () => "", enclosure };
+  return enclosedListResponse(request, { ...list, isShuffled: true }, headers);
 }
 
 function consistencyOf({ RequireConsistent, AllowStale }: PreparedQueryExecuteRequest): string {

@@ -89,13 +89,27 @@ export class SlicedResult<T> {
     return this.now === undefined ? this.done().then(use) : use(this.now.value);
   }
 
+  /** Returns work that advances this result to its end, for other work that needs it. */
+  *remaining(): SlicedWork<T> {
+    while (this.now === undefined) {
+      const step = this.#work.next();
+      if (step.done === true) this.#settle({ value: step.value });
+      else yield;
+    }
+    return this.now.value;
+  }
+
+  #settle(now: { readonly value: T } | undefined): void {
+    this.now = now;
+    if (now !== undefined) for (const use of this.#listeners.splice(0)) use(now.value);
+  }
+
   async #finish(): Promise<T> {
     const slicer = slicerOf(this.#clock);
     while (this.now === undefined) {
       await slicer.next("computations");
-      this.now = turn(this.#clock, this.#work);
+      this.#settle(this.now ?? turn(this.#clock, this.#work));
     }
-    for (const use of this.#listeners.splice(0)) use(this.now.value);
     return this.now.value;
   }
 }
@@ -157,6 +171,12 @@ export function* mapSliced<T, U>(
   const mapped: U[] = [];
   yield* forEachSliced("next" in source ? yield* source : source, (item) => mapped.push(map(item)));
   return mapped;
+}
+
+export function* filterSliced<T>(items: Iterable<T>, keeps: (item: T) => boolean): SlicedWork<T[]> {
+  const kept: T[] = [];
+  yield* forEachSliced(items, (item) => keeps(item) && kept.push(item));
+  return kept;
 }
 
 export function* concatSliced<T>(parts: readonly SlicedWork<readonly T[]>[]): SlicedWork<T[]> {

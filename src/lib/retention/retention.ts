@@ -203,6 +203,11 @@ export class Retention {
     if (source.owner !== undefined && source.owner.at >= 0) return 0;
     source.owner = owner;
     if (part instanceof Uint8Array) return part.length;
+    if (part instanceof SlicedResult) {
+      if (part.now !== undefined) return this.#adopt(owner, part.now.value, depth);
+      this.#chargeFor(owner, part);
+      return 0;
+    }
     if (Array.isArray(part)) return part.length * elementBytes;
     if (part instanceof Map || part instanceof Set) return part.size * elementBytes;
     const members = Object.values(part);

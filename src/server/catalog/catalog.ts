@@ -5,7 +5,7 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
 import {
-  findInstances,
+  joinNodes,
   instancesAtAddress,
   instancesIndex,
   deferInstances,
@@ -15,7 +15,13 @@ import {
   type MetaFilters,
   metaMatcher,
 } from "../../state/catalog/reads.ts";
-import { SlicedResult } from "../../lib/async/sliced-work.ts";
+import {
+  completeWork,
+  filterSliced,
+  mapSliced,
+  SlicedResult,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
@@ -36,6 +42,9 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
 import { lowerName } from "../../domain/lower-name.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { lookUpService, pausable, type ServiceLookup } from "../../state/catalog/service-rows.ts";
+import { startWork } from "./service-health.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
@@ -142,11 +151,19 @@ const serviceNodes = endpoint({
     if (request.ServiceName === "" && request.ServiceAddress === "")
       throw new RpcError("Must provide service name");
     const filter = rowFilter({ server, caller }, request, ServiceNode);
-    const found = (scope: Scope): ReadResult<FoundNodes> =>
-      request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
-    const read = withCentralConfig(request.MergeCentralConfig, found, ({ instances }, merge) =>
-      foundNodes(instances.map(({ node, row }) => ({ node, row: merge(row) }))),
-    );
+    const { clock } = server;
+    const found = (scope: Scope): ReadResult<PendingNodes> =>
+      request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(clock, scope, request);
+    // The config entries to depend on follow from the instances, so a merge cannot pause.
+    const complete = (scope: Scope): ReadResult<FoundNodes> => {
+      const { index, value } = found(scope);
+      return { index, value: value instanceof SlicedResult ? completeWork(value.remaining()) : value };
+    };
+    const read: typeof found = request.MergeCentralConfig
+      ? withCentralConfig(true, complete, ({ instances }, merge) =>
+          completeWork(foundNodes(instances.map(({ node, row }) => ({ node, row: merge(row) })))),
+        )
+      : found;
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
@@ -154,10 +171,10 @@ const serviceNodes = endpoint({
       return { ServiceNodes: [], ...meta };
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
-    const visible = await aclFilter.slicedRows(server, value.rows, {
+    const visible = await aclFilter.slicedRows(server, rowsOf(value), {
       may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
       filter,
-      unselected: unfiltered && (() => nodesOfService(caller.scope, unfiltered).value.rows),
+      unselected: unfiltered && (() => rowsOf(nodesOfService(clock, caller.scope, unfiltered).value)),
     });
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     return {
@@ -172,20 +189,38 @@ interface FoundNodes {
   readonly instances: readonly Instance[];
 }
 
-function foundNodes(instances: readonly Instance[]): FoundNodes {
-  return { instances, rows: instances.map(toServiceNode) };
+type PendingNodes = FoundNodes | SlicedResult<FoundNodes>;
+
+function rowsOf(found: PendingNodes): FoundNodes["rows"] | Promise<FoundNodes["rows"]> {
+  return found instanceof SlicedResult ? found.with(({ rows }) => rows) : found.rows;
 }
 
-function nodesOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<FoundNodes> {
+function* foundNodes(instances: readonly Instance[]): SlicedWork<FoundNodes> {
+  return { instances, rows: yield* mapSliced(instances, toServiceNode) };
+}
+
+function nodesOfService(
+  clock: Clock,
+  scope: Scope,
+  request: ServiceSpecificRequest,
+): ReadResult<PendingNodes> {
   const query = instanceQuery(request);
-  const { all, value } = scope.cached("service nodes", query, (scope, query) => {
-    const found = findInstances(scope, { ...query, health: false });
-    const matches = metaMatcher(query.meta);
-    const selected = found.filter(({ node }) => matches(node.Meta));
-    return { all: found, value: foundNodes(selected) };
+  const { samples, result } = scope.cached("service nodes", query, (scope, query) => {
+    const lookup = pausable(lookUpService(scope, { ...query, health: false }));
+    return {
+      samples: lookup.samples,
+      result: startWork(clock, lookup.count, selectNodes(lookup, query.meta)),
+    };
   });
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
-  return { index: instancesIndex(scope, all, { ...query, health: false }), value };
+  const index = instancesIndex(scope, samples, { ...query, health: false });
+  return { index, value: result.now?.value ?? result };
+}
+
+function* selectNodes(lookup: ServiceLookup, meta: MetaFilters): SlicedWork<FoundNodes> {
+  const all = yield* joinNodes(lookup);
+  const matches = metaMatcher(meta);
+  return yield* foundNodes(meta === null ? all : yield* filterSliced(all, ({ node }) => matches(node.Meta)));
 }
 
 /** Returns the request without its tags and node metadata; `undefined` if it has neither. */
@@ -198,7 +233,7 @@ function nodesAtAddress(
   scope: Scope,
   { ServiceAddress: address }: ServiceSpecificRequest,
 ): ReadResult<FoundNodes> {
-  const value = foundNodes(instancesAtAddress(scope, address));
+  const value = completeWork(foundNodes(instancesAtAddress(scope, address)));
   return { index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex), value };
 }
 

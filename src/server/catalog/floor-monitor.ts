@@ -11,6 +11,7 @@ import { flooredService } from "./health-floor.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { runSliced } from "../../lib/async/sliced-work.ts";
 
 /** Gauges expire unless they are set again. */
 const refreshMs = 10_000;
@@ -29,7 +30,9 @@ export class FloorMonitor {
     this.#routine = leaderController(context, {
       intervalMs: refreshMs,
       settle: async (scope, signal) => {
-        this.#report(scope);
+        const floors = await this.#evaluate(scope);
+        if (signal.aborted) return;
+        this.#report(floors);
         if (this.#last.size > 0) await pause(context.clock, roundGapMs, signal);
       },
       failed: (error) =>
@@ -48,16 +51,20 @@ export class FloorMonitor {
     this.#last = new Map();
   }
 
-  #report(scope: Scope): void {
+  /** Records its dependencies before the first pause. */
+  async #evaluate(scope: Scope): Promise<Map<string, HealthFloor>> {
+    const { clock } = this.#context;
+    const found = servicesWithFloor(scope).flatMap((service) => flooredService(clock, scope, service) ?? []);
     const floors = new Map<string, HealthFloor>();
-    for (const service of servicesWithFloor(scope)) {
-      const found = flooredService(scope, service);
-      if (found !== undefined)
-        floors.set(
-          scope.namespace === "" ? service : `${scope.namespace}/${service}`,
-          applyFloor(found.instances, found.rule),
-        );
-    }
+    for (const { instances, rule } of await Promise.all(found))
+      floors.set(
+        scope.namespace === "" ? rule.Service : `${scope.namespace}/${rule.Service}`,
+        await runSliced(clock, applyFloor(instances, rule)),
+      );
+    return floors;
+  }
+
+  #report(floors: Map<string, HealthFloor>): void {
     for (const service of new Set([...this.#last.keys(), ...floors.keys()])) {
       const floor = floors.get(service) ?? null;
       this.#gauge(service, floor?.Kept?.length ?? 0);

@@ -3,7 +3,7 @@ import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
-import { instancesOf, catalogIndexes } from "../../state/catalog/tables.ts";
+import { catalogIndexes, services } from "../../state/catalog/tables.ts";
 import {
   floorOwner,
   floorOwnerKey,
@@ -23,13 +23,14 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { quotaOf } from "../namespaces/row-limits.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import type { HealthFloorRequest } from "../../wire/structs/health-floor.ts";
+import type { HealthFloor, HealthFloorRequest } from "../../wire/structs/health-floor.ts";
 import { applyFloor } from "../../wire/summaries/healthy.ts";
 import { flooredService } from "./health-floor.ts";
 import { mayReadInstance } from "./visible-rows.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
+import { forEachSliced, runSliced } from "../../lib/async/sliced-work.ts";
 
 const nameLengthMax = 512;
 /** Tombstones that one write drops. */
@@ -42,21 +43,24 @@ const list = endpoint({
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
       return {
         index: Math.max(floorsIndex(scope), scope.maxIndex(...catalogIndexes)),
-        value: names.flatMap((name) => flooredService(scope, name) ?? []),
+        value: names.flatMap((name) => flooredService(server.clock, scope, name) ?? []),
       };
     });
     const aclFilter = new AclFilter(caller);
+    aclFilter.pinPermissions();
     // Rules match the registered spelling of a name, and shares are stored in lower case.
-    const readable = aclFilter.rows(value, (authorizer, { instances, rule }) =>
+    const readable = aclFilter.rows(await Promise.all(value), (authorizer, { instances, rule }) =>
       permits(
         authorizer,
         serviceRead,
         instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
       ),
     );
-    const Floors = readable.map(({ instances, rule }) =>
-      applyFloor(aclFilter.rows(instances, mayReadInstance), rule),
-    );
+    const Floors: HealthFloor[] = [];
+    for (const { instances, rule } of readable) {
+      const visible = await aclFilter.slicedRows(server, instances, { may: mayReadInstance });
+      Floors.push(await runSliced(server.clock, applyFloor(visible, rule)));
+    }
     return { Floors, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -67,7 +71,7 @@ async function setFloor(
   { authorizer, scope }: Caller,
 ): Promise<boolean> {
   // The share covers every spelling of the name.
-  const registered = Array.from(instancesOf(scope, Service), ({ row }) => row.Service);
+  const registered = await spellingsOf(server, { authorizer, scope }, Service);
   const storedOwner = floorOwner(scope, Service);
   for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
     enforce(authorizer, serviceWrite, name);
@@ -90,6 +94,25 @@ async function setFloor(
   if (MinHealthyPercent > 0 && owner !== storedOwner) await write("upsert", floorOwnerKey(Service), owner);
   await write("upsert", floorKey(Service), String(MinHealthyPercent));
   return true;
+}
+
+/** Lists the registered spellings of a name. A caller who may write them all needs only the first. */
+async function spellingsOf(
+  { clock }: ServerContext,
+  { authorizer, scope }: Pick<Caller, "authorizer" | "scope">,
+  service: string,
+): Promise<readonly string[]> {
+  if (authorizer.isUnlimited) {
+    const first = services.first(scope, ["byName", foldName(service)]);
+    return first === undefined ? [] : [first.row.Service];
+  }
+  const spellings = new Set<string>();
+  const rows = services.walkGroup(scope, "byName", foldName(service));
+  await runSliced(
+    clock,
+    forEachSliced(rows, ({ row }) => spellings.add(row.Service)),
+  );
+  return [...spellings];
 }
 
 type WriteEntry = (op: "upsert" | "delete", key: string, value?: string) => Promise<unknown>;

@@ -1,7 +1,7 @@
 /** The `Health.*` endpoints. Source: Consul's Health service; protocol reference, RPC section 8. */
 import { qualify } from "../../domain/qualified-name.ts";
-import { instancesIndex, type MetaFilters, metaMatcher } from "../../state/catalog/reads.ts";
-import { checkServiceNodes, checksInState, serviceChecks } from "../../state/catalog/health.ts";
+import { instancesIndex, type MetaFilters } from "../../state/catalog/reads.ts";
+import { checksInState, serviceChecks } from "../../state/catalog/health.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {
@@ -22,14 +22,16 @@ import { sortByDistance, sourceOf, type NearSource } from "./near.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadCheck, mayReadInstance } from "./visible-rows.ts";
-import { applyFloor, type FloorRule } from "../../wire/summaries/healthy.ts";
-import { floorRuleIndex, floorRuleOf } from "./health-floor.ts";
+import { applyFloor } from "../../wire/summaries/healthy.ts";
+import { floorRuleIndex } from "./health-floor.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
-import { hasInstances, nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
+import { nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
-import type { Earlier } from "../../state/store/read-cache.ts";
+import { serviceHealth, startWork, type Joined, type Selection } from "./service-health.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { completeWork, SlicedResult } from "../../lib/async/sliced-work.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -77,48 +79,59 @@ const serviceNodes = endpoint({
   method: methods.healthServiceNodes,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    const read = instancesRead(request, caller);
+    const read = instancesRead(server.clock, request, caller);
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
-    const unselected = widest && (() => healthOfService(caller.scope, widest).value.nodes);
-    const visible = await aclFilter.slicedRows(server, value.nodes, {
+    const unselected = widest && (() => nodesOf(healthOfService(server.clock, caller.scope, widest).value));
+    const visible = await aclFilter.slicedRows(server, nodesOf(value), {
       may: mayReadInstance,
       filter,
       unselected,
     });
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
-    const { rule } = value;
+    const { rule } = value instanceof SlicedResult ? await value.done() : value;
+    const floor =
+      rule === undefined || visible.length === 0
+        ? undefined
+        : caller.scope.retention.derive(visible, rule, () =>
+            startWork(server.clock, visible.length, applyFloor(visible, rule)),
+          );
     return {
       Nodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf }),
-      HealthFloor:
-        rule === undefined || visible.length === 0
-          ? null
-          : caller.scope.retention.derive(visible, rule, () => applyFloor(visible, rule)),
+      HealthFloor: floor === undefined ? null : (floor.now?.value ?? (await floor.done())),
       ...aclFilter.markFiltered(meta),
     };
   },
 });
 
-/** The instances that a request selects, and the minimum healthy share of their service. */
-interface Selection {
-  readonly nodes: readonly CheckServiceNode[];
-  readonly rule?: FloorRule | undefined;
+/** A join that is still pending continues only if the blocking query replies with it. */
+type Found = Selection | SlicedResult<Joined>;
+
+function nodesOf(found: Found): Selection["nodes"] | Promise<Selection["nodes"]> {
+  return found instanceof SlicedResult ? found.with(({ nodes }) => nodes) : found.nodes;
 }
 
 function instancesRead(
+  clock: Clock,
   request: ServiceSpecificRequest,
   { authorizer }: Caller,
-): (scope: Scope) => ReadResult<Selection> {
+): (scope: Scope) => ReadResult<Found> {
   if (request.ServiceName === "") throw new RpcError("Must provide service name");
   // Proxies have their own names, so check the requested service explicitly.
   const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
   if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
     throw new PermissionDeniedError();
+  if (!request.Ingress && !request.MergeCentralConfig)
+    return (scope) => healthOfService(clock, scope, request);
   const read = (scope: Scope): ReadResult<Selection> => {
-    if (!request.Ingress) return healthOfService(scope, request);
+    if (!request.Ingress) {
+      // The config entries to depend on follow from the instances, so a merge cannot pause.
+      const { index, value } = healthOfService(clock, scope, request);
+      return { index, value: value instanceof SlicedResult ? completeWork(value.remaining()) : value };
+    }
 
     const wanted = { kind: "ingress-gateway", service: qualify(scope.namespace, request.ServiceName) };
     const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
@@ -142,41 +155,17 @@ function peerOfInstances({ Ingress, PeerName }: ServiceSpecificRequest): string 
 
 const noNodes: Selection = { nodes: [] };
 
-interface CachedInstances {
-  readonly selection: Selection;
-  /** The instances before the node metadata filter. */
-  readonly all: readonly CheckServiceNode[];
-}
-
-function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<Selection> {
+function healthOfService(clock: Clock, scope: Scope, request: ServiceSpecificRequest): ReadResult<Found> {
   const query = instanceQuery(request);
   const isLocal = request.PeerName === "";
-  const found = scope.incremental("health", query, selectInstances);
-  if (found === undefined)
-    return { index: instancesIndex(scope, [], { ...query, health: true }), value: noNodes };
+  const found = serviceHealth(clock, scope, query);
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
-  const proxies = query.connect
-    ? found.all.flatMap(({ Service: row }) => (row === null ? [] : [{ row }]))
-    : [];
-  const index = instancesIndex(scope, proxies, { ...query, health: true });
+  const index = instancesIndex(scope, found?.samples ?? [], { ...query, health: true });
+  if (found === undefined) return { index, value: noNodes };
   return {
     index: isLocal ? Math.max(index, floorRuleIndex(scope, query.service)) : index,
-    value: found.selection,
+    value: found.result.now?.value ?? found.result,
   };
-}
-
-function selectInstances(
-  scope: Scope,
-  query: ReturnType<typeof instanceQuery>,
-  earlier?: Earlier<CachedInstances | undefined>,
-): CachedInstances | undefined {
-  const all = checkServiceNodes(scope, query, earlier?.value && { ...earlier, value: earlier.value.all });
-  if (all.length === 0 && !query.connect && !hasInstances(scope, query.service)) return undefined;
-  const matches = metaMatcher(query.meta);
-  const nodes = query.meta === null ? all : all.filter(({ Node: node }) => matches(node?.Meta));
-  const rule =
-    scope.peerName === "" ? floorRuleOf(scope, { service: query.service, instances: nodes }) : undefined;
-  return { selection: { nodes, rule }, all };
 }
 
 interface ChecksRequest extends ReadOptions {

@@ -1,7 +1,6 @@
 /** Runs a prepared query in this datacenter. Source: Consul's prepared_query_endpoint.go. */
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { shuffled } from "../../lib/collections/shuffled.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { listNodes, metaMatcher } from "../../state/catalog/reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type {
@@ -15,8 +14,9 @@ import type { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "../catalog/visible-rows.ts";
 import { sortByDistance, sourceOf, type NearSource } from "../catalog/near.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
-import { applyFloor, isHealthy, keptBy } from "../../wire/summaries/healthy.ts";
-import { floorRuleOf } from "../catalog/health-floor.ts";
+import { applyFloor, isHealthy, selectUsable } from "../../wire/summaries/healthy.ts";
+import { serviceHealth, startWork, type Selection } from "../catalog/service-health.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 
 /** A query's instances and response metadata. */
@@ -45,29 +45,29 @@ interface Found {
 const searchDepth = 10;
 
 /** Returns the matching instances in random order. */
-export function runQuery(context: QueryContext, query: PreparedQuery, options: ExecuteOptions): QueryResult {
-  const { Nodes, HealthFloor } = instances(context, query, options);
-  return resultOf(context, query, {
-    Nodes: limited([...shuffled(Nodes, (limit) => context.server.random(limit))], options),
-    HealthFloor,
-  });
+export async function runQuery(
+  context: QueryContext,
+  query: PreparedQuery,
+  options: ExecuteOptions,
+): Promise<QueryResult> {
+  const { Nodes, HealthFloor } = await instances(context, query, options);
+  return resultOf(context, query, { Nodes: limited(Nodes, options), HealthFloor });
 }
 
 /** Returns the matching instances, nearest first if the query or caller asks for it, otherwise in random order. */
-export function runNearest(
+export async function runNearest(
   context: QueryContext,
   query: PreparedQuery,
   request: PreparedQueryExecuteRequest,
-): QueryResult {
+): Promise<QueryResult> {
   const { server, scope } = context;
   const { datacenter } = server.settings;
   const source = sourceOf({
     PeerName: query.Service.Peer,
     Source: nearSource({ server, scope }, query, request),
   });
-  const { Nodes, HealthFloor } = instances(context, query, request);
-  const random = [...shuffled(Nodes, server.random)];
-  const sorted = sortByDistance(scope, random, { source, datacenter, nodeOf: nodeNameOf });
+  const { Nodes, HealthFloor } = await instances(context, query, request);
+  const sorted = sortByDistance(scope, Nodes, { source, datacenter, nodeOf: nodeNameOf });
   const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
   return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
 }
@@ -82,35 +82,45 @@ function resultOf(
   return { Service, Namespace: service.Namespace.toLowerCase(), ...found, DNS, Datacenter, PeerName };
 }
 
-function instances(
-  { scope, aclFilter }: QueryContext,
+/** Returns the matching instances in random order, with the state and the permissions at the call. */
+async function instances(
+  { server, scope, aclFilter }: QueryContext,
   { Service: wanted }: PreparedQuery,
   { Connect }: ExecuteOptions,
-): Found {
+): Promise<Found> {
   const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
   const connect = wanted.Connect || Connect;
-  const lookup = { service: lowerName(wanted.Service), connect, tags: undefined };
-  const all = rows.incremental<typeof lookup, readonly CheckServiceNode[]>(
-    "prepared query",
-    lookup,
-    (recording, args, earlier) => checkServiceNodes(recording, args, earlier).map(withoutEmpty),
+  const lookup = { service: lowerName(wanted.Service), connect, tags: undefined, meta: null };
+  const joined = serviceHealth(server.clock, rows, lookup)?.result;
+  if (joined === undefined) return { Nodes: [], HealthFloor: null };
+  const selected = await aclFilter.slicedRows(
+    server,
+    joined.with(({ nodes }) => nodes),
+    {
+      may: (authorizer, one) => mayReadInstance(authorizer.in(rows.namespace), one),
+      filter: filterOf(wanted),
+    },
   );
-  const selected = aclFilter.rows(
-    all,
-    (authorizer, one) => mayReadInstance(authorizer.in(rows.namespace), one),
-    { filter: filterOf(wanted) },
-  );
+  const { rule } = joined.now?.value ?? (await joined.done());
+  const work = usable({ nodes: selected, rule }, wanted, server.random);
+  return startWork(server.clock, selected.length, work).with((found) => found);
+}
+
+function* usable(
+  { nodes, rule }: Selection,
+  wanted: ServiceQuery,
+  random: (limit: number) => number,
+): SlicedWork<Found> {
   const ignored = new Set(wanted.IgnoreCheckIDs ?? []);
-  const isFloored = wanted.Peer === "" && selected.length > 0;
-  const rule = isFloored && floorRuleOf(rows, { service: wanted.Service, instances: selected });
-  const HealthFloor = rule ? applyFloor(selected, { ...rule, ignored }) : null;
-  const isKept = keptBy(HealthFloor);
+  const HealthFloor = rule && nodes.length > 0 ? yield* applyFloor(nodes, { ...rule, ignored }) : null;
   const counted = ({ Checks }: CheckServiceNode): CheckServiceNode["Checks"] =>
     ignored.size === 0 ? Checks : Checks && Checks.filter(({ CheckID }) => !ignored.has(CheckID));
-  return {
-    Nodes: selected.filter((one) => isHealthy(counted(one), wanted.OnlyPassing) || isKept(one)),
-    HealthFloor,
-  };
+  const kept = yield* selectUsable({ Nodes: nodes, HealthFloor }, (one) =>
+    isHealthy(counted(one), wanted.OnlyPassing),
+  );
+  const Nodes: CheckServiceNode[] = [];
+  yield* forEachSliced(shuffled(kept, random), (one) => Nodes.push(withoutEmpty(one)));
+  return { Nodes, HealthFloor };
 }
 
 /** Queries return null for no checks, unlike the health endpoints. */

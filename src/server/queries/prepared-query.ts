@@ -138,7 +138,7 @@ const explain = endpoint({
     const access = queryAccess(caller.authorizer);
     if (!access.mayRead(query)) throw new PermissionDeniedError();
     const aclFilter = new AclFilter(caller, query.Service.Peer);
-    const { HealthFloor } = runQuery({ server, scope: caller.scope, aclFilter }, query, {
+    const { HealthFloor } = await runQuery({ server, scope: caller.scope, aclFilter }, query, {
       Connect: false,
       Limit: 0,
     });
@@ -158,7 +158,7 @@ const execute = endpoint({
     await verified(server, request);
     const query = resolved(caller.scope, request);
     const aclFilter = new AclFilter(await callerOf(server, query, caller), query.Service.Peer);
-    const here = runNearest({ server, scope: caller.scope, aclFilter }, query, request);
+    const here = await runNearest({ server, scope: caller.scope, aclFilter }, query, request);
     const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
     const reply = PreparedQueryExecuteResponse.make({ ...here, ...meta });
     const isFound = (reply.Nodes ?? []).length > 0;
@@ -196,7 +196,7 @@ async function executeRemote(
   await verified(server, request);
   const { Query } = request;
   const aclFilter = new AclFilter(await callerOf(server, Query, caller), Query.Service.Peer);
-  const found = runQuery({ server, scope: caller.scope, aclFilter }, Query, request);
+  const found = await runQuery({ server, scope: caller.scope, aclFilter }, Query, request);
   server.metrics.timer("prepared-query.execute_remote", server.clock.monotonicMs() - startMs);
   const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
   return PreparedQueryExecuteResponse.make({ ...found, ...meta });

@@ -1,18 +1,13 @@
 /** Health reads: checks, and service instances with their checks. */
 import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
-import { findServiceRows, type InstanceQuery, type MetaFilters, nodeMatcher } from "./reads.ts";
-import {
-  checksOfService,
-  checks,
-  catalogTopics,
-  allChecks,
-  nodeOfRowKey,
-  nodes,
-  type ServiceRow,
-} from "./tables.ts";
+import { type MetaFilters, nodeMatcher } from "./reads.ts";
+import { checksOfService, checks, catalogTopics, allChecks, nodeOfRowKey, nodes } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Earlier } from "../store/read-cache.ts";
 import type { Scope } from "../store/scope.ts";
+import { forEachRow, lookUpService, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
+import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { RowChange } from "../store/change-log.ts";
 
 /** Pseudo-state that matches every check. */
 export const anyState = "any";
@@ -20,55 +15,61 @@ export const anyState = "any";
 /** Joining an instance costs about as much as inspecting this many row changes. */
 const changesPerInstance = 8;
 
+/** Returns a service's instances, each with its node and checks, without a break. */
+export function checkServiceNodes(scope: Scope, query: InstanceQuery): CheckServiceNode[] {
+  return completeWork(joinHealth(lookUpService(scope, { ...query, health: true })));
+}
+
+/** An earlier join. An instance consists of rows of one node, so it holds until one of that node's rows changes. */
+interface Reused {
+  readonly instances: SlicedWork<{ readonly all: readonly CheckServiceNode[] }>;
+  /** Folded names of the nodes that have changed since. */
+  readonly changed: SlicedWork<ReadonlySet<string>>;
+}
+
 /**
- * Returns a service's instances, each with its node and checks. Node-level checks come first. The instances on
- * unchanged nodes are the same objects as in `earlier`.
+ * Joins the rows of a lookup with their nodes and checks. Node-level checks come first. The instances on unchanged
+ * nodes are the same objects as in `reused`.
  */
-export function checkServiceNodes(
-  scope: Scope,
-  query: InstanceQuery,
-  earlier?: Earlier<readonly CheckServiceNode[]>,
-): CheckServiceNode[] {
-  const reuse = earlier && unchangedInstances(earlier);
-  const joined = scope.unwatched("findServiceRows covers the nodes and checks");
+export function* joinHealth(lookup: ServiceLookup, reused?: Reused): SlicedWork<CheckServiceNode[]> {
+  const { view } = lookup;
+  const changed = reused && (yield* reused.changed);
+  const byRow = new Map<unknown, CheckServiceNode>();
+  if (reused !== undefined)
+    yield* forEachSliced((yield* reused.instances).all, (instance) => byRow.set(instance.Service, instance));
   const found: CheckServiceNode[] = [];
   let last:
     | { readonly name: string; readonly node: Node | undefined; readonly checks: readonly HealthCheck[] }
     | undefined;
-  for (const instance of findServiceRows(scope, { ...query, health: true })) {
-    const known = reuse?.(instance);
-    if (known !== undefined) {
-      found.push(known);
-      continue;
-    }
-    const { node: name, row } = instance;
+  yield* forEachRow(lookup, ({ node: name, row }) => {
+    const known = changed?.has(name) === false ? byRow.get(row) : undefined;
+    if (known !== undefined) return void found.push(known);
     if (last?.name !== name)
-      last = { name, node: nodes.get(joined, name), checks: checksOfService(joined, name, "") };
-    if (last.node === undefined) continue;
-    const own = row.ID === "" ? [] : checksOfService(joined.in(row.Namespace ?? ""), name, row.ID);
+      last = { name, node: nodes.get(view, name), checks: checksOfService(view, name, "") };
+    if (last.node === undefined) return;
+    const own = row.ID === "" ? [] : checksOfService(view.in(row.Namespace ?? ""), name, row.ID);
     found.push({
       Node: last.node,
       Service: row,
       Checks: own.length === 0 ? last.checks : last.checks.concat(own),
     });
-  }
+  });
   return found;
 }
 
-/** A joined instance consists of rows of one node, so it holds until one of that node's rows changes. */
-function unchangedInstances(
-  earlier: Earlier<readonly CheckServiceNode[]>,
-): ((instance: ServiceRow) => CheckServiceNode | undefined) | undefined {
-  const changes = earlier.changes(earlier.value.length * changesPerInstance);
-  if (changes === undefined) return undefined;
-  const changedNodes = new Set<string>();
-  for (const { table, key } of changes) {
-    if (table === "nodes") changedNodes.add(key);
-    else if (table === "services" || table === "checks") changedNodes.add(nodeOfRowKey(key));
-  }
-  const byRow = new Map<unknown, CheckServiceNode>();
-  for (const instance of earlier.value) byRow.set(instance.Service, instance);
-  return ({ node, row }) => (changedNodes.has(node) ? undefined : byRow.get(row));
+/** Lists the nodes that have changed up to the call; `undefined` if joining `count` instances is cheaper. */
+export function changedNodesSince(earlier: Earlier<unknown>, count: number): Reused["changed"] | undefined {
+  const changes = earlier.changes(count * changesPerInstance);
+  return changes && nodesOfChanges(changes);
+}
+
+function* nodesOfChanges(changes: readonly RowChange[]): Reused["changed"] {
+  const changed = new Set<string>();
+  yield* forEachSliced(changes, ({ table, key }) => {
+    if (table === "nodes") changed.add(key);
+    else if (table === "services" || table === "checks") changed.add(nodeOfRowKey(key));
+  });
+  return changed;
 }
 
 /**

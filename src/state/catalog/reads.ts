@@ -4,12 +4,10 @@ import { localName, namespacePart } from "../../domain/qualified-name.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import { locate, scopeOfName } from "../mesh/qualified-reads.ts";
+import { scopeOfName } from "../mesh/qualified-reads.ts";
 import {
-  connectRows,
   connectTarget,
   extinctionIndex,
-  instancesOf,
   meshDepartureIndex,
   meshExtinctionIndex,
   indexOfService,
@@ -30,6 +28,7 @@ import { foldName } from "../store/fold-name.ts";
 import { gatewayLinksIndex } from "../mesh/virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
 import type { LastIndex } from "../store/last-index.ts";
+import { forEachRow, lookUpService, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
 
 /** Node metadata filter: every pair must match. `null` matches everything. */
 export type MetaFilters = Readonly<Record<string, string>> | null;
@@ -110,15 +109,6 @@ export function meshServices(scope: Scope): readonly string[] {
   return [...names.values()];
 }
 
-/** Selects instances of a service. */
-export interface InstanceQuery {
-  readonly service: string;
-  /** Selects the service's mesh endpoints instead: its proxies and native instances. */
-  readonly connect: boolean;
-  /** Required tags, ignoring case. `undefined` matches every instance. */
-  readonly tags: readonly string[] | undefined;
-}
-
 /** A service row with its node. */
 export interface Instance {
   readonly node: Node;
@@ -127,31 +117,20 @@ export interface Instance {
 
 /** Returns the matching instances in node order. With `health`, it also depends on their checks. */
 export function findInstances(scope: Scope, query: InstanceQuery & { readonly health: boolean }): Instance[] {
-  return withNodes(
-    nodes.scan(scope.unwatched("findServiceRows covers the nodes")),
-    findServiceRows(scope, query),
-  );
+  return completeWork(joinNodes(lookUpService(scope, query)));
 }
 
-/** Like `findInstances` and with the same dependencies, but does not look up the nodes. */
-export function findServiceRows(
-  scope: Scope,
-  query: InstanceQuery & { readonly health: boolean },
-): ServiceRow[] {
-  // A terminating gateway may be in another namespace.
-  const named: readonly [Scope, string][] = query.connect
-    ? gatewaysFor(scope, query.service).map((name) => locate(scope, name))
-    : [[scope, query.service]];
-  const proxies = query.connect ? connectRows(scope, query.service) : [];
-  if (scope.isRecording) {
-    const own = Array.from(new Set(proxies.map(({ row }) => row.Service)), (name) => [scope, name] as const);
-    for (const [owner, service] of [...own, ...named]) {
-      owner.dependOn(catalogTopics.nodesOf(service));
-      if (query.health) owner.dependOn(catalogTopics.healthOf(service));
-    }
-  }
-  const rows = proxies.concat(...named.map((service) => instancesOf(...service)));
-  return query.tags === undefined ? rows : rows.filter(({ row }) => hasTags(row, query.tags));
+/** Joins the rows of a lookup with their nodes. */
+export function* joinNodes(lookup: ServiceLookup): SlicedWork<Instance[]> {
+  const all = nodes.scan(lookup.view);
+  const found: Instance[] = [];
+  let lastName: string | undefined;
+  let node: Node | undefined;
+  yield* forEachRow(lookup, ({ node: name, row }) => {
+    if (name !== lastName) node = all.get((lastName = name));
+    if (node !== undefined) found.push({ node, row });
+  });
+  return found;
 }
 
 function withNodes(all: ReadonlyOrderedMap<Node>, rows: Iterable<ServiceRow>): Instance[] {
@@ -165,7 +144,7 @@ function withNodes(all: ReadonlyOrderedMap<Node>, rows: Iterable<ServiceRow>): I
   return found;
 }
 
-/** Returns the query index of an instance lookup. O(1), except that Connect lookups visit every result. */
+/** Returns the query index of an instance lookup. A Connect lookup needs a row of each service name in `found`. */
 export function instancesIndex(
   scope: Scope,
   found: readonly { readonly row: NodeService }[],
@@ -244,10 +223,4 @@ export function findNode(scope: Scope, nameOrId: string): Node | undefined {
   const source = /^[\da-f-]+$/iu.test(nameOrId) ? scope : scope.unwatched("no UUID begins with this name");
   const [only, second] = nodes.scanIndex(source, "byId").withPrefix(foldName(nameOrId));
   return only === undefined || second !== undefined ? undefined : getNode(scope, only[1].Node);
-}
-
-function hasTags(row: NodeService, tags: readonly string[] | undefined): boolean {
-  if (tags === undefined) return true;
-  const serviceTags = (row.Tags ?? []).map((tag) => tag.toLowerCase());
-  return tags.every((tag) => serviceTags.includes(tag.toLowerCase()));
 }

@@ -77,32 +77,39 @@ export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
   },
 });
 
-export const services: Table<ServiceRow, "byName" | "byTarget" | "byAddress"> = new Table({
-  name: "services",
-  level: "scope",
-  quota: { Instances: "rows" },
-  key: ({ node, row }) => rowKey(node, row.ID),
-  hasOwners: true,
-  groups: {
-    byName: ({ row }) => foldName(row.Service),
-    byAddress: ({ row }) => (row.Address === "" ? undefined : foldName(row.Address)),
-    byTarget: ({ row }) => {
-      const target = connectTarget(row);
-      return target === undefined ? undefined : foldName(target);
+export const services: Table<ServiceRow, "byName" | "byTarget" | "byTargetAndName" | "byAddress"> = new Table(
+  {
+    name: "services",
+    level: "scope",
+    quota: { Instances: "rows" },
+    key: ({ node, row }) => rowKey(node, row.ID),
+    hasOwners: true,
+    groups: {
+      byName: ({ row }) => foldName(row.Service),
+      byAddress: ({ row }) => (row.Address === "" ? undefined : foldName(row.Address)),
+      byTarget: ({ row }) => {
+        const target = connectTarget(row);
+        return target === undefined ? undefined : foldName(target);
+      },
+      // Finds the names of a service's proxies without visiting each instance.
+      byTargetAndName: ({ row }) => {
+        const target = connectTarget(row);
+        return target === undefined ? undefined : foldName(target) + keySeparator + foldName(row.Service);
+      },
+    },
+    logged: ({ key, before, after }) => ({ table: "services", key, before: before?.row, after: after?.row }),
+    onChange: (scope, change) => {
+      const { key, index, before, after } = change;
+      onServiceChange(scope, change);
+      recordRowChange(scope, { index, before: before?.row, after: after?.row }, ({ Service, ID }) => ({
+        Kind: "service",
+        Name: Service,
+        ServiceID: ID,
+        Node: getNode(scope, nodeOfRowKey(key))?.Node ?? nodeOfRowKey(key),
+      }));
     },
   },
-  logged: ({ key, before, after }) => ({ table: "services", key, before: before?.row, after: after?.row }),
-  onChange: (scope, change) => {
-    const { key, index, before, after } = change;
-    onServiceChange(scope, change);
-    recordRowChange(scope, { index, before: before?.row, after: after?.row }, ({ Service, ID }) => ({
-      Kind: "service",
-      Name: Service,
-      ServiceID: ID,
-      Node: getNode(scope, nodeOfRowKey(key))?.Node ?? nodeOfRowKey(key),
-    }));
-  },
-});
+);
 
 /** In `byService`, the checks of a node itself have the service ID "". */
 export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({

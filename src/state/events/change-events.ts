@@ -5,14 +5,20 @@
  * service instances in `health-events.ts`, service and node summaries in `summary-events.ts`, and KV folders and locks
  * in `key-events.ts`.
  */
-import { concatSliced, forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  completeWork,
+  concatSliced,
+  forEachSliced,
+  mapSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import { nodeOfRowKey, nodes, services, allChecks } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import { notPassing, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
-import { anyState, checkServiceNodes } from "../catalog/health.ts";
+import { anyState, joinHealth } from "../catalog/health.ts";
 import { healthEvents } from "./health-events.ts";
 import { transitionsOf, transitionsSince, type TransitionQuery } from "../catalog/health-history.ts";
 import { folderEvents, folderRows, lockEvents, lockRows } from "./key-events.ts";
@@ -25,6 +31,7 @@ import { sessions } from "../sessions/table.ts";
 import { ownEntryRows } from "../mesh/config-entries.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { activityOf, cursorOf, type Activity } from "../activity/events.ts";
+import { isLargeService, lookUpService, pausable } from "../catalog/service-rows.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
@@ -32,6 +39,7 @@ export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change
 export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   if (topic.kind === "services") return serviceStateRows(scope);
   if (topic.kind === "nodes") return nodeStateRows(scope);
+  if (topic.kind === "health") return instanceRows(scope, topic.service);
   if (topic.kind === "folder") return folderRows(scope, topic.prefix);
   if (topic.kind === "kv")
     return collectRows(kvs.scan(scope, topic.prefix).walk(topic.prefix), (row) => ({
@@ -58,6 +66,21 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
   ]);
 }
 
+function instanceRows(scope: Scope, service: string): SlicedWork<TopicRow[]> {
+  const lookup = lookUpService(scope, { service, connect: false, tags: undefined, health: true });
+  // The work may start after that of another topic, so a small service is joined at the call.
+  const instances = isLargeService(lookup.count)
+    ? joinHealth(pausable(lookup))
+    : completeWork(joinHealth(lookup));
+  return mapSliced(instances, (row) => ({
+    kind: "instance",
+    key: row.Service?.ID ?? "",
+    node: row.Node?.Node ?? "",
+    service: row.Service?.Service ?? "",
+    row,
+  }));
+}
+
 function* collectRows<Row>(
   rows: Iterable<Row>,
   convert: (row: Row) => TopicRow | undefined,
@@ -73,7 +96,10 @@ function* collectRows<Row>(
 /** Lists the rows of the other topics at once. */
 function listedRows(
   scope: Scope,
-  topic: Exclude<Topic, { kind: "services" | "nodes" | "catalog" | "folder" | "kv" | "sessions" | "checks" }>,
+  topic: Exclude<
+    Topic,
+    { kind: "services" | "nodes" | "catalog" | "folder" | "kv" | "sessions" | "checks" | "health" }
+  >,
 ): TopicRow[] {
   switch (topic.kind) {
     case "key": {
@@ -92,18 +118,6 @@ function listedRows(
         key: row.localKey,
         row,
         named: row,
-      }));
-    case "health":
-      return checkServiceNodes(scope, {
-        service: topic.service,
-        connect: false,
-        tags: undefined,
-      }).map((row) => ({
-        kind: "instance",
-        key: row.Service?.ID ?? "",
-        node: row.Node?.Node ?? "",
-        service: row.Service?.Service ?? "",
-        row,
       }));
   }
 }

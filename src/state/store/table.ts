@@ -261,6 +261,11 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     return this.#entries(scope, group, value).walk(value + keySeparator);
   }
 
+  /** Returns the number of rows in a group. O(log n). */
+  groupSize(scope: Scope, group: Group, value: string): number {
+    return this.#entries(scope, group, value).countWithPrefix(value + keySeparator);
+  }
+
   /** Yields the rows of a group whose keys follow `after`, as they are at the first step. */
   *listAfter(scope: Scope, [group, value]: readonly [Group, string], after: string): Iterable<Row> {
     const prefix = value + keySeparator;

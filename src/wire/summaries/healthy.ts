@@ -3,6 +3,14 @@ import { gossipCheckId, nodeMaintenanceId, serviceMaintenancePrefix } from "../.
 import { isExpiredLease, pingCheckId } from "../external/marks.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { HealthFloor } from "../structs/health-floor.ts";
+import {
+  completeWork,
+  filterSliced,
+  forEachSliced,
+  mapSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 type Instances = readonly CheckServiceNode[];
 
@@ -18,9 +26,18 @@ export function isHealthy(checks: readonly HealthCheck[] | null, onlyPassing: bo
 }
 
 /** Returns the healthy and the kept instances, in their order. */
-export function usableInstances({ Nodes, HealthFloor }: FlooredInstances, onlyPassing: boolean): Instances {
-  const isKept = keptBy(HealthFloor);
-  return (Nodes ?? []).filter((one) => isHealthy(one.Checks, onlyPassing) || isKept(one));
+export function usableInstances(floored: FlooredInstances, onlyPassing: boolean): Instances {
+  return completeWork(selectUsable(floored, ({ Checks }) => isHealthy(Checks, onlyPassing)));
+}
+
+/** Like `usableInstances`, in slices and with the caller's test of health. */
+export function* selectUsable(
+  { Nodes, HealthFloor }: FlooredInstances,
+  isUsable: (instance: CheckServiceNode) => boolean,
+): SlicedWork<Instances> {
+  if (!isActive(HealthFloor)) return yield* filterSliced(Nodes ?? [], isUsable);
+  const isKept = yield* findKept(HealthFloor);
+  return yield* filterSliced(Nodes ?? [], (one) => isUsable(one) || isKept(one));
 }
 
 /** Returns all instances, the kept ones without their checks, for consumers that judge the checks themselves. */
@@ -36,8 +53,12 @@ export function isActive(floor: HealthFloor | null): floor is HealthFloor {
 
 /** Returns a test for the instances that `floor` keeps. */
 export function keptBy(floor: HealthFloor | null): (instance: CheckServiceNode) => boolean {
-  if (!isActive(floor)) return () => false;
-  const keptByFloor = new Set(floor.Kept?.map(({ Node, ServiceID }) => `${Node}\u0000${ServiceID}`));
+  return isActive(floor) ? completeWork(findKept(floor)) : () => false;
+}
+
+function* findKept({ Kept }: HealthFloor): SlicedWork<(instance: CheckServiceNode) => boolean> {
+  const keptByFloor = new Set<string>();
+  yield* forEachSliced(Kept ?? [], ({ Node, ServiceID }) => keptByFloor.add(`${Node}\u0000${ServiceID}`));
   return (instance) => keptByFloor.has(instanceId(instance));
 }
 
@@ -49,26 +70,29 @@ export interface FloorRule {
   readonly Service: string;
   readonly MinHealthyPercent: number;
   /** Proxies whose instance is in maintenance, by `instanceId`. */
-  readonly drained: readonly string[];
+  readonly drained: ReadonlySet<string>;
   /** Checks that count as passing. */
   readonly ignored?: ReadonlySet<string>;
 }
 
 /** Chooses the failing instances that fill the share. Instances in maintenance neither count nor are chosen. */
-export function applyFloor(
+export function* applyFloor(
   instances: Instances,
   { Service, MinHealthyPercent, drained, ignored }: FloorRule,
-): HealthFloor {
-  const skipped = new Set(drained);
-  const counted = instances.filter(
-    (one) => !skipped.has(instanceId(one)) && !(one.Checks ?? []).some(isMaintenance),
-  );
-  const failing = counted.flatMap((one) => failureOf(one, ignored) ?? []);
-  const Passing = counted.length - failing.length;
-  const missing = Math.ceil((counted.length * MinHealthyPercent) / 100) - Passing;
-  const best = missing > 0 ? failing.sort(compareFailures).slice(0, missing) : [];
-  const Kept = best.map(({ Node, ServiceID, Status }) => ({ Node, ServiceID, Status }));
-  return { Service, MinHealthyPercent, Instances: counted.length, Passing, Kept };
+): SlicedWork<HealthFloor> {
+  let counted = 0;
+  const failing: Failure[] = [];
+  yield* forEachSliced(instances, (one) => {
+    if ((drained.size > 0 && drained.has(instanceId(one))) || (one.Checks ?? []).some(isMaintenance)) return;
+    counted += 1;
+    const failure = failureOf(one, ignored);
+    if (failure !== undefined) failing.push(failure);
+  });
+  const Passing = counted - failing.length;
+  const missing = Math.ceil((counted * MinHealthyPercent) / 100) - Passing;
+  const best = missing > 0 ? (yield* sortSliced(failing, compareFailures)).slice(0, missing) : [];
+  const Kept = yield* mapSliced(best, ({ Node, ServiceID, Status }) => ({ Node, ServiceID, Status }));
+  return { Service, MinHealthyPercent, Instances: counted, Passing, Kept };
 }
 
 function isMaintenance({ CheckID }: HealthCheck): boolean {

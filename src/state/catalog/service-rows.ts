@@ -1,0 +1,113 @@
+/** Looks up the rows of one service in two steps: its dependencies at once, then its rows in slices. */
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { chunkRows } from "../../lib/async/time-slicer.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
+import { gatewaysFor } from "../mesh/gateway-links.ts";
+import { locate } from "../mesh/qualified-reads.ts";
+import { foldName } from "../store/fold-name.ts";
+import type { Scope } from "../store/scope.ts";
+import { keySeparator } from "../store/table.ts";
+import { catalogTopics, services, type ServiceRow } from "./tables.ts";
+
+/** Selects instances of a service. */
+export interface InstanceQuery {
+  readonly service: string;
+  /** Selects the service's mesh endpoints instead: its proxies and native instances. */
+  readonly connect: boolean;
+  /** Required tags, ignoring case. `undefined` matches every instance. */
+  readonly tags: readonly string[] | undefined;
+}
+
+export interface ServiceLookup {
+  /** Records nothing. The lookup's dependencies cover its rows and their nodes. */
+  readonly view: Scope;
+  readonly groups: readonly RowGroup[];
+  readonly tags: InstanceQuery["tags"];
+  /** Number of rows before the filter on tags. */
+  readonly count: number;
+  /** One row for each service name in a Connect lookup, for `instancesIndex`. */
+  readonly samples: readonly ServiceRow[];
+}
+
+interface RowGroup {
+  /** `undefined` for the lookup's own scope. */
+  readonly namespace: string | undefined;
+  readonly group: "byName" | "byTarget";
+  readonly value: string;
+}
+
+/** Records the dependencies of a query, with `health` also those on checks. O(log n) for each service name. */
+export function lookUpService(
+  scope: Scope,
+  { service, connect, tags, health }: InstanceQuery & { readonly health: boolean },
+): ServiceLookup {
+  const view = scope.unwatched("the topics below cover the rows, their nodes and their checks");
+  const groups: RowGroup[] = [];
+  const samples = connect ? proxySamples(view, service) : [];
+  let count = 0;
+  const add = (owner: Scope, group: RowGroup["group"], value: string): void => {
+    groups.push({ namespace: owner === scope ? undefined : owner.namespace, group, value });
+    count += services.groupSize(owner, group, value);
+  };
+  const watch = (owner: Scope, name: string): void => {
+    if (!owner.isRecording) return;
+    owner.dependOn(catalogTopics.nodesOf(name));
+    if (health) owner.dependOn(catalogTopics.healthOf(name));
+  };
+  if (connect) add(scope, "byTarget", foldName(service));
+  for (const { row } of samples) watch(scope, row.Service);
+  // A terminating gateway may be in another namespace.
+  const named: readonly [Scope, string][] = connect
+    ? gatewaysFor(scope, service).map((name) => locate(scope, name))
+    : [[scope, service]];
+  for (const [owner, name] of named) {
+    add(owner, "byName", foldName(name));
+    watch(owner, name);
+    const first = connect ? services.first(owner, ["byName", foldName(name)]) : undefined;
+    if (first !== undefined) samples.push(first);
+  }
+  return { view, groups, tags, count, samples };
+}
+
+/** Returns the first proxy or native instance of each name. */
+function proxySamples(scope: Scope, service: string): ServiceRow[] {
+  const entries = services.scanIndex(scope, "byTargetAndName");
+  const prefix = foldName(service) + keySeparator;
+  const samples: ServiceRow[] = [];
+  let entry = entries.firstEntryFrom(prefix);
+  while (entry?.[0].startsWith(prefix) === true) {
+    samples.push(entry[1]);
+    // The character after the separator skips the other rows of this name.
+    entry = entries.firstEntryFrom(`${prefix}${foldName(entry[1].row.Service)}\u0001`);
+  }
+  return samples;
+}
+
+/** Reports whether work on this many instances must pause. */
+export function isLargeService(count: number): boolean {
+  return count > chunkRows;
+}
+
+/** Returns the lookup for a reader that pauses if the service is large. Later commits then do not affect it. */
+export function pausable(lookup: ServiceLookup): ServiceLookup {
+  return isLargeService(lookup.count) ? { ...lookup, view: lookup.view.frozen() } : lookup;
+}
+
+/** Visits the matching rows in node order, those of gateways last. */
+export function* forEachRow(
+  { view, groups, tags, count }: ServiceLookup,
+  visit: (row: ServiceRow) => void,
+): SlicedWork<void> {
+  const visitTagged = tags && ((one: ServiceRow): void => void (hasTags(one.row, tags) && visit(one)));
+  for (const { namespace, group, value } of groups) {
+    const owner = namespace === undefined ? view : view.in(namespace);
+    if (isLargeService(count))
+      yield* forEachSliced(services.walkGroup(owner, group, value), visitTagged ?? visit);
+    else services.list(owner, group, value).forEach(visitTagged ?? visit);
+  }
+}
+
+function hasTags(row: NodeService, tags: readonly string[]): boolean {
+  const serviceTags = (row.Tags ?? []).map((tag) => tag.toLowerCase());
+  return tags.every((tag) => serviceTags.includes(tag.toLowerCase()));
+}
