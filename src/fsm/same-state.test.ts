@@ -19,6 +19,7 @@ import { getCheck, getNode, getService, nodes, services, checks } from "../state
 import { kvs } from "../state/kv/tables.ts";
 import { stateMachine } from "./state-machine.ts";
 import { Refusal } from "../state/store/refusal.ts";
+import { completeWork } from "../lib/async/sliced-work.ts";
 
 function machine() {
   const store = new StateStore();
@@ -113,7 +114,7 @@ describe("as in Consul", () => {
     for (const id of ["c", "B", "a"])
       register({ Service: service(id), Checks: [check("c", { Status: "Passing" })] });
     expect(ids()).toEqual(["a", "B", "c"]);
-    expect(checksInState(store, { state: "passing", meta: null })).toHaveLength(1);
+    expect(completeWork(checksInState(store, { state: "passing", meta: null }))).toHaveLength(1);
   });
 
   test("a node keeps its spelling until something else changes", () => {

@@ -5,6 +5,7 @@ import { mapChunks } from "../lib/async/time-slicer.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
+import { collectSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 
 /** The ways in which a request narrows a list. None of them may affect `ResultsFilteredByACLs`. */
 export interface Narrowing<T> {
@@ -94,6 +95,37 @@ export class AclFilter {
       filter: filter && (([, row]) => filter(row)),
     });
     return visible === all ? rows : Object.fromEntries(visible);
+  }
+
+  /** Like `map`, and lets other requests run while it checks a large map. */
+  async slicedMap<T>(
+    server: { readonly clock: Clock },
+    rows: Readonly<Record<string, T>>,
+    { may, filter }: { readonly may: MayRead<readonly [string, T]>; readonly filter?: RowFilter<T> },
+  ): Promise<Readonly<Record<string, T>>> {
+    if (this.#caller.authorizer.isUnlimited && filter === undefined) return rows;
+    const entryOf = (name: string): readonly [string, T] => [name, rows[name] as T];
+    const all = Object.keys(rows);
+    const visible = await this.slicedRows(server, all, {
+      may: (authorizer, name) => may(authorizer, entryOf(name)),
+      filter: filter && ((name) => filter(rows[name] as T)),
+    });
+    if (visible === all) return rows;
+    const shown = Object.create(null) as Record<string, T>;
+    await mapChunks(server.clock, visible, (names) => {
+      for (const name of names) shown[name] = rows[name] as T;
+    });
+    return shown;
+  }
+
+  /** Like `rows`, as a part of sliced work. Pin the permissions first. */
+  *readableRows<T>(all: readonly T[], may: MayRead<T>): SlicedWork<readonly T[]> {
+    if (this.#caller.authorizer.isUnlimited) return all;
+    const authorizer = peerAuthorizer(this.#caller.authorizer, this.#peer);
+    const readable = yield* collectSliced(all, (row) => (may(authorizer, row) ? row : undefined));
+    if (readable.length === all.length) return all;
+    this.#hides = true;
+    return readable;
   }
 
   /** Records that the endpoint has skipped an unreadable row itself. */

@@ -21,7 +21,7 @@ import {
 } from "./catalog/health-history.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/health.ts";
 import { listServices, meshServices } from "./catalog/reads.ts";
-import { allChecks, nodes, services } from "./catalog/tables.ts";
+import { walkChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
 import {
   asSessionEnd,
@@ -73,14 +73,17 @@ const cases: Readonly<Record<string, Case>> = {
   },
   "a check wakes its service's health": { read: (scope) => checkServiceNodes(scope, web), write: failWeb },
   "a check wakes its service's checks": {
-    read: (scope) => serviceChecks(scope, { service: "web", meta: null }),
+    read: (scope) => completeWork(serviceChecks(scope, { service: "web", meta: null })),
     write: failWeb,
   },
   "a check wakes its state": {
-    read: (scope) => checksInState(scope, { state: "critical", meta: null }),
+    read: (scope) => completeWork(checksInState(scope, { state: "critical", meta: null })),
     write: failWeb,
   },
-  "a node's check wakes other namespaces": { read: (scope) => allChecks(scope.in("team")), write: failNode },
+  "a node's check wakes other namespaces": {
+    read: (scope) => [...walkChecks(scope.in("team"))],
+    write: failNode,
+  },
   "an instance wakes its kind": { read: gateways, write: makeGateway },
   "an instance wakes its former kind": { prepare: makeGateway, read: gateways, write: putWeb },
   "a tag wakes the list of services": {

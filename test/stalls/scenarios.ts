@@ -356,6 +356,7 @@ export const groups: Readonly<Record<string, Group>> = {
   keyReads: { size: 3_400, batchSteps: 9_000, scenarios: keyReads },
   keyWrites: { size: 1_400, scenarios: keyWrites() },
   routines: { size: 1_400, batchSteps: 1_700, scenarios: routines },
-  catalog: { size: 600, scenarios: catalog },
+  // One piece of a rendered list, 128 KiB, takes up to 1,250 steps.
+  catalog: { size: 600, batchSteps: 1_400, scenarios: catalog },
   lists: { size: 200, scenarios: lists() },
 };

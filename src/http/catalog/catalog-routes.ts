@@ -4,7 +4,7 @@ import type { DeregisterTarget } from "../../agent/sticky-deregister.ts";
 import { withNamespace, foldNamespace, anyNamespace } from "../../domain/namespaces.ts";
 import { catalogApi } from "../../wire/api/catalog.ts";
 import { catalogListCache, datacentersCache } from "../../wire/rpc/cache-types.ts";
-import { list, map } from "../../wire/schema/collections.ts";
+import { list, map, emptyRecord } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { NodeServiceList, NodeServices } from "../../wire/structs/catalog.ts";
@@ -12,13 +12,15 @@ import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { callCached, callServer, metaFilters, requiredPathName, peerOf, sourceOf } from "./discovery.ts";
 import { parseDeregistration, parseRegistration } from "../agent/registration-fields.ts";
-import { cursorOf } from "../paging.ts";
+import { cursorOf, parsePaging } from "../paging.ts";
 import { readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, metaHeaders, renderJson } from "../respond.ts";
+import { jsonResponse, metaHeaders } from "../respond.ts";
 import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
 import { Addressed } from "../namespaces/tenancy.ts";
+import { asSliced, forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 
 const Services = map(list(str));
 
@@ -80,13 +82,20 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   };
   const { reply, cacheHeaders } = await callCached(request, context, { type: catalogListCache, args });
   const shared = reply.Services ?? {};
+  const isPaged = parsePaging(request) !== undefined;
+  const whole = isPaged
+    ? undefined
+    : await context.renderings.resultOf(shared, "services json", () =>
+        asSliced(jsonSliced(Services, shared)),
+      );
   return listResponse(request, context, {
     shared,
     variant: "services",
     headers: { ...metaHeaders(reply), ...cacheHeaders },
-    rows: () => Object.entries(shared),
+    rows: () => (isPaged ? Object.entries(shared) : []),
     write: (writer, row) => writeJson(writer, Services, Object.fromEntries([row])),
-    writeList: (writer, rows) => writeJson(writer, Services, Object.fromEntries(rows)),
+    writeList: (writer, rows) =>
+      whole === undefined ? writeJson(writer, Services, Object.fromEntries(rows)) : writer.raw(whole),
     cursorOf: ([name]) => cursorOf(name, name),
   });
 }
@@ -106,12 +115,13 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const found = reply.NodeServices;
   const headers = metaHeaders(reply);
   if (found === null) return jsonResponse(request, "null", headers);
-  const byId = Object.entries(found.Services ?? {}).map(([id, service]) => [id, withTags(service)] as const);
-  return jsonResponse(
-    request,
-    renderJson(NodeServices, { ...found, Services: Object.fromEntries(byId) }),
-    headers,
-  );
+  return jsonResponse(request, await context.renderings.runSliced(nodeJson(found)), headers);
+}
+
+function* nodeJson({ Node, Services: byId }: NodeServices): SlicedWork<string> {
+  const shown = emptyRecord<NodeService>();
+  yield* forEachSliced(Object.keys(byId ?? {}), (id) => (shown[id] = withTags(byId?.[id] as NodeService)));
+  return yield* asSliced(jsonSliced(NodeServices, { Node, Services: shown }));
 }
 
 async function nodeServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -123,8 +133,16 @@ async function nodeServices(request: RoutedRequest, context: HttpContext): Promi
   const { Node: owner, Services: rows } = reply.NodeServices;
   // With a filter, an empty result is a list instead of null.
   const isNone = rows === null || (rows.length === 0 && args.Filter === "");
-  const shown = { Node: owner, Services: isNone ? null : rows.map(withTags) };
-  return jsonResponse(request, renderJson(NodeServiceList, shown), metaHeaders(reply));
+  const json = await context.renderings.runSliced(
+    serviceListJson({ Node: owner, Services: isNone ? null : rows }),
+  );
+  return jsonResponse(request, json, metaHeaders(reply));
+}
+
+function* serviceListJson({ Node, Services: rows }: NodeServiceList): SlicedWork<string> {
+  return yield* asSliced(
+    jsonSliced(NodeServiceList, { Node, Services: rows && (yield* mapSliced(rows, withTags)) }),
+  );
 }
 
 export const catalogRoutes: readonly Route[] = routesOf(catalogApi, {

@@ -48,13 +48,17 @@ import { listResponse } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
-import { nodeState } from "../../wire/summaries/nodes.ts";
+import { nodeState, summarizeNode } from "../../wire/summaries/nodes.ts";
 import { serviceStates, summarizeServices } from "../../wire/summaries/services.ts";
 import { shownRow } from "../namespaces/agent-namespace.ts";
 import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { asSliced, collectSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 
+/** Services and checks from which one node takes milliseconds to render. */
+const largeNodeRowsMin = 1024;
 const ServiceSummaries = list(ServiceSummary);
 const LinkedServiceSummaries = list(LinkedServiceSummary);
 
@@ -77,16 +81,51 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
   const args = DCSpecificRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalNodeDump, args });
   const shared = joined(context, reply.Dump ?? [], reply.ImportedDump ?? []);
+  const isShort = request.query.has("summary");
+  const variant = isShort ? "summary" : "whole";
+  const large = await renderLarge(context, shared, isShort);
   return listResponse(request, context, {
     shared,
-    variant: request.query.has("summary") ? "summary" : "whole",
+    variant,
     headers: readHeaders(reply),
     rows: () => shared,
-    write: request.query.has("summary")
-      ? (writer, row) => NodeState.writeJson(writer, nodeState(row))
-      : (writer, row) => NodeInfo.writeJson(writer, withLists(row)),
+    write: (writer, row) => {
+      if (isLarge(row)) writer.raw(large.get(row) as string);
+      else if (isShort) NodeState.writeJson(writer, nodeState(row));
+      else NodeInfo.writeJson(writer, withLists(row));
+    },
     cursorOf: ({ Node, PeerName }) => cursorOf(Node, ...peerSortKey(PeerName)),
   });
+}
+
+/** Renders the nodes with many services or checks ahead, since a list pauses only between its rows. */
+async function renderLarge(
+  { renderings }: HttpContext,
+  all: readonly NodeInfo[],
+  isShort: boolean,
+): Promise<ReadonlyMap<NodeInfo, string>> {
+  const large = await renderings.resultOf(all, "large nodes", () =>
+    collectSliced(all, (one) => (isLarge(one) ? one : undefined)),
+  );
+  const rendered = new Map<NodeInfo, string>();
+  for (const row of large)
+    rendered.set(
+      row,
+      await renderings.resultOf(all, `node ${isShort} ${row.PeerName}/${row.Node}`, () =>
+        nodeJson(row, isShort),
+      ),
+    );
+  return rendered;
+}
+
+function isLarge({ Services, Checks }: NodeInfo): boolean {
+  return (Services?.length ?? 0) + (Checks?.length ?? 0) >= largeNodeRowsMin;
+}
+
+function* nodeJson(row: NodeInfo, isShort: boolean): SlicedWork<string> {
+  return isShort
+    ? NodeState.json(yield* summarizeNode(row))
+    : yield* asSliced(jsonSliced(NodeInfo, withLists(row)));
 }
 
 /** Sorts imported rows after local ones of the same name. */
@@ -106,7 +145,8 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const reply = await read(request, context, { method: internalNodeInfo, args });
   const [found] = reply.Dump ?? [];
   if (found === undefined) return plainResponse(404, "");
-  return jsonResponse(request, renderJson(NodeInfo, withLists(found)), readHeaders(reply));
+  const json = await context.renderings.runSliced(asSliced(jsonSliced(NodeInfo, withLists(found))));
+  return jsonResponse(request, json, readHeaders(reply));
 }
 
 /** Clients expect empty lists instead of null. */
@@ -167,7 +207,10 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
 async function overview(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = DCSpecificRequest.make(readParams(request, context));
   const reply = await context.rpc.call(internalCatalogOverview, args, request.signal);
-  return jsonResponse(request, renderJson(CatalogSummary, reply));
+  return jsonResponse(
+    request,
+    await context.renderings.runSliced(asSliced(jsonSliced(CatalogSummary, reply))),
+  );
 }
 
 const shownKinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];

@@ -84,6 +84,11 @@ export class SlicedResult<T> {
     else use(this.now.value);
   }
 
+  /** Returns the result, or a promise of it while it is pending. */
+  result(): T | Promise<T> {
+    return this.now === undefined ? this.done() : this.now.value;
+  }
+
   /** Maps the result, synchronously if it is available. */
   with<U>(use: (value: T) => U): U | Promise<U> {
     return this.now === undefined ? this.done().then(use) : use(this.now.value);

@@ -1,6 +1,6 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
-import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachSliced, type SlicedWork, completeWork } from "../../lib/async/sliced-work.ts";
 import { activityOf } from "../../state/activity/events.ts";
 import { activityEvent } from "../../state/events/change-events.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -18,7 +18,9 @@ export function* activitySnapshot(
   const kinds = activityKinds.filter((kind) => mayReadKind(authorizer, kind));
   const events: StreamEvent[] = [];
   yield* forEachSliced(activityOf(scope, { kinds, visible: visibilityOf(authorizer) }), (row) => {
-    const event = new SharedEvent(activityEvent(row), { text, isSnapshot: true }).seenBy(authorizer);
+    const event = completeWork(
+      new SharedEvent(activityEvent(row), { text, isSnapshot: true }).seenBy(authorizer),
+    );
     if (event !== undefined) events.push(event);
   });
   return events.reverse();

@@ -9,7 +9,7 @@ import {
   instancesAtAddress,
   instancesIndex,
   deferInstances,
-  listNodes,
+  collectNodes,
   collectServices,
   type Instance,
   type MetaFilters,
@@ -21,6 +21,8 @@ import {
   mapSliced,
   SlicedResult,
   type SlicedWork,
+  forEachSliced,
+  runSliced,
 } from "../../lib/async/sliced-work.ts";
 import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -59,17 +61,21 @@ const nodes = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, Node);
-    const read = (scope: Scope, wanted: MetaFilters): readonly Node[] =>
-      scope.partition.cached("nodes", wanted, listNodes);
+    const read = (scope: Scope, wanted: MetaFilters): SlicedResult<Node[]> =>
+      scope.partition.cached(
+        "nodes",
+        wanted,
+        (scope, wanted) => new SlicedResult(server.clock, collectNodes(scope, wanted)),
+      );
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    const visible = await aclFilter.slicedRows(server, value, {
+    const visible = await aclFilter.slicedRows(server, value.result(), {
       may: (authorizer, { Node: node }) => permits(authorizer, nodeRead, node),
       filter,
-      unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
+      unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null).result(),
     });
     const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
     const Nodes = sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (node) => node.Node });
@@ -98,10 +104,10 @@ const services = endpoint({
       const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
       const tags = new Map<string, Set<string>>();
       aclFilter.pinPermissions();
-      await mapChunks(server.clock, value.rows, (slice) =>
+      await mapChunks(server.clock, await runSliced(server.clock, value.rows), (slice) =>
         addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
       );
-      return { Services: tagsByName(tags), ...aclFilter.markFiltered(meta) };
+      return { Services: await runSliced(server.clock, tagsByName(tags)), ...aclFilter.markFiltered(meta) };
     }
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const at = index(scope);
@@ -113,7 +119,9 @@ const services = endpoint({
         )
         .with((found) => ({ index: at, value: found }));
     });
-    const Services = aclFilter.map(value, (authorizer, name) => permits(authorizer, serviceRead, name));
+    const Services = await aclFilter.slicedMap(server, value, {
+      may: (authorizer, [name]) => permits(authorizer, serviceRead, name),
+    });
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -136,11 +144,11 @@ function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]):
   }
 }
 
-function tagsByName(
+function* tagsByName(
   found: ReadonlyMap<string, ReadonlySet<string>>,
-): Readonly<Record<string, readonly string[]>> {
+): SlicedWork<Readonly<Record<string, readonly string[]>>> {
   const services = Object.create(null) as Record<string, readonly string[]>;
-  for (const [name, tags] of found) services[name] = [...tags];
+  yield* forEachSliced(found, ([name, tags]) => (services[name] = [...tags]));
   return services;
 }
 

@@ -4,7 +4,7 @@ import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
 import { SlicedResult } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { dumpNodes, dumpServices, nodeDump, serviceDump } from "../../state/catalog/dumps.ts";
+import { dumpNodes, dumpServices, nodeDump, serviceDump, dumpNode } from "../../state/catalog/dumps.ts";
 import { listPeerings } from "../../state/peering/peerings.ts";
 import {
   internalCatalogOverview,
@@ -16,7 +16,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { NodeInfo, type ServiceDumpRequest } from "../../wire/structs/dump.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadResult, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { ownGatewayServices } from "../mesh/gateway-services.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
@@ -34,10 +34,9 @@ const infoOfNode = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     if (request.Node === "") throw new RpcError("Must provide node");
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: scope.maxIndex(...catalogIndexes),
-      value: nodeDump(scope, request.Node),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(server, scope.maxIndex(...catalogIndexes), dumpNode(scope, request.Node)),
+    );
     const aclFilter = new AclFilter(caller, request.PeerName);
     return {
       ImportedDump: null,

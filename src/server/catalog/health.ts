@@ -25,7 +25,7 @@ import { mayReadCheck, mayReadInstance } from "./visible-rows.ts";
 import { applyFloor } from "../../wire/summaries/healthy.ts";
 import { floorRuleIndex } from "./health-floor.ts";
 import { healthHistoryEndpoint } from "./health-history.ts";
-import { nodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
+import { collectNodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
@@ -41,7 +41,11 @@ const checksOfState = endpoint({
   handle: async (server, request, caller) => {
     const state = request.State;
     return readChecks(server, { request, caller }, (scope, meta) =>
-      scope.cached("checks in state", { state, meta }, checksInState),
+      scope.cached(
+        "checks in state",
+        { state, meta },
+        (scope, args) => new SlicedResult(server.clock, checksInState(scope, args)),
+      ),
     );
   },
 });
@@ -55,10 +59,15 @@ const checksOfNode = endpoint({
     const filter = rowFilter({ server, caller }, request, HealthCheck);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(checksIndex),
-      value: scope.cached("node checks", request.Node, nodeChecks),
+      value: scope.cached(
+        "node checks",
+        request.Node,
+        (scope, node) => new SlicedResult(server.clock, collectNodeChecks(scope, node)),
+      ),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    return { HealthChecks: aclFilter.rows(value, mayReadCheck, { filter }), ...aclFilter.markFiltered(meta) };
+    const HealthChecks = await aclFilter.slicedRows(server, value.result(), { may: mayReadCheck, filter });
+    return { HealthChecks, ...aclFilter.markFiltered(meta) };
   },
 });
 
@@ -70,7 +79,11 @@ const checksOfService = endpoint({
     if (request.TagFilter) throw new RpcError("Tag filtering is not supported");
     const service = request.ServiceName;
     return readChecks(server, { request, caller }, (scope, meta) =>
-      scope.cached("service checks", { service, meta }, serviceChecks),
+      scope.cached(
+        "service checks",
+        { service, meta },
+        (scope, args) => new SlicedResult(server.clock, serviceChecks(scope, args)),
+      ),
     );
   },
 });
@@ -179,7 +192,7 @@ interface ChecksRequest extends ReadOptions {
 async function readChecks(
   server: ServerContext,
   { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
-  read: (scope: Scope, meta: MetaFilters) => readonly HealthCheck[],
+  read: (scope: Scope, meta: MetaFilters) => SlicedResult<HealthCheck[]>,
 ): Promise<IndexedHealthChecks> {
   const filter = rowFilter({ server, caller }, request, HealthCheck);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -190,8 +203,12 @@ async function readChecks(
     value: read(scope, request.NodeMetaFilters),
   }));
   const aclFilter = new AclFilter(caller, request.PeerName);
-  const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null);
-  const visible = await aclFilter.slicedRows(server, value, { may: mayReadCheck, filter, unselected });
+  const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null).result();
+  const visible = await aclFilter.slicedRows(server, value.result(), {
+    may: mayReadCheck,
+    filter,
+    unselected,
+  });
   const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
   const HealthChecks = sortByDistance(caller.scope.cluster, visible, {
     ...order,

@@ -3,13 +3,13 @@
  */
 import type { RowFilter } from "../../acl/visible.ts";
 import { nodeServices } from "../../state/catalog/reads.ts";
-import { sortedKeys } from "../../wire/schema/json-text.ts";
+import { sortKeys } from "../../wire/schema/json-sliced.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import type { NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type ReadResult, slicedRead, type Read } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
@@ -18,6 +18,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
 import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
+import { collectSliced, completeWork, runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
@@ -40,7 +41,9 @@ const serviceListOfNode = endpoint({
   handle: async (server, request, caller) => {
     const { value, meta } = await readNode(server, request, caller);
     const list =
-      value === null ? { Node: null, Services: null } : { Node: value.Node, Services: servicesIn(value) };
+      value === null
+        ? { Node: null, Services: null }
+        : { Node: value.Node, Services: await runSliced(server.clock, servicesIn(value)) };
     return { NodeServices: list, ...meta };
   },
 });
@@ -57,10 +60,10 @@ async function readNode(
   request: NodeRequest,
   caller: Caller,
 ): ReturnType<typeof blockingRead<NodeServices | null>> {
-  const read = servicesRead(request);
+  const read = servicesRead(server, request);
   const filter = rowFilter({ server, caller }, request, NodeService);
   return visibleServices(
-    caller,
+    { server, caller },
     { PeerName: request.PeerName, filter },
     await blockingRead({ server, caller }, request, read),
   );
@@ -72,35 +75,38 @@ interface FoundServices {
 }
 
 /** Applies ACL filtering to the node and its services. */
-function visibleServices(
-  caller: Caller,
+async function visibleServices(
+  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   { PeerName, filter }: { readonly PeerName: string; readonly filter: RowFilter<NodeService> },
   { value, meta }: FoundServices,
-): FoundServices {
+): Promise<FoundServices> {
   const aclFilter = new AclFilter(caller, PeerName);
   const node = value?.Node ?? null;
   if (value === null || node === null) return { value, meta };
   if (aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined)
     return { value: null, meta: aclFilter.markFiltered(meta) };
   const services = value.Services ?? {};
-  const Services = aclFilter.map(
-    services,
-    (authorizer, _, row) => permits(authorizer, serviceRead, row.Service),
+  const Services = await aclFilter.slicedMap(server, services, {
+    may: (authorizer, [, row]) => permits(authorizer, serviceRead, row.Service),
     filter,
-  );
+  });
   return {
     value: Services === services ? value : { Node: node, Services },
     meta: aclFilter.markFiltered(meta),
   };
 }
 
-function servicesRead(request: NodeRequest): (scope: Scope) => ReadResult<NodeServices | null> {
+function servicesRead(server: ServerContext, request: NodeRequest): Read<NodeServices | null> {
   if (request.Node === "") throw new RpcError("Must provide node");
+  const indexOf = (scope: Scope): number => scope.maxIndex(nodesIndex, servicesIndex);
+  if (!request.MergeCentralConfig)
+    return (scope) => slicedRead(server, indexOf(scope), nodeServices(scope, request.Node));
+  // The config entries to depend on follow from the services, so a merge cannot pause.
   const read = (scope: Scope): ReadResult<NodeServices | null> => ({
-    index: scope.maxIndex(nodesIndex, servicesIndex),
-    value: nodeServices(scope, request.Node),
+    index: indexOf(scope),
+    value: completeWork(nodeServices(scope, request.Node)),
   });
-  return withCentralConfig(request.MergeCentralConfig, read, mergedServices);
+  return withCentralConfig(true, read, mergedServices);
 }
 
 function mergedServices(
@@ -111,8 +117,8 @@ function mergedServices(
   return found && { ...found, Services: Object.fromEntries(rows) };
 }
 
-function servicesIn({ Services: byId }: NodeServices): NonNullable<NodeServices["Services"]>[string][] {
-  return sortedKeys(byId ?? {}).flatMap((id) => byId?.[id] ?? []);
+function* servicesIn({ Services: byId }: NodeServices): SlicedWork<NodeService[]> {
+  return yield* collectSliced(yield* sortKeys(Object.keys(byId ?? {})), (id) => byId?.[id]);
 }
 
 export const nodeServiceEndpoints: readonly AnyEndpoint[] = [servicesOfNode, serviceListOfNode];

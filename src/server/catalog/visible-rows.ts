@@ -1,7 +1,7 @@
 /** ACL filtering of nested rows. Returns the original row or list if nothing is hidden. */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { RowFilter } from "../../acl/visible.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
+import { runSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
@@ -38,28 +38,36 @@ export function mayReadTransition(
 }
 
 /** Filters the services and checks of a readable node. */
-export function visibleNode(aclFilter: AclFilter, node: NodeInfo): NodeInfo {
+export function* visibleNode(aclFilter: AclFilter, node: NodeInfo): SlicedWork<NodeInfo> {
   const services = node.Services ?? [];
   const checks = node.Checks ?? [];
-  const Services = aclFilter.rows(services, (authorizer, { Service }) =>
+  const Services = yield* aclFilter.readableRows(services, (authorizer, { Service }) =>
     permits(authorizer, serviceRead, Service),
   );
-  const Checks = aclFilter.rows(checks, mayReadOnNode);
+  const Checks = yield* aclFilter.readableRows(checks, mayReadOnNode);
   return Services === services && Checks === checks ? node : { ...node, Services, Checks };
 }
 
 /** Returns the readable nodes, each with its readable services and checks. The filter sees only those. */
-export async function visibleNodes(
+export function visibleNodes(
   server: { readonly clock: Clock },
   nodes: readonly NodeInfo[],
   { aclFilter, filter }: { readonly aclFilter: AclFilter; readonly filter?: RowFilter<NodeInfo> },
 ): Promise<readonly NodeInfo[]> {
-  const parts = await mapChunks(server.clock, nodes, (slice) =>
-    aclFilter
-      .rows(slice, (authorizer, { Node: node }) => permits(authorizer, nodeRead, node))
-      .map((node) => visibleNode(aclFilter, node))
-      .filter((node) => filter?.(node) ?? true),
-  );
-  const shown = parts.flat();
-  return shown.every((node, at) => node === nodes[at]) && shown.length === nodes.length ? nodes : shown;
+  aclFilter.pinPermissions();
+  function* select(): SlicedWork<readonly NodeInfo[]> {
+    const readable = yield* aclFilter.readableRows(nodes, (authorizer, { Node }) =>
+      permits(authorizer, nodeRead, Node),
+    );
+    const shown: NodeInfo[] = [];
+    let isChanged = false;
+    for (const node of readable) {
+      const visible = yield* visibleNode(aclFilter, node);
+      if (filter?.(visible) ?? true) shown.push(visible);
+      isChanged ||= visible !== node;
+      yield;
+    }
+    return isChanged || shown.length < nodes.length ? shown : nodes;
+  }
+  return runSliced(server.clock, select());
 }

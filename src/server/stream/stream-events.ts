@@ -3,7 +3,17 @@ import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import { concatSliced, mapSliced, SlicedResult, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  concatSliced,
+  SlicedResult,
+  type SlicedWork,
+  completeWork,
+  forEachSliced,
+  isSliced,
+  runSliced,
+  stepsPerYield,
+  type MaybeSliced,
+} from "../../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import type { Commit } from "../../state/store/change-log.ts";
 import {
@@ -145,13 +155,8 @@ export async function snapshotEvents(
     activityTopic && new SlicedResult(clock, activitySnapshot(scope, authorizer, activityTopic));
   const key = `all ${keyOf(scope, topics)}`;
   const shared = cache.current(scope);
-  const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> => {
-    const about = { text, isSnapshot: true };
-    return mapSliced(
-      topicRows(scope, topic),
-      (changed) => new SharedEvent({ index: indexOf(changed), changed }, about),
-    );
-  };
+  const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> =>
+    sharedEvents(topicRows(scope, topic), text);
   const { all } =
     shared.get(key) ??
     (await shared.build(key, () => new SlicedResult(clock, concatSliced(topics.map(eventsOf)))));
@@ -160,7 +165,8 @@ export async function snapshotEvents(
   let pauseAtUnits = unitsInOneGo;
   let pauseAtMs = clock.monotonicMs() + msInOneGo;
   for (const [at, one] of all.entries()) {
-    const event = one.seenBy(authorizer);
+    const seen = one.seenBy(authorizer);
+    const event = isSliced(seen) ? await runSliced(clock, seen) : seen;
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
     if ((at + 1) % rowsInOneGo !== 0 && units < pauseAtUnits && clock.monotonicMs() < pauseAtMs) continue;
@@ -173,14 +179,32 @@ export async function snapshotEvents(
   return activity === undefined ? events : events.concat(await activity.done());
 }
 
+function* sharedEvents(rows: SlicedWork<TopicRow[]>, text: NamedTopic["text"]): SlicedWork<SharedEvent[]> {
+  const about = { text, isSnapshot: true };
+  const events: SharedEvent[] = [];
+  for (const changed of yield* rows) {
+    const index = indexOf(changed);
+    events.push(new SharedEvent({ index: isSliced(index) ? yield* index : index, changed }, about));
+    if (events.length % stepsPerYield === 0) yield;
+  }
+  return events;
+}
+
 /** Returns a row's modify index; for composite rows, that of their main parts. */
-function indexOf({ kind, row }: TopicRow): number {
+function indexOf({ kind, row }: TopicRow): MaybeSliced<number> {
   if (row === undefined) return 0;
   if (kind === "config-entry") return row.entry?.ModifyIndex ?? 0;
   if (kind === "instance") return row.Service?.ModifyIndex ?? 0;
-  if (kind === "service-state") return Math.max(...row.map(({ Service }) => Service?.ModifyIndex ?? 0));
-  if (kind === "node-state") return Math.max(0, ...(row.Checks ?? []).map(({ ModifyIndex }) => ModifyIndex));
+  if (kind === "service-state") return highest(row, ({ Service }) => Service?.ModifyIndex ?? 0);
+  if (kind === "node-state") return highest(row.Checks ?? [], ({ ModifyIndex }) => ModifyIndex);
   return kind === "transition" || kind === "activity" ? row.Index : row.ModifyIndex;
+}
+
+function* highest<T>(parts: readonly T[], indexOfPart: (part: T) => number): SlicedWork<number> {
+  let index = 0;
+  yield* forEachSliced(parts, (part) => (index = Math.max(index, indexOfPart(part))));
+  yield;
+  return index;
 }
 
 export interface Resumption extends Subscription {
@@ -206,7 +230,7 @@ export function changeEvents(scope: Scope, resumption: Resumption): readonly Str
   const result = changesResult(scope, commits, { ...resumption, topics: touched });
   if (result === undefined) return undefined;
   if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
-  const events = result.all.flatMap((one) => one.seenBy(authorizer) ?? []);
+  const events = result.all.flatMap((one) => completeWork(one.seenBy(authorizer)) ?? []);
   const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
   cache.current(scope).recordRendered(`${from} ${keyOf(scope, touched)}`, units);
   return result.all.every((one, at) => one.isSnapshotEvent(events[at]))

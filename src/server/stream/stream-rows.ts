@@ -14,13 +14,20 @@ import { ServiceState } from "../../wire/structs/service-summary.ts";
 import { Session } from "../../wire/sessions/structs.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
 import { withLists, withTags } from "../../wire/summaries/lists.ts";
-import { nodeState } from "../../wire/summaries/nodes.ts";
+import { summarizeNode } from "../../wire/summaries/nodes.ts";
 import { serviceState } from "../../wire/summaries/services.ts";
 import { mayRead } from "../mesh/config/entry-authorization.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, mayReadTransition, visibleNode } from "../catalog/visible-rows.ts";
 import { ActivityEvent } from "../../wire/structs/activity/reads.ts";
 import { mayReadActivity } from "../activity/visibility.ts";
+import {
+  afterWork,
+  asSliced,
+  isSliced,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 
 interface About {
   /** The topic as its subscriber wrote it. */
@@ -44,12 +51,25 @@ export class SharedEvent {
   }
 
   /** Returns the filtered event, or `undefined` if the caller may read none of it. */
-  seenBy(authorizer: Authorizer): StreamEvent | undefined {
-    const { index, changed } = this.#source;
+  seenBy(authorizer: Authorizer): MaybeSliced<StreamEvent | undefined> {
+    const { changed } = this.#source;
     // Locks have no prefix to authorize, so each key must be listable.
     if (this.#about.text === "locks" && !authorizer.may("key:list", changed.key)) return undefined;
     const visible = authorizer.isUnlimited ? changed : visibleRow(authorizer, changed);
-    if (visible === changed) return (this.#snapshotEvent ??= render(this.#source, this.#about));
+    return isSliced(visible) ? this.#renderAfter(visible) : this.#render(visible);
+  }
+
+  *#renderAfter(visible: SlicedWork<TopicRow | undefined>): SlicedWork<StreamEvent | undefined> {
+    return yield* asSliced(this.#render(yield* visible));
+  }
+
+  #render(visible: TopicRow | undefined): MaybeSliced<StreamEvent | undefined> {
+    const { index, changed } = this.#source;
+    if (visible === changed)
+      return (
+        this.#snapshotEvent ??
+        afterWork(render(this.#source, this.#about), (event: StreamEvent) => (this.#snapshotEvent ??= event))
+      );
     // Snapshots omit deleted rows.
     if (visible === undefined || (this.#about.isSnapshot && visible.row === undefined)) return undefined;
     return render({ index, changed: visible }, this.#about);
@@ -61,7 +81,15 @@ export class SharedEvent {
   }
 }
 
-function render({ index, changed }: TopicEvent, { text, isSnapshot }: About): StreamEvent {
+function render(source: TopicEvent, about: About): MaybeSliced<StreamEvent> {
+  return afterWork(rowJson(source.changed), (row: string | undefined) => eventOf(source, about, row));
+}
+
+function eventOf(
+  { index, changed }: TopicEvent,
+  { text, isSnapshot }: About,
+  row: string | undefined,
+): StreamEvent {
   const Op = changed.row === undefined ? "delete" : "put";
   const parts = [
     `"op":"${Op}"`,
@@ -72,7 +100,6 @@ function render({ index, changed }: TopicEvent, { text, isSnapshot }: About): St
     `"key":${isKey(changed) ? byteStr.json(changed.key as ByteString) : quoteJson(changed.key)}`,
   ];
   if ("node" in changed) parts.push(`"node":${quoteJson(changed.node)}`);
-  const row = rowJson(changed);
   if (row !== undefined) parts.push(`"row":${row}`);
   return { Index: index, Op, Data: `{${parts.join(",")}}` };
 }
@@ -83,7 +110,7 @@ function isKey({ kind }: TopicRow): boolean {
 }
 
 /** Renders the row as the HTTP API does. */
-function rowJson(changed: TopicRow): string | undefined {
+function rowJson(changed: TopicRow): MaybeSliced<string | undefined> {
   if (changed.row === undefined) return undefined;
   switch (changed.kind) {
     case "key":
@@ -105,9 +132,11 @@ function rowJson(changed: TopicRow): string | undefined {
     case "activity":
       return ActivityEvent.json(changed.row);
     case "service-state":
-      return ServiceState.json(serviceState(changed.key, changed.row));
+      return afterWork(serviceState(changed.key, changed.row), (state: ServiceState) =>
+        ServiceState.json(state),
+      );
     case "node-state":
-      return NodeState.json(nodeState(changed.row));
+      return afterWork(summarizeNode(changed.row), (state: NodeState) => NodeState.json(state));
     case "config-entry": {
       const entry = changed.row.entry;
       return entry && entryCodec(entry.Kind).json(entry);
@@ -116,7 +145,7 @@ function rowJson(changed: TopicRow): string | undefined {
 }
 
 /** Filters a row by ACLs. Returns the same object, a reduced copy or `undefined`. */
-function visibleRow(authorizer: Authorizer, changed: TopicRow): TopicRow | undefined {
+function visibleRow(authorizer: Authorizer, changed: TopicRow): MaybeSliced<TopicRow | undefined> {
   switch (changed.kind) {
     case "key":
       return authorizer.may("key:read", changed.key) ? changed : undefined;
@@ -142,26 +171,38 @@ function visibleRow(authorizer: Authorizer, changed: TopicRow): TopicRow | undef
       return mayReadTransition(authorizer, changed.row, changed.service) ? changed : undefined;
     case "activity":
       return mayReadActivity(authorizer, changed.row) ? changed : undefined;
-    case "service-state": {
-      const { row } = changed;
-      if (row === undefined) return authorizer.may("service:read", changed.key) ? changed : undefined;
-      const visible = aclFilterOf(authorizer).rows(row, mayReadInstance);
-      if (visible === row) return changed;
-      // Send a delete: the last readable instance may just have been removed.
-      if (visible.length === 0)
-        return authorizer.may("service:read", changed.key) ? { ...changed, row: undefined } : undefined;
-      return { ...changed, row: visible };
-    }
+    case "service-state":
+      return visibleServiceState(authorizer, changed);
     case "config-entry": {
       const named = changed.named.qualified;
       return named !== undefined && mayRead(authorizer, named) ? changed : undefined;
     }
-    case "node-state": {
-      if (!authorizer.may("node:read", changed.key)) return undefined;
-      const visible = changed.row && visibleNode(aclFilterOf(authorizer), changed.row);
-      return visible === changed.row ? changed : { ...changed, row: visible };
-    }
+    case "node-state":
+      return visibleNodeState(authorizer, changed);
   }
+}
+
+function* visibleServiceState(
+  authorizer: Authorizer,
+  changed: Extract<TopicRow, { kind: "service-state" }>,
+): SlicedWork<TopicRow | undefined> {
+  const { row } = changed;
+  if (row === undefined) return authorizer.may("service:read", changed.key) ? changed : undefined;
+  const visible = yield* aclFilterOf(authorizer).readableRows(row, mayReadInstance);
+  if (visible === row) return changed;
+  // Send a delete: the last readable instance may just have been removed.
+  if (visible.length === 0)
+    return authorizer.may("service:read", changed.key) ? { ...changed, row: undefined } : undefined;
+  return { ...changed, row: visible };
+}
+
+function* visibleNodeState(
+  authorizer: Authorizer,
+  changed: Extract<TopicRow, { kind: "node-state" }>,
+): SlicedWork<TopicRow | undefined> {
+  if (!authorizer.may("node:read", changed.key)) return undefined;
+  const visible = changed.row && (yield* visibleNode(aclFilterOf(authorizer), changed.row));
+  return visible === changed.row ? changed : { ...changed, row: visible };
 }
 
 function aclFilterOf(authorizer: Authorizer): AclFilter {

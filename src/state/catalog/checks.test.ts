@@ -9,6 +9,7 @@ import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { ensureService } from "./services.ts";
 import { LastIndex } from "../store/last-index.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 const name = fc.constantFrom("a", "b", "B");
 const service = fc.constantFrom("", "a", "b");
@@ -52,7 +53,7 @@ test("a node-level check with a service name wakes the readers of that service's
   ensureNode(store, 1, Node.make({ Node: "n" }));
   store.commit();
   const watch = new WatchSet();
-  serviceChecks(store.recording(watch), { service: "web", meta: null });
+  completeWork(serviceChecks(store.recording(watch), { service: "web", meta: null }));
   let isWoken = false;
   using _ = store.watches.watch(watch, () => (isWoken = true));
   ensureCheck(store, 2, HealthCheck.make({ Node: "n", CheckID: "c", ServiceName: "web" }));

@@ -1,20 +1,19 @@
 /** Catalog dumps: nodes with their services and checks, and all service instances. */
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  completeWork,
+  type SlicedWork,
+  asSliced,
+  collectSliced,
+  forEachSliced,
+  stepsPerYield,
+} from "../../lib/async/sliced-work.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
-import {
-  nodes,
-  services,
-  checks,
-  servicesOfNode,
-  nodeChecks,
-  catalogTopics,
-  getNode,
-  allChecks,
-} from "./tables.ts";
+import { nodes, services, checks, collectNodeChecks, catalogTopics, getNode, walkChecks } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks] as const;
 
@@ -22,17 +21,24 @@ type ServiceKind = { readonly kind: string | undefined };
 
 /** Returns all nodes in name order, or only the named one. O(result size). */
 export function nodeDump(scope: Scope, name?: string): NodeInfo[] {
-  if (name === undefined) return completeWork(dumpNodes(scope));
-  const node = getNode(scope, name);
-  if (node === undefined) return [];
-  return [
-    nodeInfo({ node, services: servicesOfNode(scope, node.Node), checks: nodeChecks(scope, node.Node) }),
-  ];
+  return completeWork(name === undefined ? dumpNodes(scope) : dumpNode(scope, name));
 }
 
-/** Like `nodeDump`, in steps. Writes between them do not affect the result. */
+/** Dumps one node, if it exists, in steps. Writes between them do not affect the result. */
+export function dumpNode(scope: Scope, name: string): SlicedWork<NodeInfo[]> {
+  const node = getNode(scope, name);
+  if (node === undefined) return asSliced([]);
+  const serviceRows = services.walkOwned(scope, foldName(node.Node));
+  const checkRows = collectNodeChecks(scope, node.Node);
+  return (function* join() {
+    const own = yield* collectSliced(serviceRows, ({ row }) => row);
+    return [nodeInfo({ node, services: own, checks: yield* checkRows })];
+  })();
+}
+
+/** Dumps all nodes in steps. Writes between them do not affect the result. */
 export function dumpNodes(scope: Scope): SlicedWork<NodeInfo[]> {
-  return collectByNode(scope.coveredBy(...allTopics), (rows, found) => found.push(nodeInfo(rows)));
+  return collectByNode(scope.coveredBy(...allTopics), (rows, found) => void found.push(nodeInfo(rows)));
 }
 
 /** Returns every instance with its node and the checks of both, optionally filtered by `kind`. */
@@ -43,17 +49,27 @@ export function serviceDump(scope: Scope, wanted: ServiceKind): CheckServiceNode
 /** Like `serviceDump`, in steps. Writes between them do not affect the result. */
 export function dumpServices(scope: Scope, { kind }: ServiceKind): SlicedWork<CheckServiceNode[]> {
   const covered = kind ? scope.coveredBy(catalogTopics.kind(kind)) : scope.coveredBy(...allTopics);
-  return collectByNode(covered, (rows, found) => {
-    const wanted = kind === undefined ? rows.services : rows.services.filter(({ Kind }) => Kind === kind);
-    if (wanted.length === 0) return;
-    const byId = new Map(wanted.map(({ ID }) => [foldName(ID), [] as HealthCheck[]]));
-    for (const check of rows.checks) {
-      if (check.ServiceID !== "") byId.get(foldName(check.ServiceID))?.push(check);
-      else for (const ofService of byId.values()) ofService.push(check);
-    }
-    for (const Service of wanted)
-      found.push({ Node: rows.node, Service, Checks: byId.get(foldName(Service.ID)) ?? [] });
-  });
+  return collectByNode(covered, (rows, found) => joinChecks(rows, { kind, found }));
+}
+
+/** Adds a node's instances to `found`. */
+function* joinChecks(
+  rows: NodeRows,
+  { kind, found }: ServiceKind & { readonly found: CheckServiceNode[] },
+): SlicedWork<void> {
+  const byId = new Map<string, HealthCheck[]>();
+  let count = 0;
+  for (const Service of rows.services) {
+    if ((count += 1) % stepsPerYield === 0) yield;
+    if (kind !== undefined && Service.Kind !== kind) continue;
+    found.push({ Node: rows.node, Service, Checks: getOrCreate(byId, foldName(Service.ID), () => []) });
+  }
+  if (byId.size === 0) return;
+  for (const check of rows.checks) {
+    if ((count += 1) % stepsPerYield === 0) yield;
+    if (check.ServiceID !== "") byId.get(foldName(check.ServiceID))?.push(check);
+    else yield* forEachSliced(byId.values(), (ofService) => ofService.push(check));
+  }
 }
 
 interface NodeRows {
@@ -68,26 +84,36 @@ function nodeInfo({ node, services: Services, checks: Checks }: NodeRows): NodeI
 }
 
 /** Merges the three tables, which are all ordered by folded node name, as they are at the call. */
-function collectByNode<T>(scope: Scope, collect: (rows: NodeRows, found: T[]) => void): SlicedWork<T[]> {
-  const [allNodes, allServices, checkRows] = [nodes.all(scope), services.all(scope), allChecks(scope)];
+function collectByNode<T>(
+  scope: Scope,
+  collect: (rows: NodeRows, found: T[]) => SlicedWork<void> | undefined,
+): SlicedWork<T[]> {
+  const allNodes = nodes.walk(scope);
+  const [serviceRows, checkRows] = [
+    services.walk(scope)[Symbol.iterator](),
+    walkChecks(scope)[Symbol.iterator](),
+  ];
   return (function* merge() {
     const found: T[] = [];
-    let [serviceAt, checkAt] = [0, 0];
+    let [service, check] = [serviceRows.next(), checkRows.next()];
+    let count = 0;
     for (const node of allNodes) {
       const name = foldName(node.Node);
       const rows = { node, services: [] as NodeService[], checks: [] as HealthCheck[] };
-      for (
-        let one = allServices[serviceAt];
-        one !== undefined && one.node <= name;
-        one = allServices[(serviceAt += 1)]
-      )
-        if (one.node === name) rows.services.push(one.row);
-      for (let one = checkRows[checkAt]; one !== undefined; one = checkRows[(checkAt += 1)]) {
+      for (; service.done !== true && service.value.node <= name; service = serviceRows.next()) {
+        if (service.value.node === name) rows.services.push(service.value.row);
+        if ((count += 1) % stepsPerYield === 0) yield;
+      }
+      for (; check.done !== true; check = checkRows.next()) {
+        const one = check.value;
+        if (one === undefined || (count += 1) % stepsPerYield === 0) yield;
+        if (one === undefined) continue;
         const owner = one.Node === node.Node ? name : foldName(one.Node);
         if (owner === name) rows.checks.push(one);
         else if (owner > name) break;
       }
-      collect(rows, found);
+      const work = collect(rows, found);
+      if (work !== undefined) yield* work;
       yield;
     }
     return found;

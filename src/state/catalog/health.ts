@@ -1,7 +1,7 @@
 /** Health reads: checks, and service instances with their checks. */
 import type { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { type MetaFilters, nodeMatcher } from "./reads.ts";
-import { checksOfService, checks, catalogTopics, allChecks, nodeOfRowKey, nodes } from "./tables.ts";
+import { checksOfService, checks, catalogTopics, walkChecks, nodeOfRowKey, nodes } from "./tables.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Earlier } from "../store/read-cache.ts";
 import type { Scope } from "../store/scope.ts";
@@ -79,30 +79,46 @@ function* nodesOfChanges(changes: readonly RowChange[]): Reused["changed"] {
 export function serviceChecks(
   scope: Scope,
   { service, meta }: { readonly service: string; readonly meta: MetaFilters },
-): HealthCheck[] {
+): SlicedWork<HealthCheck[]> {
   const wanted = foldName(service);
   const isNamed = ({ ServiceName }: HealthCheck): boolean =>
     ServiceName !== "" && foldName(ServiceName) === wanted;
-  return onNodes(scope, meta, checks.all(scope.coveredBy(catalogTopics.checksOf(service))).filter(isNamed));
+  const all = checks.walk(scope.coveredBy(catalogTopics.checksOf(service)));
+  return selectChecks(all, onNodes(scope, meta, isNamed));
 }
 
 /** Returns the checks in a state (or `any`), filtered by node metadata. */
 export function checksInState(
   scope: Scope,
   { state, meta }: { readonly state: string; readonly meta: MetaFilters },
-): HealthCheck[] {
-  if (state === anyState) return onNodes(scope, meta, allChecks(scope));
+): SlicedWork<HealthCheck[]> {
+  if (state === anyState)
+    return selectChecks(
+      walkChecks(scope),
+      onNodes(scope, meta, () => true),
+    );
   const wanted = foldName(state);
   if (scope.namespace !== "") scope.dependOn(catalogTopics.nodeChecks);
-  const all = allChecks(scope.coveredBy(catalogTopics.checksIn(state)));
-  return onNodes(
-    scope,
-    meta,
-    all.filter(({ Status }) => foldName(Status) === wanted),
+  const all = walkChecks(scope.coveredBy(catalogTopics.checksIn(state)));
+  return selectChecks(
+    all,
+    onNodes(scope, meta, ({ Status }) => foldName(Status) === wanted),
   );
 }
 
-function onNodes(scope: Scope, meta: MetaFilters, found: HealthCheck[]): HealthCheck[] {
+type CheckTest = (check: HealthCheck) => boolean;
+
+/** Narrows a test to the checks on nodes with this metadata. */
+function onNodes(scope: Scope, meta: MetaFilters, matches: CheckTest): CheckTest {
   const isOnNode = nodeMatcher(scope, meta);
-  return meta === null ? found : found.filter(({ Node }) => isOnNode(foldName(Node)));
+  return meta === null ? matches : (check) => matches(check) && isOnNode(foldName(check.Node));
+}
+
+function* selectChecks(
+  all: Iterable<HealthCheck | undefined>,
+  matches: CheckTest,
+): SlicedWork<HealthCheck[]> {
+  const found: HealthCheck[] = [];
+  yield* forEachSliced(all, (check) => matches(check) && found.push(check));
+  return found;
 }

@@ -24,6 +24,7 @@ import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { ensureService } from "./services.ts";
 import { getNode, getNodeById, getService, nodeChecks, services, checks } from "./tables.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 const idA = "aaaaaaaa-0000-4000-8000-000000000001";
 const idB = "bbbbbbbb-0000-4000-8000-000000000002";
@@ -274,7 +275,7 @@ const reads: Readonly<
     return { value, index: instancesIndex(store, rows, { ...query, health: true }) };
   },
   node: (store, watch) => ({
-    value: nodeServices(store.recording(watch), "n1"),
+    value: completeWork(nodeServices(store.recording(watch), "n1")),
     index: store.maxIndex(nodesIndex, servicesIndex),
   }),
   "node checks": (store, watch) => ({
@@ -282,11 +283,11 @@ const reads: Readonly<
     index: store.maxIndex(checksIndex),
   }),
   "service checks": (store, watch) => ({
-    value: serviceChecks(store.recording(watch), { service: "web", meta: null }),
+    value: completeWork(serviceChecks(store.recording(watch), { service: "web", meta: null })),
     index: store.maxIndex(checksIndex),
   }),
   critical: (store, watch) => ({
-    value: checksInState(store.recording(watch), { state: "critical", meta: null }),
+    value: completeWork(checksInState(store.recording(watch), { state: "critical", meta: null })),
     index: store.maxIndex(checksIndex),
   }),
 };

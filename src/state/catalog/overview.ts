@@ -2,8 +2,9 @@
 import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { CatalogSummary, HealthSummary } from "../../wire/structs/dump.ts";
-import { nodes, services, ownerKey, allChecks, type ServiceRow } from "./tables.ts";
+import { nodes, services, ownerKey, walkChecks, type ServiceRow } from "./tables.ts";
 import type { Scope } from "../store/scope.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 /** Ordered from best to worst. The worst status wins. */
 const statuses = ["passing", "warning", "critical"] as const;
@@ -13,12 +14,16 @@ type Status = (typeof statuses)[number];
 export function* catalogOverview(scope: Scope): SlicedWork<CatalogSummary> {
   const found = { nodes: new Summaries(), services: new Summaries(), checks: new Summaries() };
   const catalogs = [scope, ...scope.peers()].map((one) => ({
-    checks: allChecks(one),
-    services: services.all(one),
-    nodes: nodes.all(one),
+    checks: walkChecks(one),
+    services: services.walk(one),
+    nodes: nodes.walk(one),
   }));
   for (const catalog of catalogs) yield* count(found, catalog);
-  return { Nodes: found.nodes.list(), Services: found.services.list(), Checks: found.checks.list() };
+  return {
+    Nodes: yield* found.nodes.list(),
+    Services: yield* found.services.list(),
+    Checks: yield* found.checks.list(),
+  };
 }
 
 interface Found {
@@ -28,9 +33,9 @@ interface Found {
 }
 
 interface Catalog {
-  readonly nodes: readonly Node[];
-  readonly services: readonly ServiceRow[];
-  readonly checks: readonly HealthCheck[];
+  readonly nodes: Iterable<Node>;
+  readonly services: Iterable<ServiceRow>;
+  readonly checks: Iterable<HealthCheck | undefined>;
 }
 
 function* count(found: Found, catalog: Catalog): SlicedWork<void> {
@@ -69,8 +74,8 @@ class Summaries {
   }
 
   /** Returns the summaries in name order, or `null` if there are none. */
-  list(): readonly HealthSummary[] | null {
+  *list(): SlicedWork<readonly HealthSummary[] | null> {
     if (this.#byName.size === 0) return null;
-    return [...this.#byName.values()].toSorted((a, b) => (a.Name < b.Name ? -1 : 1));
+    return yield* sortSliced([...this.#byName.values()], (a, b) => (a.Name < b.Name ? -1 : 1));
   }
 }

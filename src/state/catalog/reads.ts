@@ -1,7 +1,13 @@
 /** Catalog reads. Query indexes match Consul's. */
 import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import { localName, namespacePart } from "../../domain/qualified-name.ts";
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  completeWork,
+  type SlicedWork,
+  collectSliced,
+  forEachSliced,
+  stepsPerYield,
+} from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { scopeOfName } from "../mesh/qualified-reads.ts";
@@ -13,7 +19,6 @@ import {
   indexOfService,
   nodes,
   services,
-  servicesOfNode,
   hasInstances,
   isInMesh,
   catalogTopics,
@@ -29,13 +34,12 @@ import { gatewayLinksIndex } from "../mesh/virtual-ips.ts";
 import type { Scope } from "../store/scope.ts";
 import type { LastIndex } from "../store/last-index.ts";
 import { forEachRow, lookUpService, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 /** Node metadata filter: every pair must match. `null` matches everything. */
 export type MetaFilters = Readonly<Record<string, string>> | null;
 
 type ServiceTags = Readonly<Record<string, readonly string[]>>;
-
-const stepRows = 512;
 
 /** Minimum length for a node id prefix lookup. */
 const idPrefixMin = 2;
@@ -55,8 +59,15 @@ export function nodeMatcher(scope: Scope, wanted: MetaFilters): (node: string) =
 
 /** All nodes, in name order. */
 export function listNodes(scope: Scope, wanted: MetaFilters): Node[] {
+  return completeWork(collectNodes(scope, wanted));
+}
+
+/** Like `listNodes`, in steps. Writes between them do not affect the result. */
+export function collectNodes(scope: Scope, wanted: MetaFilters): SlicedWork<Node[]> {
   const matches = metaMatcher(wanted);
-  return wanted === null ? nodes.all(scope) : nodes.all(scope).filter(({ Meta }) => matches(Meta));
+  return collectSliced(nodes.walk(scope), (node) =>
+    wanted === null || matches(node.Meta) ? node : undefined,
+  );
 }
 
 /** Maps every service name to the union of its instances' tags. */
@@ -67,7 +78,7 @@ export function listServices(scope: Scope, wanted: MetaFilters): ServiceTags {
 /** Like `listServices`, in steps. Writes between them do not affect the result. */
 export function collectServices(scope: Scope, wanted: MetaFilters): SlicedWork<ServiceTags> {
   const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
-  return collectTags(services.all(source), nodeMatcher(scope, wanted));
+  return collectTags(services.walk(source), nodeMatcher(scope, wanted));
 }
 
 function* collectTags(
@@ -77,7 +88,7 @@ function* collectTags(
   const tagsByName = new Map<string, Set<string>>();
   let count = 0;
   for (const { node, row: service } of rows) {
-    if ((count += 1) % stepRows === 0) yield;
+    if ((count += 1) % stepsPerYield === 0) yield;
     if (!isOnNode(node)) continue;
     let tags = tagsByName.get(service.Service);
     if (tags === undefined) tagsByName.set(service.Service, (tags = new Set()));
@@ -85,7 +96,8 @@ function* collectTags(
   }
   const listed = Object.create(null) as Record<string, readonly string[]>;
   // Sorted, so that readers that merge the spellings of a name do not depend on the order of instances.
-  for (const name of [...tagsByName.keys()].sort()) listed[name] = [...(tagsByName.get(name) ?? [])];
+  const names = yield* sortSliced([...tagsByName.keys()], (a, b) => (a < b ? -1 : 1));
+  yield* forEachSliced(names, (name) => (listed[name] = [...(tagsByName.get(name) ?? [])]));
   return listed;
 }
 
@@ -197,22 +209,26 @@ export function instancesAtAddress(scope: Scope, address: string): Instance[] {
 
 /** Lists all instances, for a caller that joins the rows in slices. Later writes do not affect the result. */
 export function deferInstances(scope: Scope): {
-  readonly rows: readonly ServiceRow[];
+  readonly rows: SlicedWork<readonly ServiceRow[]>;
   join(rows: readonly ServiceRow[]): Instance[];
 } {
   const all = nodes.scan(scope).clone();
   return {
-    rows: scope.cached("service rows", null, (recording) => services.all(recording)),
+    rows: collectSliced(services.walk(scope), (row) => row),
     join: (rows) => withNodes(all, rows),
   };
 }
 
-/** Returns a node with its services, looked up by name or by an unambiguous id prefix. */
-export function nodeServices(scope: Scope, nameOrId: string): NodeServices | null {
+/** Returns a node with its services as they are at the call, looked up by name or by an unambiguous id prefix. */
+export function nodeServices(scope: Scope, nameOrId: string): SlicedWork<NodeServices | null> {
   const node = findNode(scope, nameOrId);
+  return servicesById(node, node === undefined ? [] : services.walkOwned(scope, foldName(node.Node)));
+}
+
+function* servicesById(node: Node | undefined, rows: Iterable<ServiceRow>): SlicedWork<NodeServices | null> {
   if (node === undefined) return null;
   const byId = Object.create(null) as Record<string, NodeService>;
-  for (const service of servicesOfNode(scope, node.Node)) byId[service.ID] = service;
+  yield* forEachSliced(rows, ({ row }) => (byId[row.ID] = row));
   return { Node: node, Services: byId };
 }
 

@@ -19,7 +19,13 @@ import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
 import { recordRowChange } from "../activity/record.ts";
 import { countInstance } from "./service-counts.ts";
 import { LastIndex } from "../store/last-index.ts";
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  collectSliced,
+  completeWork,
+  stepsPerYield,
+  type SlicedItems,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 
 export const missingCheckIdText = "index error: object is missing a value for this index";
 
@@ -199,16 +205,28 @@ export function scopeOfCheck(scope: Scope, { ServiceID }: Pick<HealthCheck, "Ser
   return ServiceID === "" ? scope.partition : scope;
 }
 
-/** Returns the checks of all nodes and of the namespace's services, in node order. */
-export function allChecks(scope: Scope): HealthCheck[] {
-  if (scope.namespace === "") return checks.all(scope);
-  const shared = checks
-    .all(scope.coveredBy(catalogTopics.nodeChecks).partition)
-    .filter(({ ServiceID }) => ServiceID === "");
-  return [...shared, ...checks.all(scope)].sort((a, b) => {
-    const [first, second] = [foldName(a.Node), foldName(b.Node)];
-    return Number(first > second) - Number(first < second);
-  });
+/**
+ * Walks the checks of all nodes and of the namespace's services, in node order, as they are at the call. `undefined`
+ * stands for a skipped row.
+ */
+export function walkChecks(scope: Scope): Iterable<HealthCheck | undefined> {
+  if (scope.namespace === "") return checks.walk(scope);
+  return mergeChecks(checks.walk(scope.coveredBy(catalogTopics.nodeChecks).partition), checks.walk(scope));
+}
+
+/** Inserts the node checks of `shared` before the `own` checks of the same node. */
+function* mergeChecks(shared: Iterable<HealthCheck>, own: Iterable<HealthCheck>): SlicedItems<HealthCheck> {
+  const rest = own[Symbol.iterator]();
+  let next = rest.next();
+  let count = 0;
+  for (const check of shared) {
+    if ((count += 1) % stepsPerYield === 0) yield;
+    if (check.ServiceID !== "") continue;
+    const node = foldName(check.Node);
+    for (; next.done !== true && foldName(next.value.Node) < node; next = rest.next()) yield next.value;
+    yield check;
+  }
+  for (; next.done !== true; next = rest.next()) yield next.value;
 }
 
 export function servicesOfNode(scope: Scope, node: string): NodeService[] {
@@ -217,8 +235,18 @@ export function servicesOfNode(scope: Scope, node: string): NodeService[] {
 
 /** Returns all checks of a node, including those of its services. */
 export function nodeChecks(scope: Scope, node: string): HealthCheck[] {
-  const own = checks.ownedBy(scope, foldName(node));
-  return scope.namespace === "" ? own : [...checksOfService(scope, node, ""), ...own];
+  return completeWork(collectNodeChecks(scope, node));
+}
+
+/** Like `nodeChecks`, in steps. Writes between them do not affect the result. */
+export function collectNodeChecks(scope: Scope, node: string): SlicedWork<HealthCheck[]> {
+  const own = collectSliced(checks.walkOwned(scope, foldName(node)), (check) => check);
+  if (scope.namespace === "") return own;
+  return prependChecks(checksOfService(scope, node, ""), own);
+}
+
+function* prependChecks(shared: HealthCheck[], own: SlicedWork<HealthCheck[]>): SlicedWork<HealthCheck[]> {
+  return shared.concat(yield* own);
 }
 
 /** Returns a service's instances in node order. */

@@ -149,7 +149,7 @@ function rowsOf(store: StateStore, topic: Topic): Rows {
 
 /** Projects a row to its list summary. */
 function lineOf(changed: TopicRow): unknown {
-  if (changed.kind === "service-state") return serviceState(changed.key, changed.row ?? []);
+  if (changed.kind === "service-state") return completeWork(serviceState(changed.key, changed.row ?? []));
   if (changed.kind === "node-state" && changed.row !== undefined) return nodeState(changed.row);
   return changed.row;
 }

@@ -15,7 +15,7 @@ import {
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
-import { nodeOfRowKey, nodes, services, allChecks } from "../catalog/tables.ts";
+import { nodeOfRowKey, nodes, services, walkChecks } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import { notPassing, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 import { anyState, joinHealth } from "../catalog/health.ts";
@@ -55,12 +55,12 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
       row,
     }));
   if (topic.kind === "checks")
-    return collectRows(allChecks(scope), (row) => (isIn(topic.state, row) ? checkRow(row, row) : undefined));
+    return collectRows(walkChecks(scope), (row) => (isIn(topic.state, row) ? checkRow(row, row) : undefined));
   if (topic.kind !== "catalog") return mapSliced(listedRows(scope, topic), (row) => row);
   const hosts = nodes.scan(scope).clone();
   return concatSliced([
-    mapSliced(nodes.all(scope), (row) => nodeRow(row.Node, row)),
-    mapSliced(services.all(scope), ({ node, row }) =>
+    collectRows(nodes.walk(scope), (row) => nodeRow(row.Node, row)),
+    collectRows(services.walk(scope), ({ node, row }) =>
       serviceRow(hosts.get(node)?.Node ?? node, { row, named: row }),
     ),
   ]);
@@ -82,7 +82,7 @@ function instanceRows(scope: Scope, service: string): SlicedWork<TopicRow[]> {
 }
 
 function* collectRows<Row>(
-  rows: Iterable<Row>,
+  rows: Iterable<Row | undefined>,
   convert: (row: Row) => TopicRow | undefined,
 ): SlicedWork<TopicRow[]> {
   const collected: TopicRow[] = [];

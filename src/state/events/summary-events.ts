@@ -21,6 +21,7 @@ import type { TopicEvent, TopicRow } from "./change-topics.ts";
 import { nodeDump, dumpNodes, dumpServices } from "../catalog/dumps.ts";
 import { nodeNames } from "./past-names.ts";
 import type { Scope } from "../store/scope.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 /** Returns the row's service name and, for a proxy, its destination service. */
 function namesOf({ Service, Kind, Proxy }: NodeService): readonly string[] {
@@ -41,9 +42,8 @@ function* groupByService(instances: SlicedWork<CheckServiceNode[]>): SlicedWork<
       else known.push(instance);
     }
   });
-  return [...byName]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, row]) => ({ kind: "service-state", key, row }));
+  const names = yield* sortSliced([...byName.keys()], (a, b) => (a < b ? -1 : 1));
+  return yield* mapSliced(names, (key): TopicRow => ({ kind: "service-state", key, row: byName.get(key) }));
 }
 
 /** Returns the service summaries that the commits may have changed. */

@@ -10,9 +10,10 @@ import {
   type JsonValue,
 } from "./codec.ts";
 import { sortedKeys } from "./json-text.ts";
-import type { WriteJson } from "./json-writer.ts";
+import type { JsonWriter, WriteJson } from "./json-writer.ts";
+import { listJson, mapJson } from "./json-sliced.ts";
 
-/** Length from which `decodeSliced` reads a list in steps. */
+/** Length from which `decodeSliced` reads a list in steps, and `jsonSliced` writes a list or a map in steps. */
 const longListMin = 256;
 
 export { emptyRecord, isJsonArray } from "./codec.ts";
@@ -51,9 +52,11 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
       reader.leave();
       return items;
     },
-    ...jsonMethods<readonly T[] | null>((writer, value) =>
-      value === null ? writer.raw("null") : writer.array(value, writeItem),
-    ),
+    ...jsonMethods<readonly T[] | null>((writer, value) => {
+      if (value === null) writer.raw("null");
+      else if (writer.omitted === undefined || value.length < longListMin) writer.array(value, writeItem);
+      else writer.omitted.push({ at: writer.length, json: listJson(value, writeItem) });
+    }),
     fromJson: (value, path, origin) => {
       if (value === null) return null;
       if (!Array.isArray(value)) throw jsonMismatch(value, path, "[]");
@@ -66,6 +69,11 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
 
 /** Go map with string keys. `null` is nil. Printed and written in key order, so that equal maps give equal bytes. */
 export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
+  const writeEntry = (writer: JsonWriter, key: string, one: T): void => {
+    writer.string(key);
+    writer.punctuation(":");
+    writeJson(writer, item, one);
+  };
   return {
     zero: null,
     get shape() {
@@ -93,13 +101,16 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     },
     ...jsonMethods<Readonly<Record<string, T>> | null>((writer, value) => {
       if (value === null) return writer.raw("null");
+      const keys = writer.omitted && Object.keys(value);
+      if (keys !== undefined && keys.length >= longListMin) {
+        const json = mapJson(keys, (part, key) => writeEntry(part, key, value[key] as T));
+        return void writer.omitted?.push({ at: writer.length, json });
+      }
       writer.punctuation("{");
       const start = writer.length;
       for (const key of sortedKeys(value)) {
         if (writer.length > start) writer.punctuation(",");
-        writer.string(key);
-        writer.punctuation(":");
-        writeJson(writer, item, value[key] as T);
+        writeEntry(writer, key, value[key] as T);
       }
       writer.punctuation("}");
     }),

@@ -2,6 +2,7 @@
  * Writes JSON as UTF-8 into a reused buffer. Concatenating strings instead would allocate several times the size of the
  * text, and walk it again to encode it.
  */
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { quoteJson } from "./json-text.ts";
 
 const encoder = new TextEncoder();
@@ -47,6 +48,8 @@ export class JsonWriter {
   /** Length of `#bytes`, which is faster to read here. */
   #size = bufferBytesMin;
   #at = 0;
+  /** Present while `jsonSliced` runs: long lists and maps are recorded here instead of being written. */
+  omitted: { readonly at: number; readonly json: SlicedWork<string> }[] | undefined = undefined;
 
   /** Writes a value and passes the output to `finish`, which must copy what it keeps. */
   static render<T, Result>(write: WriteJson<T>, value: T, finish: (output: Uint8Array) => Result): Result {

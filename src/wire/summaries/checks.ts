@@ -1,5 +1,6 @@
 /** Aggregates health check statuses. */
 import type { HealthCheck } from "../structs/catalog.ts";
+import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Ordered from best to worst. */
 const statuses = ["passing", "warning", "critical"] as const;
@@ -17,11 +18,13 @@ export interface CheckCounts {
 
 type Counted = Pick<HealthCheck, "Status" | "LastTransition">;
 
-export function countChecks(checks: Iterable<Counted>): CheckCounts {
+export function* countChecks(checks: Iterable<Counted>): SlicedWork<CheckCounts> {
   const counts = [0, 0, 0];
   const firstMs = [0, 0, 0];
   let lastMs = 0;
+  let count = 0;
   for (const { Status, LastTransition: ms } of checks) {
+    if ((count += 1) % stepsPerYield === 0) yield;
     const at = (statuses as readonly string[]).indexOf(Status);
     if (at < 0) continue;
     counts[at] = (counts[at] ?? 0) + 1;

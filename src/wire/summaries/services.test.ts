@@ -4,6 +4,7 @@ import type { JsonObject } from "../schema/codec.ts";
 import { fromJsonValue } from "../schema/struct.ts";
 import { CheckServiceNode, Node } from "../structs/catalog.ts";
 import { serviceState, serviceStates } from "./services.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 const instanceOf = (service: JsonObject): CheckServiceNode =>
   CheckServiceNode.make({
@@ -20,7 +21,7 @@ test("a summary has the lowest ports and the AI roles of its instances", () => {
     }),
     ...Array.from({ length: 20 }, (_, at) => instanceOf({ Service: "web", Port: 110 - (at % 10) })),
   ];
-  expect(serviceState("web", instances)).toMatchObject({
+  expect(completeWork(serviceState("web", instances))).toMatchObject({
     Ports: [80, 101, 102, 103, 104, 105, 106, 107],
     AIRoles: ["mcp-server"],
   });
@@ -36,7 +37,7 @@ test("a summary has the distinct upstreams of its proxies, in the list and in th
   ];
   const Proxy = { DestinationServiceName: "web", Upstreams };
   const instances = [instanceOf({ Kind: "connect-proxy", Service: "web-proxy", Proxy })];
-  const summary = serviceState("web", instances);
+  const summary = completeWork(serviceState("web", instances));
   expect(summary.Upstreams).toEqual([
     { Name: "api", Peer: "east", Datacenter: "" },
     { Name: "db", Peer: "", Datacenter: "" },

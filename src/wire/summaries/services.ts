@@ -8,17 +8,18 @@ import {
   qualify,
   splitQualified,
 } from "../../domain/qualified-name.ts";
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { completeWork, type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { CheckServiceNode, HealthCheck } from "../structs/catalog.ts";
 import type { GatewayService } from "../structs/operator-state.ts";
 import { portsMax, ServiceState, type UpstreamSummary } from "../structs/service-summary.ts";
 import { countChecks, worstStatus } from "./checks.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 /** Meta key under which catalog sync tools identify themselves. */
 const sourceKey = "external-source";
 
-const stepInstances = 128;
+const stepInstances = 32;
 
 /** Separates service name and peer name in map keys. */
 const separator = "\u0000";
@@ -96,15 +97,15 @@ class ServiceAccumulator {
   }
 
   /** `serviceKey` is the qualified name, followed by the peer name if imported. */
-  summary(serviceKey: string): ServiceState {
+  *summary(serviceKey: string): SlicedWork<ServiceState> {
     const [Name, PeerName = ""] = serviceKey.split(separator);
     return ServiceState.make({
       Kind: this.kind,
       ...splitQualified(Name ?? ""),
       PeerName,
       Datacenter: this.datacenter,
-      Tags: sortedOrNull(this.tags),
-      Nodes: sortedOrNull(this.nodes),
+      Tags: yield* sortedOrNull(this.tags),
+      Nodes: yield* sortedOrNull(this.nodes),
       ExternalSources: this.sources.size === 0 ? null : [...this.sources],
       InstanceCount: this.instanceCount,
       TransparentProxy: this.isTransparent ?? false,
@@ -114,16 +115,16 @@ class ServiceAccumulator {
       ConnectedWithGateway: this.hasGateway && this.instanceCount > 0,
       InstancesWarning: this.warningCount,
       InstancesCritical: this.criticalCount,
-      Ports: [...this.ports].toSorted((a, b) => a - b).slice(0, portsMax),
-      AIRoles: sortedOrNull(this.aiRoles),
+      Ports: (yield* sortSliced([...this.ports], (a, b) => a - b)).slice(0, portsMax),
+      AIRoles: yield* sortedOrNull(this.aiRoles),
       Upstreams: [...this.upstreams].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one),
-      ...countChecks([...this.nodeChecks.values(), ...this.instanceChecks]),
+      ...(yield* countChecks([...this.nodeChecks.values(), ...this.instanceChecks])),
     });
   }
 }
 
-function sortedOrNull(names: ReadonlySet<string>): readonly string[] | null {
-  return names.size === 0 ? null : [...names].toSorted();
+function* sortedOrNull(names: ReadonlySet<string>): SlicedWork<readonly string[] | null> {
+  return names.size === 0 ? null : yield* sortSliced([...names], (a, b) => (a < b ? -1 : 1));
 }
 
 /** Returns the destination service if the instance is a proxy. */
@@ -174,13 +175,13 @@ export function* summarizeServices(
   for (const { Gateway } of liveLinks)
     linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
   const states: ServiceState[] = [];
-  for (const serviceKey of [...services.keys()].sort(byQualifiedName)) {
+  for (const serviceKey of yield* sortSliced([...services.keys()], byQualifiedName)) {
     const group = services.get(serviceKey) ?? [];
     const first = group[0]?.Service ?? group;
     const inputs: unknown[] = [serviceKey, linkCounts.get(serviceKey), linked.has(serviceKey)];
-    for (const { Node, Service, Checks } of group) inputs.push(Node, Service, ...(Checks ?? []));
+    yield* forEachSliced(group, ({ Node, Service, Checks }) => inputs.push(Node, Service, ...(Checks ?? [])));
     const earlier = known.get(first);
-    if (earlier?.inputs.length === inputs.length && inputs.every((one, at) => one === earlier.inputs[at])) {
+    if (earlier !== undefined && (yield* areSame(inputs, earlier.inputs))) {
       states.push(earlier.state);
       yield;
       continue;
@@ -192,16 +193,29 @@ export function* summarizeServices(
     );
     gathered.linkedCount = linkCounts.get(serviceKey) ?? 0;
     gathered.hasGateway = linked.has(serviceKey);
-    const state = gathered.summary(serviceKey);
+    const state = yield* gathered.summary(serviceKey);
     known.set(first, { inputs, state });
     states.push(state);
   }
   return states;
 }
 
+function* areSame(a: readonly unknown[], b: readonly unknown[]): SlicedWork<boolean> {
+  if (a.length !== b.length) return false;
+  for (let at = 0; at < a.length; at += 1) {
+    if (a[at] !== b[at]) return false;
+    if ((at + 1) % stepInstances === 0) yield;
+  }
+  return true;
+}
+
 /** The summary of one service, from its instances and those of its proxies. */
-export function serviceState(name: LocalName, instances: readonly CheckServiceNode[]): ServiceState {
-  return completeWork(accumulate(name, instances)).summary(qualify(instances[0]?.Service?.Namespace, name));
+export function* serviceState(
+  name: LocalName,
+  instances: readonly CheckServiceNode[],
+): SlicedWork<ServiceState> {
+  const gathered = yield* accumulate(name, instances);
+  return yield* gathered.summary(qualify(instances[0]?.Service?.Namespace, name));
 }
 
 function* accumulate(name: string, instances: readonly CheckServiceNode[]): SlicedWork<ServiceAccumulator> {
