@@ -1,4 +1,5 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
+import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import type { PiecedList } from "./list-pieces.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
@@ -139,4 +140,16 @@ async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const all: Uint8Array[] = [];
   for await (const part of parts) all.push(part);
   return joinBytes(all);
+}
+
+/** Renders a JSON array that no other reader shares. Other requests run while it renders a long one. */
+export function jsonList<T>(
+  { renderings }: Pick<HttpContext, "renderings">,
+  rows: readonly T[],
+  json: (row: T) => string,
+): Promise<string> {
+  function* render(): SlicedWork<string> {
+    return `[${(yield* mapSliced(rows, json)).join(",")}]`;
+  }
+  return renderings.runSliced(render());
 }

@@ -1,4 +1,5 @@
 /** `/v1/config…`. Source: Consul's agent/config_endpoint.go. */
+import { jsonList } from "../list-response.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { anyNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -48,8 +49,8 @@ async function read(received: RoutedRequest): Promise<HttpResponse> {
     namesDefault(request) ? { ...entry, Namespace: namespaceText(entry.Namespace) } : entry;
   if (name === undefined) {
     const reply = await callServer(request, context, { method: methods.configEntryList, args });
-    const rows = (reply.Entries ?? []).map((entry) => AnyConfigEntry.json(shown(entry)));
-    return jsonResponse(request, `[${rows.join(",")}]`, readHeaders(reply));
+    const json = await jsonList(context, reply.Entries ?? [], (entry) => AnyConfigEntry.json(shown(entry)));
+    return jsonResponse(request, json, readHeaders(reply));
   }
   const reply = await callServer(request, context, { method: methods.configEntryGet, args });
   if (reply.Entry !== null)

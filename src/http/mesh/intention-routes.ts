@@ -1,4 +1,6 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
+import { jsonSliced } from "../../wire/schema/json-sliced.ts";
+import { asSliced } from "../../lib/async/sliced-work.ts";
 import { withStatus } from "../errors/status.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
@@ -142,7 +144,8 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
   const args = IntentionQueryRequest.make({ ...params, Match });
   const { reply, cacheHeaders } = await callCached(request, context, { type: intentionMatchCache, args });
   const found = Object.fromEntries(names.map((name, at) => [name, reply.Matches?.[at] ?? null]));
-  return jsonResponse(request, renderJson(Matches, found), { ...metaHeaders(reply), ...cacheHeaders });
+  const json = await context.renderings.runSliced(asSliced(jsonSliced(Matches, found)));
+  return jsonResponse(request, json, { ...metaHeaders(reply), ...cacheHeaders });
 }
 
 function parseGateway(request: RoutedRequest): Partial<IntentionQueryRequest> {

@@ -3,6 +3,13 @@
  *
  * `?summary`, a Proconsul extension, returns rows in the format of the `nodes` and `services` topics of `/v1/stream`.
  */
+import {
+  mapSliced,
+  type SlicedWork,
+  asSliced,
+  collectSliced,
+  filterSliced,
+} from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import {
@@ -44,23 +51,21 @@ import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
 import { cursorOf } from "../paging.ts";
 import { readParams } from "../read-params.ts";
 import { jsonResponse, plainResponse, renderJson } from "../respond.ts";
-import { listResponse } from "../list-response.ts";
+import { listResponse, jsonList } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
 import { nodeState, summarizeNode } from "../../wire/summaries/nodes.ts";
-import { serviceStates, summarizeServices } from "../../wire/summaries/services.ts";
+import { summarizeServices } from "../../wire/summaries/services.ts";
 import { shownRow } from "../namespaces/agent-namespace.ts";
 import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { asSliced, collectSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 
 /** Services and checks from which one node takes milliseconds to render. */
 const largeNodeRowsMin = 1024;
 const ServiceSummaries = list(ServiceSummary);
-const LinkedServiceSummaries = list(LinkedServiceSummary);
 
 /** Falls back to a stale read if there is no leader. */
 async function read<Q extends { readonly AllowStale: boolean }, R>(
@@ -200,8 +205,9 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
     (context.dnsDomains ?? []).map((domain) =>
       [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
     );
-  const rows = linkedServices(reply.Dump ?? [], hostsOf);
-  return jsonResponse(request, renderJson(LinkedServiceSummaries, rows), readHeaders(reply));
+  const rows = await context.renderings.runSliced(linkedServices(reply.Dump ?? [], hostsOf));
+  const json = await jsonList(context, rows, (row) => LinkedServiceSummary.json(row));
+  return jsonResponse(request, json, readHeaders(reply));
 }
 
 async function overview(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -228,22 +234,32 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
   const response = {
     Protocol: found.MetricsProtocol,
     TransparentProxy: found.TransparentProxy,
-    Upstreams: neighboursOf(found.Upstreams, found.UpstreamDecisions, found.UpstreamSources),
-    Downstreams: neighboursOf(found.Downstreams, found.DownstreamDecisions, found.DownstreamSources),
+    Upstreams: await context.renderings.runSliced(
+      neighboursOf(found.Upstreams, found.UpstreamDecisions, found.UpstreamSources),
+    ),
+    Downstreams: await context.renderings.runSliced(
+      neighboursOf(found.Downstreams, found.DownstreamDecisions, found.DownstreamSources),
+    ),
     FilteredByACLs: reply.FilteredByACLs,
   };
-  return jsonResponse(request, renderJson(ServiceTopologyHttpResponse, response), readHeaders(reply));
+  const json = await context.renderings.runSliced(
+    asSliced(jsonSliced(ServiceTopologyHttpResponse, response)),
+  );
+  return jsonResponse(request, json, readHeaders(reply));
 }
 
 /** Lists services with instances by name, then services that exist only as routing configuration. */
-function neighboursOf(
+function* neighboursOf(
   instances: ServiceTopology["Upstreams"],
   decisions: ServiceTopology["UpstreamDecisions"],
   sources: ServiceTopology["UpstreamSources"],
-): readonly ServiceTopologySummary[] {
-  const states = serviceStates(instances ?? []).filter(({ Kind }) => shownKinds.includes(Kind));
-  const leading = Object.keys(sources ?? {}).filter((name) => sources?.[name] === "routing-config");
-  return [...states, ...leading.map((name) => ServiceState.make(splitQualified(name)))].map((state) =>
+): SlicedWork<readonly ServiceTopologySummary[]> {
+  const states = yield* filterSliced(yield* summarizeServices(instances ?? [], []), ({ Kind }) =>
+    shownKinds.includes(Kind),
+  );
+  const leading = filterSliced(Object.keys(sources ?? {}), (name) => sources?.[name] === "routing-config");
+  const routed = yield* mapSliced(leading, (name) => ServiceState.make(splitQualified(name)));
+  return yield* mapSliced([...states, ...routed], (state) =>
     ServiceTopologySummary.make({
       ...state,
       Source: sources?.[joinName(state)] ?? "",

@@ -184,6 +184,16 @@ export function* filterSliced<T>(items: Iterable<T>, keeps: (item: T) => boolean
   return kept;
 }
 
+export function* flatMapSliced<T, U>(items: Iterable<T>, map: (item: T) => Iterable<U>): SlicedWork<U[]> {
+  const mapped: U[] = [];
+  let count = 0;
+  for (const item of items) {
+    for (const one of map(item)) if (mapped.push(one) % stepsPerYield === 0) yield;
+    if ((count += 1) % stepsPerYield === 0) yield;
+  }
+  return mapped;
+}
+
 export function* concatSliced<T>(parts: readonly SlicedWork<readonly T[]>[]): SlicedWork<T[]> {
   return ([] as T[]).concat(...(yield* allSliced(parts)));
 }

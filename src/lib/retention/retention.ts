@@ -6,6 +6,7 @@
  * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more
  * entries than fit. Sizes are estimates of what an entry keeps alive.
  */
+import { SharedWork } from "../async/shared-work.ts";
 import { assert } from "../assert.ts";
 import { SlicedResult } from "../async/sliced-work.ts";
 import type { Clock } from "../clock.ts";
@@ -191,7 +192,7 @@ export class Retention {
       if (owner.at >= 0) this.#charge(owner, this.#adopt(owner, result, 0));
     };
     if (part instanceof Promise) part.then(charge, () => undefined);
-    else if (part instanceof SlicedResult) part.whenComplete(charge);
+    else if (part instanceof SlicedResult || part instanceof SharedWork) part.whenComplete(charge);
     else charge(part);
   }
 

@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { ServiceIntentions, SourceIntention } from "../../wire/structs/config/intentions.ts";
@@ -28,7 +29,7 @@ function mayConnect(actions: Actions, names: readonly [string, string], isAllowe
   );
   const options = { isAllowedByDefault, mayHavePermissions: false };
   const decided = decide(about, { side: "source", party: { name: source } }, options);
-  expect(decider(about, "source", options)(source)).toEqual(decided);
+  expect(completeWork(decider(about, "source", options))(source)).toEqual(decided);
   return decided.isAllowed;
 }
 

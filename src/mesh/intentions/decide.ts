@@ -5,6 +5,7 @@
  * outranks the source. If none matches, the ACL default policy applies. Source: Consul's connect/authz.go and
  * state/intention.go.
  */
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { patternsOf } from "../../domain/qualified-name.ts";
 import type { Intention, IntentionSide } from "../../wire/structs/intention.ts";
 import { destinationOf, sourceName } from "./of-entry.ts";
@@ -67,17 +68,17 @@ export function decide(
 }
 
 /** Indexed `decide` for many local services, with O(1) cost per name. */
-export function decider(
+export function* decider(
   intentions: readonly Intention[],
   side: IntentionSide,
   options: DecisionOptions,
-): (name: string) => Decision {
+): SlicedWork<(name: string) => Decision> {
   const isSource = side === "source";
   const positions = new Map<string, number>();
-  for (const [position, one] of intentions.entries()) {
+  yield* forEachSliced(intentions.entries(), ([position, one]) => {
     const name = isSource ? sourceName(one) : destinationOf(one);
     if (!positions.has(name) && !(isSource && one.SourcePeer !== "")) positions.set(name, position);
-  }
+  });
   const positionOf = (name: string): number => positions.get(name) ?? intentions.length;
   return (name) => decisionBy(intentions[Math.min(...patternsOf(name).map(positionOf))], options);
 }

@@ -1,4 +1,5 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
+import { inSlices, withStableRows } from "../sliced-read.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -30,7 +31,6 @@ import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { withStableIndex } from "../steady-read.ts";
 import { blockingRead, type ReadResult } from "../blocking.ts";
 import { withCentralConfig } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
@@ -268,15 +268,15 @@ export function instanceQuery(request: ServiceSpecificRequest): {
 const gatewayServices = endpoint({
   method: catalogGatewayServices,
   handle: async (server, request, caller) => {
-    const read = withStableIndex(
+    const read = withStableRows(
       (scope) => servicesOfAnyGateway(scope, qualify(scope.namespace, request.ServiceName)),
-      (rows) => JSON.stringify(rows),
+      { statesOf: (rows) => rows },
     );
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     const aclFilter = new AclFilter(caller);
-    const visible = aclFilter.rows(value, (authorizer, { Service }) =>
-      mayReadNamed(authorizer, joinName(Service)),
-    );
+    const visible = await aclFilter.slicedRows(server, value, {
+      may: (authorizer, { Service }) => mayReadNamed(authorizer, joinName(Service)),
+    });
     return { Services: visible, ...aclFilter.markFiltered(meta) };
   },
 });

@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import { readConfigEntries } from "../../state/mesh/config-entries.ts";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
@@ -30,7 +31,7 @@ test("the services of an API gateway follow its bound routes", async () => {
     Rules: [{ Services: [{ Name: "shop" }] }],
   });
   const rows = (): readonly string[] =>
-    servicesOfAnyGateway(store, "GW").value.map(
+    completeWork(servicesOfAnyGateway(store, "GW")).value.map(
       (row) =>
         `${row.GatewayKind} ${row.Service.Name} ${row.Port} ${row.Protocol} ${row.Hosts?.join() ?? "-"}`,
     );

@@ -1,3 +1,4 @@
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { ensureNode } from "../../state/testing/at-once.ts";
@@ -46,7 +47,8 @@ test("a gateway maps to its named services, and with * to all reachable ones", a
     Name: "in",
     Listeners: [listener(443, named), listener(80, { Name: "*" })],
   });
-  const behind = (gateway: string): readonly unknown[] => servicesOfGateway(store, gateway).value;
+  const behind = (gateway: string): readonly unknown[] =>
+    completeWork(servicesOfGateway(store, gateway)).value;
   expect(behind("OUT")).toMatchObject([
     { Service: { Name: "db" }, SNI: "x", ServiceKind: "service", FromWildcard: false },
     { Service: { Name: "maps" }, ServiceKind: "destination", FromWildcard: true },

@@ -1,4 +1,18 @@
 /** Derives gateway-to-service mappings from config entries. Source: Consul's state/catalog.go. */
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { startWork } from "../../lib/async/shared-work.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
+import {
+  afterWork,
+  asSliced,
+  completeWork,
+  concatSliced,
+  forEachSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+  filterSliced,
+} from "../../lib/async/sliced-work.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
 import {
   type QualifiedName,
@@ -18,10 +32,18 @@ import {
   ownEntryRows,
   readConfigEntry,
   readEntriesOf,
+  destinationNames,
 } from "../../state/mesh/config-entries.ts";
 import { protocolOf } from "../../mesh/chain/entries.ts";
-import { listServices, meshServices } from "../../state/catalog/reads.ts";
-import { hasInstances, isInMesh, catalogTopics, servicesIndex } from "../../state/catalog/tables.ts";
+import { collectMeshServices } from "../../state/catalog/reads.ts";
+import {
+  hasInstances,
+  isInMesh,
+  catalogTopics,
+  servicesIndex,
+  services,
+  type ServiceRow,
+} from "../../state/catalog/tables.ts";
 import { indexOfNames, locate, scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { IngressGateway, TerminatingGateway } from "../../wire/structs/config/gateways.ts";
@@ -54,8 +76,10 @@ function namedServices(entry: IngressGateway | TerminatingGateway): readonly Gat
 /** Checks wildcard eligibility: mesh services for ingress gateways, non-mesh services for terminating ones. */
 function isReached(scope: Scope, { kind, service }: Wanted): boolean {
   if (kind === "ingress-gateway") return isInMesh(...locate(scope, service));
-  return hasInstances(...locate(scope, service), ({ row }) => row.Kind === "" && !row.Connect.Native);
+  return hasInstances(...locate(scope, service), isOutsideMesh);
 }
+
+const isOutsideMesh = ({ row }: ServiceRow): boolean => row.Kind === "" && !row.Connect.Native;
 
 const isAny = ({ Service }: GatewayService): boolean => Service.Name === anyService;
 
@@ -66,28 +90,68 @@ const rowKey = (service: string, { Port }: GatewayService): string => `${Port}/$
  * Returns all mappings, sorted by gateway and service. The index is that of the computation, so a blocking query with
  * it waits despite unrelated changes.
  */
-export function allGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
-  return scope.cluster.cached("gateway-services", null, (recording) => {
+export function allGatewayServices(scope: Scope): Links {
+  return completeWork(collectGatewayServices(scope));
+}
+
+type Links = ReadResult<readonly GatewayService[]>;
+
+/** Like `allGatewayServices`, and may pause. Has recorded its dependencies when it returns. */
+export function collectGatewayServices(scope: Scope): MaybeSliced<Links> {
+  return cachedWork<Links>(scope.cluster, ["gateway-services"], (recording) => {
     const gateways = [
       ...readEntriesOf(recording, "ingress-gateway"),
       ...readEntriesOf(recording, "terminating-gateway"),
     ];
     const destinations = destinationNames(recording);
-    const value = gateways.flatMap((entry) => servicesBehind(recording, { entry, destinations }));
-    const byCatalog = gateways.filter(
-      (entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny),
-    );
-    const linked = byCatalog.flatMap(namedServices).map(({ Service }) => joinName(Service));
+    const byCatalog = gateways
+      .filter((entry) => entry.Kind === "terminating-gateway" || namedServices(entry).some(isAny))
+      .flatMap(namedServices);
+    const linked = byCatalog.map(({ Service }) => joinName(Service));
     const index = Math.max(configEntriesIndex(scope), indexOfNames(scope, linked, [servicesIndex]));
-    return { index, value: value.toSorted(byGatewayAndService) };
+    function* expand(view: Scope): SlicedWork<Links> {
+      const parts = gateways.map((entry) => servicesBehind(view, { entry, destinations }));
+      return { index, value: yield* sortSliced(yield* concatSliced(parts), byGatewayAndService) };
+    }
+    const view = viewForWildcards(recording, byCatalog);
+    return view === undefined ? completeWork(expand(recording)) : expand(view);
   });
 }
 
+/** Records the dependencies of the rows and freezes the scope, if their wildcards cover many instances. */
+function viewForWildcards(scope: Scope, rows: readonly GatewayService[]): Scope | undefined {
+  const unrecorded = scope.unwatched("the size changes no result");
+  const sizes = rows
+    .filter(isAny)
+    .map(({ Service }) => services.scan(unrecorded.in(namespaceOf(Service))).size);
+  if (sizes.reduce((sum, size) => sum + size, 0) < stepsPerYield) return undefined;
+  for (const row of rows) {
+    const catalog = scope.in(namespaceOf(row.Service));
+    if (row.GatewayKind === "terminating-gateway")
+      catalog.dependOn(isAny(row) ? services.topic : catalogTopics.serviceNames);
+    else if (isAny(row)) catalog.dependOn(catalogTopics.meshServices);
+  }
+  return scope.coveredBy(configEntries.topic).frozen();
+}
+
 /** Returns the mappings of the gateways in the scope's namespace. One without gateways depends on no other. */
-export function ownGatewayServices(scope: Scope): ReadResult<readonly GatewayService[]> {
+export function ownGatewayServices(scope: Scope): Links {
+  return completeWork(selectLinks(scope, () => true));
+}
+
+function selectLinks(scope: Scope, isSelected: (row: GatewayService) => boolean): MaybeSliced<Links> {
   if (hasNoGateway(scope)) return { index: ownEntriesIndex(scope), value: [] };
-  const { index, value } = allGatewayServices(scope);
-  return { index, value: value.filter(({ Gateway }) => namespaceOf(Gateway) === scope.namespace) };
+  function* select(): SlicedWork<Links> {
+    const { index, value } = yield* asSliced(collectGatewayServices(scope));
+    return {
+      index,
+      value: yield* filterSliced(
+        value,
+        (row) => namespaceOf(row.Gateway) === scope.namespace && isSelected(row),
+      ),
+    };
+  }
+  return startWork(select());
 }
 
 /**
@@ -124,52 +188,44 @@ interface Gateway {
  * Returns a gateway's services. `*` expands to all eligible services that are not listed; an ingress listener matches
  * only services with its protocol.
  */
-function servicesBehind(scope: Scope, { entry, destinations }: Gateway): readonly GatewayService[] {
+function* servicesBehind(
+  scope: Scope,
+  { entry, destinations }: Gateway,
+): SlicedWork<readonly GatewayService[]> {
   const named = namedServices(entry);
-  const kind = entry.Kind;
   const explicit = named.filter((row) => !isAny(row));
   const known = new Set(explicit.map((row) => rowKey(joinName(row.Service), row)));
 
   const found = explicit.map((row) => ({ ...row, ServiceKind: kindOfService(scope, row, destinations) }));
-  if (!named.some(isAny)) return found;
-  const isIngress = kind === "ingress-gateway";
-  const namesIn = (namespace: string): readonly string[] => {
-    const catalog = scope.in(namespace);
-    const listed = isIngress ? meshServices(catalog) : Object.keys(listServices(catalog, null));
-    return listed.map((name) => qualify(namespace, name)).filter((name) => name !== "consul");
-  };
+  const isIngress = entry.Kind === "ingress-gateway";
   const find = entriesOf(scope);
-  const isSelected = (row: GatewayService, service: string): boolean =>
-    !known.has(rowKey(service, row)) &&
-    (isIngress ? protocolOf(find, service) === row.Protocol : isReached(scope, { kind, service }));
-  const others = named.filter(isAny).flatMap((row) => {
-    const meant = namesIn(namespaceOf(row.Service))
-      .filter((service) => isSelected(row, service))
-      .map((Name) => ({ ...row, Service: splitQualified(Name), FromWildcard: true }));
-    if (kind !== "terminating-gateway") return meant;
-    const outside = destinations
-      .filter(
-        (name) =>
-          namespacePart(name) === namespaceOf(row.Service) &&
-          !known.has(rowKey(name, row)) &&
-          !isRegistered(scope, name),
-      )
-      .map((Name) => ({
-        ...row,
-        Service: splitQualified(Name),
-        FromWildcard: true,
-        ServiceKind: "destination",
-      }));
-    return [...meant, ...outside];
-  });
-  return [...found, ...others];
+  for (const row of named.filter(isAny)) {
+    const namespace = namespaceOf(row.Service);
+    const names = yield* (isIngress ? collectMeshServices : servicesOutsideMesh)(scope.in(namespace));
+    yield* forEachSliced(names, (local) => {
+      const name = qualify(namespace, local);
+      if (name === "consul" || known.has(rowKey(name, row))) return;
+      if (isIngress && protocolOf(find, name) !== row.Protocol) return;
+      found.push({ ...row, Service: splitQualified(name), FromWildcard: true });
+    });
+    yield* forEachSliced(isIngress ? [] : destinations, (name) => {
+      if (namespacePart(name) !== namespace || known.has(rowKey(name, row)) || isRegistered(scope, name))
+        return;
+      found.push({ ...row, Service: splitQualified(name), FromWildcard: true, ServiceKind: "destination" });
+    });
+    yield;
+  }
+  return found;
 }
 
-/** Returns the names of external destinations, which are defined by address and not in the catalog. */
-function destinationNames(scope: Scope): readonly string[] {
-  return readEntriesOf(scope, "service-defaults").flatMap(({ Destination, Name }) =>
-    Destination === null ? [] : [Name],
-  );
+/** Lists each spelling of the services that have an instance outside the mesh. */
+function* servicesOutsideMesh(scope: Scope): SlicedWork<readonly string[]> {
+  const [spellings, outside] = [new Set<string>(), new Set<string>()];
+  yield* forEachSliced(services.scan(scope).values(), (instance) => {
+    spellings.add(instance.row.Service);
+    if (isOutsideMesh(instance)) outside.add(foldName(instance.row.Service));
+  });
+  return yield* filterSliced(spellings, (name) => outside.has(foldName(name)));
 }
 
 function isRegistered(scope: Scope, service: QualifiedName): boolean {
@@ -184,23 +240,19 @@ function kindOfService(scope: Scope, row: GatewayService, destinations: readonly
   return destinations.some((destination) => foldName(destination) === name) ? "destination" : "";
 }
 
-/** Returns the services of one gateway, sorted by name. */
-export function servicesOfGateway(
-  scope: Scope,
-  gateway: QualifiedName,
-): ReadResult<readonly GatewayService[]> {
-  const { index, value } = ownGatewayServices(scopeOfName(scope, gateway));
-  return { index, value: value.filter(({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway)) };
+/** Returns the services of one gateway, sorted by name. Has recorded its dependencies when it returns. */
+export function servicesOfGateway(scope: Scope, gateway: QualifiedName): MaybeSliced<Links> {
+  return selectLinks(
+    scopeOfName(scope, gateway),
+    ({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway),
+  );
 }
 
 /**
  * Like `servicesOfGateway`, but falls back to the API gateway of that name. Proxies of the other kinds configure
  * themselves from these rows, so the kinds are never mixed.
  */
-export function servicesOfAnyGateway(
-  scope: Scope,
-  gateway: QualifiedName,
-): ReadResult<readonly GatewayService[]> {
+export function servicesOfAnyGateway(scope: Scope, gateway: QualifiedName): MaybeSliced<Links> {
   const linked = servicesOfGateway(scope, gateway);
   if (hasNoGateway(scopeOfName(scope, gateway))) return linked;
   const otherKinds = ["ingress-gateway", "terminating-gateway"] as const;
@@ -208,10 +260,11 @@ export function servicesOfAnyGateway(
   const rows = apiGatewayServices(scope).filter(
     ({ Gateway }) => foldName(joinName(Gateway)) === foldName(gateway),
   );
-  return {
-    index: Math.max(linked.index, configEntriesIndex(scope)),
+  const entriesIndex = configEntriesIndex(scope);
+  return afterWork(linked, ({ index }) => ({
+    index: Math.max(index, entriesIndex),
     value: rows.toSorted(byGatewayAndService),
-  };
+  }));
 }
 
 /** A query for the gateways of one kind that route to a service. */

@@ -1,6 +1,21 @@
 /** Endpoints that map gateways to services and back. Source: Consul's internal_endpoint.go. */
-import { type QualifiedName, joinName, qualify } from "../../domain/qualified-name.ts";
-import { indexOfNames } from "../../state/mesh/qualified-reads.ts";
+import type { GatewayService } from "../../wire/structs/operator-state.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { services } from "../../state/catalog/tables.ts";
+import { frozenMesh, isLargeMesh } from "./mesh-view.ts";
+import { inSlices, withStableRows } from "../sliced-read.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
+import {
+  asSliced,
+  completeWork,
+  forEachSliced,
+  isSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
+import { type QualifiedName, joinName, qualify, namespacePart } from "../../domain/qualified-name.ts";
+import { indexOfNames, locate } from "../../state/mesh/qualified-reads.ts";
 import { internalGatewayServiceDump, internalServiceGateways } from "../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServiceInfo } from "../../wire/structs/mesh.ts";
@@ -8,7 +23,7 @@ import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { gatewaysOfService, servicesOfGateway } from "./gateway-services.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { instancesNamed, mayReadAnyInstance } from "./instances.ts";
+import { collectInstancesNamed, mayReadAnyInstance } from "./instances.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, permits } from "../../acl/declared-checks.ts";
 import { nodeRead } from "../../wire/acl/row-checks.ts";
@@ -39,35 +54,57 @@ const gatewayServiceDump = endpoint({
   },
   handle: async (server, request, caller) => {
     const { ServiceName: gateway } = request;
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      instancesBehind(scope, qualify(scope.namespace, gateway)),
-    );
+    const read = withStableRows((scope) => instancesBehind(scope, qualify(scope.namespace, gateway)), {
+      statesOf: (rows) => rows,
+      applies: isLargeMesh,
+    });
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     const aclFilter = new AclFilter(caller);
-    const visible = aclFilter.rows(
-      value,
-      (authorizer, { GatewayService, Node }) =>
+    const visible = await aclFilter.slicedRows(server, value, {
+      may: (authorizer, { GatewayService, Node }) =>
         GatewayService !== null &&
         mayReadNamed(authorizer, joinName(GatewayService.Service)) &&
         (Node === null || permits(authorizer, nodeRead, Node.Node)),
-    );
+    });
     return { Dump: visible, ...aclFilter.markFiltered(meta) };
   },
 });
 
 /** A service without instances has a row too. */
-function instancesBehind(scope: Scope, gateway: QualifiedName): ReadResult<readonly ServiceInfo[]> {
-  return scope.cached("behind gateway", gateway, (recording, gateway) => {
-    const { index, value: rows } = servicesOfGateway(recording, gateway);
-    const value = rows.flatMap((GatewayService): readonly ServiceInfo[] => {
-      const found = instancesNamed(recording, joinName(GatewayService.Service));
-      if (found.length === 0) return [{ Node: null, Service: null, Checks: null, GatewayService }];
-      return found.map((instance) => ({ ...instance, GatewayService }));
-    });
-    return {
-      index: Math.max(index, indexOfNames(scope, [gateway, ...rows.map(({ Service }) => joinName(Service))])),
-      value,
-    };
+function instancesBehind(scope: Scope, gateway: QualifiedName): MaybeSliced<Dump> {
+  return cachedWork<Dump>(scope, ["behind gateway", gateway], (recording) => {
+    const linking = servicesOfGateway(recording, gateway);
+    function* join(view: Scope): SlicedWork<Dump> {
+      const { index, value: rows } = yield* asSliced(linking);
+      const value: ServiceInfo[] = [];
+      const byNamespace = new Map<string, QualifiedName>();
+      for (const GatewayService of rows) {
+        const name = joinName(GatewayService.Service);
+        byNamespace.set(namespacePart(name), name);
+        const found = yield* collectInstancesNamed(view, name);
+        if (found.length === 0) value.push({ Node: null, Service: null, Checks: null, GatewayService });
+        yield* forEachSliced(found, (instance) => value.push({ ...instance, GatewayService }));
+        yield;
+      }
+      const indexes = view === recording ? scope : view;
+      return { index: Math.max(index, indexOfNames(indexes, [gateway, ...byNamespace.values()])), value };
+    }
+    const isLong =
+      isLargeMesh(recording) &&
+      (isSliced(linking) || instanceCount(recording, linking.value) >= stepsPerYield);
+    return isLong ? join(frozenMesh(recording)) : completeWork(join(recording));
   });
+}
+
+type Dump = ReadResult<readonly ServiceInfo[]>;
+
+/** Counts a service without instances as one. */
+function instanceCount(scope: Scope, links: readonly GatewayService[]): number {
+  const unrecorded = scope.unwatched("the size changes no result");
+  return links.slice(0, stepsPerYield).reduce((sum, { Service }) => {
+    const [catalog, name] = locate(unrecorded, joinName(Service));
+    return sum + Math.max(1, services.groupSize(catalog, "byName", foldName(name)));
+  }, 0);
 }
 
 export const gatewayEndpoints: readonly AnyEndpoint[] = [serviceGateways, gatewayServiceDump];

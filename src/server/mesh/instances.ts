@@ -1,6 +1,8 @@
+import { lookUpService } from "../../state/catalog/service-rows.ts";
+import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { type QualifiedName, localName } from "../../domain/qualified-name.ts";
-import { checkServiceNodes } from "../../state/catalog/health.ts";
+import { joinHealth } from "../../state/catalog/health.ts";
 import { scopeOfName } from "../../state/mesh/qualified-reads.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -12,7 +14,17 @@ export function instancesNamed(
   name: QualifiedName,
   { connect = false } = {},
 ): readonly CheckServiceNode[] {
-  return checkServiceNodes(scopeOfName(scope, name), { service: localName(name), connect, tags: undefined });
+  return completeWork(collectInstancesNamed(scope, name, { connect }));
+}
+
+/** Like `instancesNamed`, in steps. Work that pauses needs a frozen scope. */
+export function collectInstancesNamed(
+  scope: Scope,
+  name: QualifiedName,
+  { connect = false } = {},
+): SlicedWork<readonly CheckServiceNode[]> {
+  const query = { service: localName(name), connect, tags: undefined, health: true };
+  return joinHealth(lookUpService(scopeOfName(scope, name), query));
 }
 
 /** Checks an instance of any namespace. */

@@ -1,43 +1,53 @@
 /** Declared upstream and downstream relations of proxies and gateways. Source: Consul's mesh topology. */
+import {
+  asSliced,
+  forEachSliced,
+  mapSliced,
+  type SlicedWork,
+  flatMapSliced,
+} from "../../lib/async/sliced-work.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { serviceOfTarget } from "../../mesh/chain/targets.ts";
 import { identityOf, upstreamService } from "../../mesh/service-names.ts";
 import { readConfigEntry, readEntriesOf, servicesRoutingTo } from "../../state/mesh/config-entries.ts";
-import { connectRows, services } from "../../state/catalog/tables.ts";
+import { services } from "../../state/catalog/tables.ts";
 import { locate } from "../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
 import { discoveryChain } from "./discovery-chains.ts";
-import { allGatewayServices, servicesOfGateway } from "./gateway-services.ts";
+import { collectGatewayServices, servicesOfGateway } from "./gateway-services.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 /** Returns the upstreams of a service, ingress gateway or API gateway. */
-export function declaredUpstreams(
+export function* declaredUpstreams(
   scope: Scope,
   { service, kind }: { readonly service: string; readonly kind: string },
-): readonly string[] {
+): SlicedWork<readonly string[]> {
   if (kind === "ingress-gateway") {
-    return distinct(servicesOfGateway(scope, service).value.map(({ Service }) => joinName(Service)));
+    const { value } = yield* asSliced(servicesOfGateway(scope, service));
+    return yield* distinct(yield* mapSliced(value, ({ Service }) => joinName(Service)));
   }
   if (kind === "api-gateway") {
     const bound = readConfigEntry(scope, { kind: "bound-api-gateway", name: service });
-    return distinct(Object.keys(bound?.Services ?? {}));
+    return yield* distinct(Object.keys(bound?.Services ?? {}));
   }
-  return distinct(connectRows(...locate(scope, service)).flatMap(({ row }) => upstreamsOf(row)));
+  const [catalog, name] = locate(scope, service);
+  const proxies = services.walkGroup(catalog, "byTarget", foldName(name));
+  return yield* distinct(yield* flatMapSliced(proxies, ({ row }) => upstreamsOf(row)));
 }
 
 /** Returns the services and gateways with an upstream that is, or routes to, this service. */
-export function declaredDownstreams(
+export function* declaredDownstreams(
   scope: Scope,
   { service, datacenter }: { readonly service: string; readonly datacenter: string },
-): readonly string[] {
-  const links = linksIn(scope);
+): SlicedWork<readonly string[]> {
+  const links = yield* linksIn(scope.cluster);
   const bound = readEntriesOf(scope, "bound-api-gateway").filter(({ Services }) =>
     Object.keys(Services ?? {}).some((name) => isSame(name, service)),
   );
-  return distinct([
+  return yield* distinct([
     ...leadingTo(scope, { service, datacenter }).flatMap((name) => [...(links.get(foldName(name)) ?? [])]),
     ...bound.map(({ Name }) => Name),
   ]);
@@ -46,8 +56,10 @@ export function declaredDownstreams(
 const isSame = (one: string, other: string): boolean => foldName(one) === foldName(other);
 
 /** Deduplicates names case-insensitively. */
-function distinct(names: readonly string[]): readonly string[] {
-  return [...new Map(names.toReversed().map((name) => [foldName(name), name])).values()].toReversed();
+function* distinct(names: readonly string[]): SlicedWork<readonly string[]> {
+  const byName = new Map<string, string>();
+  yield* forEachSliced(names.toReversed(), (name) => byName.set(foldName(name), name));
+  return [...byName.values()].toReversed();
 }
 
 function upstreamsOf({ Proxy, Namespace }: NodeService): readonly string[] {
@@ -59,21 +71,22 @@ function upstreamsOf({ Proxy, Namespace }: NodeService): readonly string[] {
 }
 
 /** Maps lowercase upstream names to their downstream services and ingress gateways. */
-function linksIn(scope: Scope): ReadonlyMap<string, ReadonlySet<string>> {
-  return scope.cluster.cached("mesh links", null, (recording) => {
-    const links = new Map<string, Set<string>>();
-    const add = (upstream: string, user: string): void => {
-      const known = links.get(foldName(upstream)) ?? new Set();
-      links.set(foldName(upstream), known.add(user));
-    };
-    for (const { row } of namespaceScopes(recording).flatMap((one) => services.all(one))) {
-      if (row.Kind !== "connect-proxy") continue;
-      for (const upstream of upstreamsOf(row)) add(upstream, identityOf(row));
-    }
-    for (const { GatewayKind, Gateway, Service } of allGatewayServices(recording).value)
-      if (GatewayKind === "ingress-gateway") add(joinName(Service), joinName(Gateway));
-    return links;
+function* linksIn(scope: Scope): SlicedWork<ReadonlyMap<string, ReadonlySet<string>>> {
+  const links = new Map<string, Set<string>>();
+  const add = (upstream: string, user: string): void => {
+    const known = links.get(foldName(upstream)) ?? new Set();
+    links.set(foldName(upstream), known.add(user));
+  };
+  for (const one of namespaceScopes(scope))
+    yield* forEachSliced(services.scan(one).values(), ({ row }) => {
+      if (row.Kind === "connect-proxy")
+        for (const upstream of upstreamsOf(row)) add(upstream, identityOf(row));
+    });
+  const { value } = yield* asSliced(collectGatewayServices(scope));
+  yield* forEachSliced(value, ({ GatewayKind, Gateway, Service }) => {
+    if (GatewayKind === "ingress-gateway") add(joinName(Service), joinName(Gateway));
   });
+  return links;
 }
 
 /** Returns the services whose discovery chain targets this one, possibly including itself. */

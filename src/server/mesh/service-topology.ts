@@ -1,4 +1,11 @@
 /** Computes a service's upstreams and downstreams with their intention decisions. Source: Consul's ServiceTopology. */
+import {
+  asSliced,
+  forEachSliced,
+  mapSliced,
+  type SlicedWork,
+  filterSliced,
+} from "../../lib/async/sliced-work.ts";
 import { qualify } from "../../domain/qualified-name.ts";
 import { identityOf } from "../../mesh/service-names.ts";
 import { entriesOf, readConfigEntry } from "../../state/mesh/config-entries.ts";
@@ -11,9 +18,9 @@ import type { IntentionSide } from "../../wire/structs/intention.ts";
 import { ServiceTopology, type TopologySource } from "../../wire/structs/mesh.ts";
 import type { IntentionDecisionSummary } from "../../wire/structs/service-summary.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
-import { intendedServices } from "./config/intended-services.ts";
-import { matchIntentions } from "./config/intention-reads.ts";
-import { instancesNamed } from "./instances.ts";
+import { collectIntendedServices } from "./config/intended-services.ts";
+import { collectMatches } from "./config/intention-reads.ts";
+import { collectInstancesNamed } from "./instances.ts";
 import { declaredDownstreams, declaredUpstreams } from "./mesh-links.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
@@ -26,35 +33,37 @@ export interface TopologyQuery {
   readonly isAllowedByDefault: boolean;
 }
 
-export function serviceTopology(scope: Scope, request: TopologyQuery): ServiceTopology {
+/** Work that pauses needs a frozen scope. */
+export function* serviceTopology(scope: Scope, request: TopologyQuery): SlicedWork<ServiceTopology> {
   const { service, kind, isAllowedByDefault } = request;
-  const proxies = kind === "" ? instancesNamed(scope, service, { connect: true }) : [];
-  const isOpen = proxies.some(catchesAll);
-  const upstreams = neighbours(scope, {
+  const proxies = kind === "" ? yield* collectInstancesNamed(scope, service, { connect: true }) : [];
+  const isOpen = (yield* filterSliced(proxies, catchesAll)).length > 0;
+  const upstreams = yield* neighbours(scope, {
     side: "source",
     service,
     isAllowedByDefault,
-    declared: declaredUpstreams(scope, request),
+    declared: yield* declaredUpstreams(scope, request),
     // Other proxies have only their declared upstreams.
     withIntended: isOpen,
   });
-  const downstreams = neighbours(scope, {
+  const downstreams = yield* neighbours(scope, {
     side: "destination",
     service,
     isAllowedByDefault,
-    declared: declaredDownstreams(scope, request),
+    declared: yield* declaredDownstreams(scope, request),
     withIntended: true,
   });
-  const callers = onlyOpen(downstreams);
+  const callers = yield* onlyOpen(downstreams);
   return ServiceTopology.make({
     Upstreams: upstreams.instances,
     UpstreamDecisions: upstreams.decisions,
-    UpstreamSources: { ...upstreams.sources, ...routedUpstreams(scope, upstreams) },
+    UpstreamSources: { ...upstreams.sources, ...(yield* routedUpstreams(scope, upstreams)) },
     Downstreams: callers.instances,
     DownstreamDecisions: callers.decisions,
     DownstreamSources: callers.sources,
     MetricsProtocol: protocolOf(scope, request),
-    TransparentProxy: proxies.length > 0 && proxies.every(isTransparent),
+    TransparentProxy:
+      proxies.length > 0 && (yield* filterSliced(proxies, isTransparent)).length === proxies.length,
   });
 }
 
@@ -83,30 +92,40 @@ interface Side {
   readonly withIntended: boolean;
 }
 
-function neighbours(
+function* neighbours(
   scope: Scope,
   { side, service, isAllowedByDefault, declared, withIntended }: Side,
-): Neighbours {
+): SlicedWork<Neighbours> {
   const about = { side, name: service } as const;
   const sources: Record<string, TopologySource> = Object.create(null) as Record<string, TopologySource>;
-  for (const name of declared) sources[name] = "proxy-registration";
-  const intended = withIntended ? intendedServices(scope, { ...about, isAllowedByDefault }) : [];
-  for (const { name, decision } of intended) sources[name] ??= sourceOf(decision, isAllowedByDefault);
+  yield* forEachSliced(declared, (name) => (sources[name] = "proxy-registration"));
+  const intended = withIntended
+    ? yield* collectIntendedServices(scope, { ...about, isAllowedByDefault })
+    : [];
+  yield* forEachSliced(
+    intended,
+    ({ name, decision }) => (sources[name] ??= sourceOf(decision, isAllowedByDefault)),
+  );
   const otherSide = side === "source" ? "destination" : "source";
   const options = { isAllowedByDefault, mayHavePermissions: false } as const;
-  const decide = decider(matchIntentions(scope, about), otherSide, options);
+  const decide = yield* decider(yield* asSliced(collectMatches(scope, about)), otherSide, options);
   const names = Object.keys(sources);
   const instances = new Map<string, CheckServiceNode>();
   for (const name of names) {
     for (const connect of [false, true]) {
-      for (const one of instancesNamed(scope, name, { connect }))
+      yield* forEachSliced(yield* collectInstancesNamed(scope, name, { connect }), (one) =>
         instances.set(
           `${one.Service?.Namespace ?? ""}/${one.Node?.Node ?? ""}/${one.Service?.ID ?? ""}`,
           one,
-        );
+        ),
+      );
     }
+    yield;
   }
-  const decisions = names.map((name) => [name, summaryOf(decide(name), isAllowedByDefault)] as const);
+  const decisions = yield* mapSliced(
+    names,
+    (name) => [name, summaryOf(decide(name), isAllowedByDefault)] as const,
+  );
   return { instances: [...instances.values()], decisions: Object.fromEntries(decisions), sources };
 }
 
@@ -131,30 +150,34 @@ function ownerOf({ Service }: CheckServiceNode): string {
 }
 
 /** Drops downstreams that intentions allow but that are neither transparent, native nor declared. */
-function onlyOpen({ instances, decisions, sources }: Neighbours): Neighbours {
-  const open = new Set(instances.filter(catchesAll).map(ownerOf));
+function* onlyOpen({ instances, decisions, sources }: Neighbours): SlicedWork<Neighbours> {
+  const open = new Set<string>();
+  yield* forEachSliced(instances, (one) => catchesAll(one) && open.add(ownerOf(one)));
   const isCaller = (name: string): boolean => open.has(name) || sources[name] === "proxy-registration";
-  const filterByName = <T>(byName: Readonly<Record<string, T>>): Readonly<Record<string, T>> =>
-    Object.fromEntries(Object.entries(byName).filter(([name]) => isCaller(name)));
+  function* filterByName<T>(byName: Readonly<Record<string, T>>): SlicedWork<Readonly<Record<string, T>>> {
+    return Object.fromEntries(yield* filterSliced(Object.entries(byName), ([name]) => isCaller(name)));
+  }
   return {
-    instances: instances.filter((one) => isCaller(ownerOf(one))),
-    decisions: filterByName(decisions),
-    sources: filterByName(sources),
+    instances: yield* filterSliced(instances, (one) => isCaller(ownerOf(one))),
+    decisions: yield* filterByName(decisions),
+    sources: yield* filterByName(sources),
   };
 }
 
 /** Returns the upstreams that have routing config entries but no instances. */
-function routedUpstreams(
+function* routedUpstreams(
   scope: Scope,
   { instances, sources }: Neighbours,
-): Readonly<Record<string, TopologySource>> {
-  const known = new Set(
-    instances.map(({ Service }) => Service && qualify(Service.Namespace, Service.Service)),
+): SlicedWork<Readonly<Record<string, TopologySource>>> {
+  const known = new Set<string>();
+  yield* forEachSliced(
+    instances,
+    ({ Service }) => Service && known.add(qualify(Service.Namespace, Service.Service)),
   );
   const leads = (name: string): boolean =>
     routingKinds.some((kind) => readConfigEntry(scope, { kind, name }) !== undefined);
-  const names = Object.keys(sources).filter((name) => !known.has(name) && leads(name));
-  return Object.fromEntries(names.map((name) => [name, "routing-config"]));
+  const names = yield* filterSliced(Object.keys(sources), (name) => !known.has(name) && leads(name));
+  return Object.fromEntries(yield* mapSliced(names, (name) => [name, "routing-config"] as const));
 }
 
 /** Returns the service's protocol. A gateway counts as HTTP if all its listeners are. */

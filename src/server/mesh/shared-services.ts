@@ -1,4 +1,6 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
+import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
+import { asSliced, type SlicedWork, filterSliced } from "../../lib/async/sliced-work.ts";
 import { isPeeringLive } from "../../domain/peering-state.ts";
 import { meshServices, namesOfKinds } from "../../state/catalog/reads.ts";
 import { listPeerings } from "../../state/peering/peerings.ts";
@@ -13,25 +15,24 @@ import { ImportedService, ResolvedExportedService } from "../../wire/structs/sha
 import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { exportsByService } from "../peering/exports/exported-services.ts";
-import { withStableIndex } from "../steady-read.ts";
 import { repeatedRowFilter } from "../endpoints/filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 function listEndpoint<Row>(
   method: RpcMethod<DCSpecificRequest, ReadMeta & { readonly Services: readonly Row[] | null }>,
   row: Codec<Row>,
-  list: (scope: Scope) => ReadResult<readonly Row[]>,
+  list: SlicedRead<readonly Row[]>,
 ): AnyEndpoint {
   return endpoint({
     method,
     handle: async (server, request, caller) => {
       const filter = repeatedRowFilter({ server, caller }, request, row) ?? (() => true);
-      const read = (scope: Scope): ReadResult<readonly Row[]> => {
-        const { index, value } = list(scope);
-        return { index, value: value.filter((one) => filter(one)) };
-      };
-      const stable = withStableIndex(read, JSON.stringify);
-      const { value, meta } = await blockingRead({ server, caller }, request, stable);
+      function* read(scope: Scope): SlicedWork<ReadResult<readonly Row[]>> {
+        const { index, value } = yield* asSliced(list(scope));
+        return { index, value: yield* filterSliced(value, filter) };
+      }
+      const stable = withStableRows(read, { statesOf: (rows) => rows });
+      const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
       return { Services: value, ...meta };
     },
   });

@@ -1,19 +1,43 @@
 /** `Internal.ServiceTopology`. Source: Consul's internal_endpoint.go. */
+import type { ServiceTopology } from "../../wire/structs/mesh.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { frozenMesh, isLargeMesh } from "./mesh-view.ts";
+import { inSlices, withStableRows } from "../sliced-read.ts";
+import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { allowsUnmatched } from "../../acl/access.ts";
-import { qualify } from "../../domain/qualified-name.ts";
+import { qualify, namespacePart } from "../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../state/mesh/config-entries.ts";
 import { indexOfNames } from "../../state/mesh/qualified-reads.ts";
 import { internalServiceTopology } from "../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, type ReadResult } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { mayReadAnyInstance } from "./instances.ts";
-import { serviceTopology } from "./service-topology.ts";
+import { serviceTopology, type TopologyQuery } from "./service-topology.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { stableAcrossNamespaces } from "../steady-read.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
 
 const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
+
+function* readTopology(
+  scope: Scope,
+  query: TopologyQuery,
+  authorizer: Authorizer,
+): SlicedWork<ReadResult<ServiceTopology>> {
+  const value = yield* serviceTopology(scope, query);
+  const byNamespace = new Map<string, string>();
+  yield* forEachSliced(Object.keys({ ...value.UpstreamSources, ...value.DownstreamSources }), (name) => {
+    if (mayReadNamed(authorizer, name)) byNamespace.set(namespacePart(name), name);
+  });
+  const index = indexOfNames(scope, [query.service, ...byNamespace.values()]);
+  return { value, index: Math.max(configEntriesIndex(scope), index) };
+}
+
+/** Lists the instances one by one, so that their comparison can pause. */
+function statesOf({ Upstreams, Downstreams, ...rest }: ServiceTopology): readonly unknown[] {
+  return [...(Upstreams ?? []), rest, ...(Downstreams ?? [])];
+}
 
 const topology = endpoint({
   method: internalServiceTopology,
@@ -31,34 +55,40 @@ const topology = endpoint({
       datacenter: settings.datacenter,
       isAllowedByDefault,
     };
-    const read = stableAcrossNamespaces((scope) => {
-      const found = serviceTopology(scope, query);
-      const names = Object.keys({ ...found.UpstreamSources, ...found.DownstreamSources }).filter((name) =>
-        mayReadNamed(caller.authorizer, name),
-      );
-      return {
-        value: found,
-        index: Math.max(configEntriesIndex(scope), indexOfNames(scope, [query.service, ...names])),
-      };
-    });
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const read = withStableRows(
+      (scope) =>
+        isLargeMesh(scope)
+          ? readTopology(frozenMesh(scope), query, caller.authorizer)
+          : completeWork(readTopology(scope, query, caller.authorizer)),
+      { statesOf, applies: (scope) => scope.hasNamespaces || isLargeMesh(scope) },
+    );
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     const aclFilter = new AclFilter(caller);
-    const Upstreams = aclFilter.rows(value.Upstreams ?? [], mayReadAnyInstance);
-    const Downstreams = aclFilter.rows(value.Downstreams ?? [], mayReadAnyInstance);
+    aclFilter.pinPermissions();
+    const Upstreams = await aclFilter.slicedRows(server, value.Upstreams ?? [], { may: mayReadAnyInstance });
+    const Downstreams = await aclFilter.slicedRows(server, value.Downstreams ?? [], {
+      may: mayReadAnyInstance,
+    });
     const isComplete =
       Upstreams.length === value.Upstreams?.length && Downstreams.length === value.Downstreams?.length;
     // Services without instances appear only in these maps, so filter them by name.
-    const named = <T>(byName: Readonly<Record<string, T>> | null): Readonly<Record<string, T>> =>
-      aclFilter.map(byName ?? {}, mayReadNamed);
+    const named = async <T>(
+      byName: Readonly<Record<string, T>> | null,
+    ): Promise<Readonly<Record<string, T>>> =>
+      Object.fromEntries(
+        await aclFilter.slicedRows(server, Object.entries(byName ?? {}), {
+          may: (authorizer, [name]) => mayReadNamed(authorizer, name),
+        }),
+      );
     return {
       ServiceTopology: {
         ...value,
         Upstreams,
         Downstreams,
-        UpstreamDecisions: named(value.UpstreamDecisions),
-        DownstreamDecisions: named(value.DownstreamDecisions),
-        UpstreamSources: named(value.UpstreamSources),
-        DownstreamSources: named(value.DownstreamSources),
+        UpstreamDecisions: await named(value.UpstreamDecisions),
+        DownstreamDecisions: await named(value.DownstreamDecisions),
+        UpstreamSources: await named(value.UpstreamSources),
+        DownstreamSources: await named(value.DownstreamSources),
       },
       FilteredByACLs: !isComplete,
       ...aclFilter.markFiltered(meta),

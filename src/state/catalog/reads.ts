@@ -103,21 +103,30 @@ function* collectTags(
 
 /** Lists the services that have an instance of one of the kinds. "" is an ordinary service. */
 export function namesOfKinds(scope: Scope, kinds: readonly string[]): readonly string[] {
+  return completeWork(collectNamesOfKinds(scope, kinds));
+}
+
+/** Like `namesOfKinds`, in steps. Work that pauses needs a frozen scope. */
+export function* collectNamesOfKinds(scope: Scope, kinds: readonly string[]): SlicedWork<readonly string[]> {
   const names = new Set<string>();
-  for (const { row } of services.scan(scope.coveredBy(catalogTopics.serviceNames)).values())
-    if (kinds.includes(row.Kind)) names.add(row.Service);
+  const rows = services.scan(scope.coveredBy(catalogTopics.serviceNames)).values();
+  yield* forEachSliced(rows, ({ row }) => kinds.includes(row.Kind) && names.add(row.Service));
   return [...names];
 }
 
 /** Lists the services that have a Connect proxy or a Connect-native instance. */
 export function meshServices(scope: Scope): readonly string[] {
+  return completeWork(collectMeshServices(scope));
+}
+
+/** Like `meshServices`, in steps. Work that pauses needs a frozen scope. */
+export function* collectMeshServices(scope: Scope): SlicedWork<readonly string[]> {
   const names = new Map<string, string>();
-  for (const { row } of services
-    .scanIndex(scope.coveredBy(catalogTopics.meshServices), "byTarget")
-    .values()) {
+  const rows = services.scanIndex(scope.coveredBy(catalogTopics.meshServices), "byTarget").values();
+  yield* forEachSliced(rows, ({ row }) => {
     const name = connectTarget(row) ?? "";
     if (!names.has(foldName(name))) names.set(foldName(name), name);
-  }
+  });
   return [...names.values()];
 }
 

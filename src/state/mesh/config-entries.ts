@@ -2,6 +2,7 @@
  * Config entries, and the intentions of Consul before 1.9. The entries of all namespaces share one table, since they
  * refer to each other. Names are qualified names.
  */
+import { completeWork, type SlicedWork, filterSliced } from "../../lib/async/sliced-work.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import { isRoutingKind, type ConfigEntry, type ConfigKind } from "../../wire/structs/config/entry.ts";
@@ -26,7 +27,10 @@ type EntryOf<K extends ConfigKind> = Extract<ConfigEntry, { readonly Kind: K }>;
 
 const namespaceIndex = new LastIndex("namespace-config-entries", "scope");
 
-export const configEntries = new Table<StoredConfigEntry, "byTarget" | "byNamespace" | "byKind">({
+export const configEntries = new Table<
+  StoredConfigEntry,
+  "byTarget" | "byNamespace" | "byKind" | "destinations"
+>({
   name: "config-entries",
   level: "cluster",
   key: ({ key }) => key,
@@ -35,6 +39,8 @@ export const configEntries = new Table<StoredConfigEntry, "byTarget" | "byNamesp
     // Only for entries outside the default namespace.
     byNamespace: ({ namespace }) => namespace || undefined,
     byKind: ({ namespace, kind }) => (namespace === "" ? undefined : kind),
+    destinations: ({ kind, fields }) =>
+      kind === "service-defaults" && !fields.isNil("Destination") ? kind : undefined,
   },
   logged: ({ key, before, after }) => ({
     table: "configEntries",
@@ -149,18 +155,22 @@ function* chained<T>(...parts: readonly Iterable<T>[]): Iterable<T> {
 
 /** Like `entryRows`, for the scope's namespace. Outside the default one it depends on that namespace alone. */
 export function ownEntryRows(scope: Scope, kind: string): readonly StoredConfigEntry[] {
-  if (scope.namespace === "")
-    return configEntries
-      .all(scope, kind && configKey(kind, ""))
-      .filter(({ namespace }) => namespace === "")
-      .concat(rowsIn(scope, "*", kind));
-  return rowsIn(scope, scope.namespace, kind);
+  return completeWork(collectOwnEntryRows(scope, kind));
 }
 
-function rowsIn(scope: Scope, namespace: string, kind: string): readonly StoredConfigEntry[] {
+/** Like `ownEntryRows`, in steps. Returns the rows as they are at the first step. */
+export function* collectOwnEntryRows(scope: Scope, kind: string): SlicedWork<readonly StoredConfigEntry[]> {
+  const plain = scope.namespace === "" ? configEntries.scan(scope).walk(kind && configKey(kind, "")) : [];
+  const grouped = configEntries.walkGroup(scope, "byNamespace", scope.namespace || "*");
+  const own = yield* filterSliced(plain, ({ namespace }) => namespace === "");
+  return own.concat(yield* filterSliced(grouped, (row) => kind === "" || row.kind === kind));
+}
+
+/** Lists the external destinations, which are defined by address and not in the catalog. Depends on all entries. */
+export function destinationNames(scope: Scope): readonly string[] {
   return configEntries
-    .list(scope, "byNamespace", namespace)
-    .filter((row) => kind === "" || row.kind === kind);
+    .list(scope.coveredBy(configEntries.topic), "destinations", "service-defaults")
+    .flatMap(({ qualified }) => (qualified?.Kind === "service-defaults" ? [qualified.Name] : []));
 }
 
 /** Returns the query index of the entries of the scope's namespace. */

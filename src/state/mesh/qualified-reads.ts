@@ -1,4 +1,5 @@
 /** Catalog reads by qualified name, for the mesh, whose services refer to each other across namespaces. */
+import { concatSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { localName, namespacePart, qualify, type QualifiedName } from "../../domain/qualified-name.ts";
 import { namespaces, namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
@@ -18,6 +19,16 @@ export function locate(scope: Scope, qualified: QualifiedName): [Scope, string] 
 export function namesEverywhere(scope: Scope, list: (scope: Scope) => Iterable<string>): readonly string[] {
   return namespaceScopes(scope).flatMap((one) =>
     Array.from(list(one), (name) => qualify(one.namespace, name)),
+  );
+}
+
+/** Like `namesEverywhere`, in steps. Work that pauses needs a frozen scope. */
+export function* collectNamesIn(
+  scopes: readonly Scope[],
+  list: (scope: Scope) => SlicedWork<readonly string[]>,
+): SlicedWork<readonly string[]> {
+  return yield* concatSliced(
+    scopes.map((one) => mapSliced(list(one), (name) => qualify(one.namespace, name))),
   );
 }
 

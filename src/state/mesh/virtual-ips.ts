@@ -6,6 +6,7 @@
  * Consul's order, quirks included: only the most recently freed address is reused. Source: assignServiceVirtualIP and
  * freeServiceVirtualIP.
  */
+import { type SlicedWork, flatMapSliced } from "../../lib/async/sliced-work.ts";
 import {
   joinName,
   localName,
@@ -174,10 +175,10 @@ export function virtualIpsIndex(scope: Scope, service: string): number {
 }
 
 /** Lists the local services that have a virtual IP, with or without instances. */
-export function namesWithVirtualIp(scope: Scope): readonly string[] {
-  return virtualIps
-    .all(scope)
-    .flatMap(({ Service }) => (Service.Peer === "" ? [joinName(Service.ServiceName)] : []));
+export function namesWithVirtualIp(scope: Scope): SlicedWork<readonly string[]> {
+  return flatMapSliced(virtualIps.scan(scope).walk(""), ({ Service }) =>
+    Service.Peer === "" ? [joinName(Service.ServiceName)] : [],
+  );
 }
 
 /** Lists the imported services that have a virtual IP, which are those reachable through the mesh. */

@@ -1,11 +1,13 @@
 /** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
+import { forEachSliced, mapSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
+import { inSlices, withStableRows, type SlicedRead } from "../../sliced-read.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { defaultNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import {
   configEntriesIndex,
-  entryRows,
+  walkEntryRows,
   ownEntriesIndex,
-  ownEntryRows,
+  collectOwnEntryRows,
   readWrittenEntry,
 } from "../../../state/mesh/config-entries.ts";
 import * as methods from "../../../wire/rpc/config-entry-methods.ts";
@@ -38,7 +40,6 @@ import {
 import { ineffectiveExportProblem } from "../../../wire/structs/config/rules/gateway-rules.ts";
 import { certificateProblems } from "./certificate-rules.ts";
 import { refuseIfConsulPanics, refuseUnenforceable } from "./mixed-cluster.ts";
-import { withStableIndex } from "../../steady-read.ts";
 import { AclFilter } from "../../acl-filter.ts";
 import type { RowFilter } from "../../../acl/visible.ts";
 import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
@@ -46,7 +47,7 @@ import { repeatedRowFilter } from "../../endpoints/filter.ts";
 import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { changeStamp } from "../../change-stamp.ts";
-import { isStranger } from "../../../acl/authorizer.ts";
+import { isStranger, type Authorizer } from "../../../acl/authorizer.ts";
 import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 
@@ -178,7 +179,7 @@ interface Wanted {
   /** "" for all kinds. */
   readonly kind: string;
   readonly allNamespaces: boolean;
-  readonly isSelected?: (entry: ConfigEntry) => boolean;
+  readonly isSelected?: (entry: ConfigEntry, authorizer: Authorizer) => boolean;
   readonly filter?: RowFilter<ConfigEntry>;
 }
 
@@ -188,25 +189,24 @@ interface Wanted {
 function visibleEntries(
   caller: Caller,
   { kind, allNamespaces, isSelected = () => true, filter }: Wanted,
-): (scope: Scope) => ReadResult<Found> {
-  const read = (scope: Scope): ReadResult<Found> => {
+): SlicedRead<Found> {
+  function* read(scope: Scope): SlicedWork<ReadResult<Found>> {
     const aclFilter = new AclFilter(caller);
-    const rows = (allNamespaces ? entryRows : ownEntryRows)(scope, kind).flatMap(({ entry, qualified }) =>
-      entry && qualified && isSelected(entry) ? [{ entry, qualified }] : [],
-    );
-    const Entries = aclFilter
-      .rows(rows, (authorizer, { qualified }) => mayRead(authorizer, qualified), {
-        filter: filter && (({ entry }) => filter(entry)),
-      })
-      .map(({ entry }) => entry);
-    return {
-      index: allNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
-      value: { Entries, aclFilter },
-    };
-  };
-  return withStableIndex(read, ({ Entries }) =>
-    JSON.stringify(Entries.map((entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex])),
-  );
+    aclFilter.pinPermissions();
+    const { authorizer } = caller;
+    const index = allNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope);
+    const rows = allNamespaces ? walkEntryRows(scope, kind) : yield* collectOwnEntryRows(scope, kind);
+    const Entries: ConfigEntry[] = [];
+    yield* forEachSliced(rows, ({ entry, qualified }) => {
+      if (!entry || !qualified || !isSelected(entry, authorizer)) return;
+      Entries.push(...aclFilter.rows([entry], (one) => mayRead(one, qualified), { filter }));
+    });
+    return { index, value: { Entries, aclFilter } };
+  }
+  return withStableRows(read, {
+    statesOf: ({ Entries }) =>
+      mapSliced(Entries, (entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex]),
+  });
 }
 
 const list = endpoint({
@@ -225,12 +225,11 @@ const list = endpoint({
       kind: Kind,
       allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
       // Another team's entries do not count as filtered. They do in `listAll`, or replication would delete them.
-      isSelected: (entry) =>
-        !isStranger(caller.authorizer, namespaceOf(entry)) ||
-        mayRead(caller.authorizer, qualifiedEntry(entry)),
+      isSelected: (entry, authorizer) =>
+        !isStranger(authorizer, namespaceOf(entry)) || mayRead(authorizer, qualifiedEntry(entry)),
       filter,
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     return { Kind, Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
 });
@@ -256,7 +255,7 @@ const listAll = endpoint({
       allNamespaces: true,
       isSelected: ({ Kind }) => kinds.has(Kind),
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
 });

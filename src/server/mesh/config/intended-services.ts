@@ -2,12 +2,22 @@
  * Derives a service's upstreams or downstreams from intentions and the default policy, for transparent proxies. Source:
  * Consul's intentionTopologyTxn.
  */
-import { readEntriesOf } from "../../../state/mesh/config-entries.ts";
+import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
+import { namespaceScopes } from "../../../state/namespaces/table.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import {
+  asSliced,
+  completeWork,
+  concatSliced,
+  forEachSliced,
+  type SlicedWork,
+} from "../../../lib/async/sliced-work.ts";
+import { destinationNames } from "../../../state/mesh/config-entries.ts";
 import { decider, type Decision } from "../../../mesh/intentions/decide.ts";
-import { namesOfKinds } from "../../../state/catalog/reads.ts";
-import { namesEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { collectNamesOfKinds } from "../../../state/catalog/reads.ts";
+import { collectNamesIn } from "../../../state/mesh/qualified-reads.ts";
 import { namesWithVirtualIp } from "../../../state/mesh/virtual-ips.ts";
-import { matchIntentions, type IntentionSubject } from "./intention-reads.ts";
+import { collectMatches, type IntentionSubject } from "./intention-reads.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 
@@ -27,44 +37,57 @@ export interface IntendedOptions {
  */
 export function intendedServices(
   scope: Scope,
-  { isAllowedByDefault, ...service }: IntentionSubject & IntendedOptions,
+  query: IntentionSubject & IntendedOptions,
 ): readonly IntendedService[] {
-  const about = matchIntentions(scope, service);
-  const otherSide = service.side === "source" ? "destination" : "source";
-  const decide = decider(about, otherSide, { isAllowedByDefault, mayHavePermissions: true });
-  return candidates(scope, service)
-    .filter((name) => foldName(name) !== foldName(service.name))
-    .map((name) => ({ name, decision: decide(name) }))
-    .filter(({ decision }) => decision.isAllowed);
-}
-
-/** Returns all candidates for the other side. Cached, since the list is shared by all services. */
-function candidates(scope: Scope, { side, toDestinations }: IntentionSubject): readonly string[] {
-  if (side === "destination")
-    return scope.cluster.cached("callers", null, (recording) =>
-      // An ingress gateway can be a downstream but never an upstream.
-      distinct(namesEverywhere(recording, (one) => namesOfKinds(one, ["", "ingress-gateway"]))),
-    );
-  if (toDestinations === true)
-    return scope.cluster.cached("destinations", null, (recording) =>
-      distinct(
-        readEntriesOf(recording, "service-defaults").flatMap(({ Destination, Name }) =>
-          Destination === null ? [] : [Name],
-        ),
-      ),
-    );
-  return scope.cluster.cached("called", null, (recording) =>
-    // Virtual services have no instances but may route to services that do.
-    distinct([
-      ...namesEverywhere(recording, (one) => namesOfKinds(one, [""])),
-      ...namesWithVirtualIp(recording),
-    ]),
+  const { side, toDestinations = false } = query;
+  // Cached, since the list is shared by all services.
+  const names = scope.cluster.cached("intention candidates", { side, toDestinations }, (recording, subject) =>
+    completeWork(candidates(recording, subject)),
   );
+  return completeWork(allowedAmong(scope, names, query));
 }
 
-function distinct(names: readonly string[]): readonly string[] {
+/** Like `intendedServices`, in steps. Work that pauses needs a frozen scope. */
+export function* collectIntendedServices(
+  scope: Scope,
+  query: IntentionSubject & IntendedOptions,
+): SlicedWork<readonly IntendedService[]> {
+  return yield* allowedAmong(scope, yield* candidates(scope.cluster, query), query);
+}
+
+function* allowedAmong(
+  scope: Scope,
+  names: readonly string[],
+  { isAllowedByDefault, ...service }: IntentionSubject & IntendedOptions,
+): SlicedWork<readonly IntendedService[]> {
+  const about = yield* asSliced(collectMatches(scope, service));
+  const otherSide = service.side === "source" ? "destination" : "source";
+  const decide = yield* decider(about, otherSide, { isAllowedByDefault, mayHavePermissions: true });
+  const allowed: IntendedService[] = [];
+  yield* forEachSliced(names, (name) => {
+    const decision = decide(name);
+    if (decision.isAllowed && foldName(name) !== foldName(service.name)) allowed.push({ name, decision });
+  });
+  return allowed;
+}
+
+/** Returns all candidates for the other side. */
+function* candidates(
+  scope: Scope,
+  { side, toDestinations }: Omit<IntentionSubject, "name">,
+): SlicedWork<readonly string[]> {
+  const ofKinds = (...kinds: string[]): SlicedWork<readonly string[]> =>
+    collectNamesIn(namespaceScopes(scope), (one) => collectNamesOfKinds(one, kinds));
+  // An ingress gateway can be a downstream but never an upstream.
+  if (side === "destination") return yield* distinct(yield* ofKinds("", "ingress-gateway"));
+  if (toDestinations === true) return yield* distinct(destinationNames(scope));
+  // Virtual services have no instances but may route to services that do.
+  return yield* distinct(yield* concatSliced([ofKinds(""), namesWithVirtualIp(scope)]));
+}
+
+function* distinct(names: readonly string[]): SlicedWork<readonly string[]> {
   const byName = new Map<string, string>();
-  for (const name of names) if (!byName.has(foldName(name))) byName.set(foldName(name), name);
+  yield* forEachSliced(names, (name) => getOrCreate(byName, foldName(name), () => name));
   byName.delete("consul");
-  return [...byName.values()].sort();
+  return yield* sortSliced([...byName.values()], (a, b) => (a < b ? -1 : 1));
 }

@@ -1,16 +1,29 @@
 /** Reads intentions from the state store. Source: Consul's state/config_entry_intention.go. */
-import { type QualifiedName, localName, patternsOf } from "../../../domain/qualified-name.ts";
+import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
+import { startWork } from "../../../lib/async/shared-work.ts";
+import { cachedWork } from "../../../state/store/cached-work.ts";
+import {
+  asSliced,
+  completeWork,
+  forEachSliced,
+  type MaybeSliced,
+  type SlicedWork,
+  filterSliced,
+  flatMapSliced,
+} from "../../../lib/async/sliced-work.ts";
+import { localName, patternsOf } from "../../../domain/qualified-name.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import {
   configEntriesIndex,
   legacyIntentions,
-  ownEntryRows,
+  collectOwnEntryRows,
+  destinationNames,
   readConfigEntry,
-  readEntriesOf,
+  walkEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
 import { byPrecedence } from "../../../mesh/intentions/decide.ts";
 import { anyService, destinationOf, intentionsOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
-import { extinctionIndex, indexOfService, services, hasInstances } from "../../../state/catalog/tables.ts";
+import { extinctionIndex, indexOfService, hasInstances } from "../../../state/catalog/tables.ts";
 import { locate, scopeOfName } from "../../../state/mesh/qualified-reads.ts";
 import { uuidProblem } from "../../../state/store/uuid-index.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -34,9 +47,11 @@ function legacyRows(scope: Scope): Intention[] {
     });
 }
 
-function unsortedIntentions(scope: Scope): Intention[] {
+function* unsortedIntentions(scope: Scope): SlicedWork<Intention[]> {
   const legacy = legacyRows(scope);
-  return legacy.length > 0 ? legacy : readEntriesOf(scope, "service-intentions").flatMap(expander(scope));
+  return legacy.length > 0
+    ? legacy
+    : yield* flatMapSliced(walkEntriesOf(scope, "service-intentions"), expander(scope));
 }
 
 /** Returns the intentions whose destination is exactly `name`. */
@@ -49,21 +64,26 @@ export function intentionsTo(scope: Scope, name: string): readonly Intention[] {
 
 /** Returns all intentions by precedence. */
 export function allIntentions(scope: Scope): readonly Intention[] {
-  return scope.cluster.cached("intentions", null, (recording) =>
-    unsortedIntentions(recording).sort(byPrecedence),
-  );
+  return completeWork(collectIntentions(scope));
+}
+
+/** Like `allIntentions`, and may pause. */
+export function collectIntentions(scope: Scope): MaybeSliced<readonly Intention[]> {
+  return cachedWork(scope.cluster, ["intentions"], function* (recording) {
+    return yield* sortSliced(yield* unsortedIntentions(recording), byPrecedence);
+  });
 }
 
 /** Returns the intentions whose destination is in the scope's namespace, by precedence. */
-export function ownIntentions(scope: Scope): readonly Intention[] {
-  if (scope.namespace === "" && hasLegacyIntentions(scope)) return allIntentions(scope);
-  return scope.cached("own intentions", null, (recording) =>
-    ownEntryRows(recording, "service-intentions")
-      .flatMap(({ qualified }) =>
-        qualified?.Kind === "service-intentions" ? expander(recording)(qualified) : [],
-      )
-      .sort(byPrecedence),
-  );
+export function ownIntentions(scope: Scope): MaybeSliced<readonly Intention[]> {
+  if (scope.namespace === "" && hasLegacyIntentions(scope)) return collectIntentions(scope);
+  return cachedWork(scope, ["own intentions"], function* (recording) {
+    const found = yield* flatMapSliced(
+      yield* collectOwnEntryRows(recording, "service-intentions"),
+      ({ qualified }) => (qualified?.Kind === "service-intentions" ? expander(recording)(qualified) : []),
+    );
+    return yield* sortSliced(found, byPrecedence);
+  });
 }
 
 /** Fills the scope's namespace in where a request names none. A peer's service is in its default namespace then. */
@@ -78,12 +98,12 @@ export function withNamespaces<
 }
 
 /** Indexes all intentions by source name. */
-function intentionsBySource(scope: Scope): ReadonlyMap<string, readonly Intention[]> {
-  return scope.cluster.cached("intentions by source", null, (recording) => {
+function intentionsBySource(scope: Scope): MaybeSliced<ReadonlyMap<string, readonly Intention[]>> {
+  return cachedWork(scope.cluster, ["intentions by source"], function* (recording) {
     const bySource = new Map<string, Intention[]>();
-    for (const one of unsortedIntentions(recording)) {
-      getOrCreate(bySource, sourceName(one), () => []).push(one);
-    }
+    yield* forEachSliced(yield* unsortedIntentions(recording), (one) =>
+      getOrCreate(bySource, sourceName(one), () => []).push(one),
+    );
     return bySource;
   });
 }
@@ -107,28 +127,35 @@ export interface IntentionSubject {
  * Returns the intentions that match a service, by precedence; `*` matches only wildcard intentions. For a destination,
  * it depends on its own intentions; for a source, on all.
  */
-export function matchIntentions(
+export function matchIntentions(scope: Scope, subject: IntentionSubject): readonly Intention[] {
+  return completeWork(collectMatches(scope, subject));
+}
+
+/** Like `matchIntentions`, and may pause. Has read all that it needs from the scope when it returns. */
+export function collectMatches(
   scope: Scope,
   { side, name, toDestinations = false }: IntentionSubject,
-): readonly Intention[] {
+): MaybeSliced<readonly Intention[]> {
   if (side === "destination") {
     return patternsOf(name)
       .flatMap((one) => intentionsTo(scope, one))
       .sort(byPrecedence);
   }
-  const bySource = intentionsBySource(scope);
-  const destinations = externalDestinations(scope);
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
-  for (const name of destinations)
-    scopeOfName(scope, name).dependOn(services.indexTopic("byName", foldName(localName(name))));
+  const outside = new Set(
+    [...externalDestinations(scope)].filter((one) => !hasInstances(...locate(scope, one))),
+  );
   const isSelected = (one: Intention): boolean =>
     one.SourcePeer === "" &&
     ((toDestinations && one.DestinationName === anyService) ||
-      isOutside(scope, destinations, destinationOf(one)) === toDestinations);
-  return patternsOf(name)
-    .flatMap((source) => bySource.get(source) ?? [])
-    .filter(isSelected)
-    .sort(byPrecedence);
+      outside.has(destinationOf(one).toLowerCase()) === toDestinations);
+  const indexing = intentionsBySource(scope);
+  function* select(): SlicedWork<readonly Intention[]> {
+    const bySource = yield* asSliced(indexing);
+    const about = yield* flatMapSliced(patternsOf(name), (source) => bySource.get(source) ?? []);
+    return yield* sortSliced(yield* filterSliced(about, isSelected), byPrecedence);
+  }
+  return startWork(select());
 }
 
 /** Returns the query index of `matchIntentions`. */
@@ -143,13 +170,6 @@ export function matchIndex(scope: Scope, side: IntentionSide): number {
 /** Returns the lowercase names of external destinations. */
 function externalDestinations(scope: Scope): ReadonlySet<string> {
   return scope.cluster.cached("places outside", null, (recording) => {
-    const defaults = readEntriesOf(recording, "service-defaults");
-    const destinations = defaults.filter(({ Destination }) => Destination !== null);
-    return new Set(destinations.map(({ Name }) => Name.toLowerCase()));
+    return new Set(destinationNames(recording).map((name) => name.toLowerCase()));
   });
-}
-
-/** Returns true for an external destination that has no service instances. */
-function isOutside(scope: Scope, destinations: ReadonlySet<string>, name: QualifiedName): boolean {
-  return destinations.has(name.toLowerCase()) && !hasInstances(...locate(scope, name));
 }

@@ -1,12 +1,30 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
+import type { RowFilter } from "../../../acl/visible.ts";
+import { inSlices, withStableRows, type SlicedRead } from "../../sliced-read.ts";
+import {
+  asSliced,
+  completeWork,
+  forEachSliced,
+  isSliced,
+  runSliced,
+  stepsPerYield,
+  type SlicedWork,
+  filterSliced,
+  flatMapSliced,
+} from "../../../lib/async/sliced-work.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
 import { joinName, qualify, spelledNamespace } from "../../../domain/qualified-name.ts";
-import { configEntriesIndex, ownEntriesIndex } from "../../../state/mesh/config-entries.ts";
+import {
+  configEntriesIndex,
+  ownEntriesIndex,
+  configEntries,
+  legacyIntentions,
+} from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { decide } from "../../../mesh/intentions/decide.ts";
+import { decide, intentionMatches } from "../../../mesh/intentions/decide.ts";
 import { anyService, destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
 import * as methods from "../../../wire/rpc/intention-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../../wire/rpc/method.ts";
@@ -16,9 +34,10 @@ import {
   type IntentionQueryExact,
   type IntentionQueryRequest,
 } from "../../../wire/structs/intention.ts";
-import { blockingRead, type ReadResult } from "../../blocking.ts";
+import { blockingRead, type ReadResult, type ReadMeta, type ReadOptions } from "../../blocking.ts";
 import {
-  allIntentions,
+  collectIntentions,
+  collectMatches,
   intentionById,
   intentionsTo,
   matchIndex,
@@ -27,10 +46,9 @@ import {
   withNamespaces,
 } from "./intention-reads.ts";
 import { hasLegacyIntentions } from "./legacy-intentions.ts";
-import { endpoint, type AnyEndpoint, type ServerContext } from "../../context.ts";
+import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../../context.ts";
 import { servicesOfGateway, tenantGatewayIndex } from "../gateway-services.ts";
 import { AclFilter } from "../../acl-filter.ts";
-import { withStableIndex, stableAcrossNamespaces } from "../../steady-read.ts";
 import { rowFilter } from "../../endpoints/filter.ts";
 import { intentionApply } from "./intention-apply.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -52,11 +70,37 @@ function mayRead(authorizer: Authorizer, intention: Intention): boolean {
 }
 
 /** Drops the intentions of namespaces that the token is a stranger to, so that they do not count as filtered. */
-function withoutForeign(authorizer: Authorizer, all: readonly Intention[]): readonly Intention[] {
+function* withoutForeign(
+  authorizer: Authorizer,
+  all: readonly Intention[],
+): SlicedWork<readonly Intention[]> {
   if (authorizer.isUnlimited) return all;
-  return all.filter(
+  return yield* filterSliced(
+    all,
     (one) => !isStranger(authorizer, foldNamespace(one.DestinationNS)) || mayRead(authorizer, one),
   );
+}
+
+/** Runs a blocking query for a list. Returns the intentions that the caller may read. */
+async function readVisible(
+  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
+  request: ReadOptions,
+  {
+    read,
+    filter,
+  }: { readonly read: SlicedRead<readonly Intention[]>; readonly filter?: RowFilter<Intention> },
+): Promise<ReadMeta & { readonly Intentions: readonly Intention[] }> {
+  const stable = withStableRows(read, {
+    statesOf: (rows) => flatMapSliced(rows, (one) => (mayRead(caller.authorizer, one) ? [stateOf(one)] : [])),
+    // The mesh has one index for all namespaces, but they must not wake each other.
+    applies: (scope) => scope.hasNamespaces,
+  });
+  const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+  const aclFilter = new AclFilter(caller);
+  aclFilter.pinPermissions();
+  const known = await runSliced(server.clock, withoutForeign(caller.authorizer, value));
+  const Intentions = await aclFilter.slicedRows(server, known, { may: mayRead, filter });
+  return { Intentions, ...aclFilter.markFiltered(meta) };
 }
 
 /** Throws `RpcError` for an invalid query. */
@@ -108,31 +152,34 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     requireMesh(server);
     const filter = rowFilter({ server, caller }, request, Intention);
-    const read = stableAcrossNamespaces(
-      (scope) => ({
-        index: request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope),
-        value:
-          request.Legacy && !hasLegacyIntentions(scope)
-            ? []
-            : (request.AllNamespaces ? allIntentions : ownIntentions)(scope),
-      }),
-      (rows) => stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),
-    );
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
-    const aclFilter = new AclFilter(caller);
-    const Intentions = aclFilter.rows(withoutForeign(caller.authorizer, value), mayRead, { filter });
-    const DataOrigin = request.Legacy || hasLegacyIntentions(caller.scope) ? "legacy" : "config";
-    return { Intentions, DataOrigin, ...aclFilter.markFiltered(meta) };
+    function* read(scope: Scope): SlicedWork<ReadResult<readonly Intention[]>> {
+      const index = request.AllNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope);
+      if (request.Legacy && !hasLegacyIntentions(scope)) return { index, value: [] };
+      return {
+        index,
+        value: yield* asSliced((request.AllNamespaces ? collectIntentions : ownIntentions)(scope)),
+      };
+    }
+    const visible = await readVisible({ server, caller }, request, { read, filter });
+    return {
+      ...visible,
+      DataOrigin: request.Legacy || hasLegacyIntentions(caller.scope) ? "legacy" : "config",
+    };
   },
 });
 
-/** Fingerprints the result, so that unrelated changes do not end a blocking query. */
-function stateOf(matches: readonly (readonly Intention[])[]): string {
-  const rows = matches.map((found) =>
-    found.map((one) => [one.SourceName, one.SourcePeer, one.DestinationName, one.ModifyIndex]),
-  );
-  return JSON.stringify(rows);
+/** Fingerprints an intention, so that unrelated changes do not end a blocking query. */
+function stateOf(one: Intention): readonly unknown[] {
+  return [one.SourceName, one.SourcePeer, one.DestinationName, one.ModifyIndex];
 }
+
+function* statesOfMatches(matches: Matches): SlicedWork<readonly unknown[]> {
+  const states: unknown[] = matches.map(({ length }) => length);
+  for (const found of matches) yield* forEachSliced(found, (one) => states.push(stateOf(one)));
+  return states;
+}
+
+type Matches = readonly (readonly Intention[])[];
 
 /** Each name can match thousands of intentions. */
 const tenantNamesMax = 16;
@@ -152,21 +199,22 @@ const match = endpoint({
         `${codes.quotaExceeded.text}: a token outside the default namespace may match ${tenantNamesMax} names at once`,
       );
     for (const name of names) if (name !== "") enforce(caller.authorizer, intentionRead, name);
-    const read = withStableIndex(
-      (scope) => ({
-        index: matchIndex(scope.unwatched("only changed content wakes the reader"), side),
-        value: names.map((name) =>
-          matchIntentions(scope, { side, name }).filter(
-            (one) =>
-              side === "destination" ||
-              (one.DestinationNS === spelledNamespace(name) && one.DestinationNS !== "*") ||
-              mayRead(caller.authorizer, one),
-          ),
-        ),
-      }),
-      stateOf,
-    );
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const read = function* (scope: Scope): SlicedWork<ReadResult<Matches>> {
+      const { authorizer } = caller;
+      const index = matchIndex(scope.unwatched("only changed content wakes the reader"), side);
+      const searches = names.map((name) => ({ name, search: collectMatches(scope, { side, name }) }));
+      const value: (readonly Intention[])[] = [];
+      for (const { name, search } of searches) {
+        const isShown = (one: Intention): boolean =>
+          side === "destination" ||
+          (one.DestinationNS === spelledNamespace(name) && one.DestinationNS !== "*") ||
+          mayRead(authorizer, one);
+        value.push(yield* filterSliced(yield* asSliced(search), isShown));
+      }
+      return { index, value };
+    };
+    const stable = withStableRows(read, { statesOf: statesOfMatches });
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
     // Destinations are found in any letter case.
     for (const one of side === "destination" ? value.flat() : [])
       if (one.DestinationName !== anyService) enforce(caller.authorizer, intentionRead, destinationOf(one));
@@ -183,29 +231,29 @@ const aboutGateway = endpoint({
   },
   handle: async (server, request, caller) => {
     const gateway = must(request.Match?.Entries?.[0], "the request names one gateway");
-    const read = (scope: Scope): ReadResult<readonly Intention[]> => {
-      const { value: services, index } = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
-      const names = new Set(services.map(({ Service }) => joinName(Service)));
-      const about = [...names].flatMap((name) => matchIntentions(scope, { side: "destination", name }));
-      // Deduplicates wildcard intentions, which match every service.
-      const byNames = new Map(
-        about.map((one) => [JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one]),
-      );
-      return {
-        value: [...byNames.values()],
-        index: tenantGatewayIndex(scope, gateway.Name) ?? Math.max(index, configEntriesIndex(scope)),
-      };
-    };
-    const stable = stableAcrossNamespaces(read, (rows) =>
-      stateOf([rows.filter((one) => mayRead(caller.authorizer, one))]),
-    );
-    const { value, meta } = await blockingRead({ server, caller }, request, stable);
-    const aclFilter = new AclFilter(caller);
-    return {
-      Intentions: aclFilter.rows(withoutForeign(caller.authorizer, value), mayRead),
-      DataOrigin: "",
-      ...aclFilter.markFiltered(meta),
-    };
+    function* read(scope: Scope): SlicedWork<ReadResult<readonly Intention[]>> {
+      const linking = servicesOfGateway(scope, qualify(scope.namespace, gateway.Name));
+      const [tenantIndex, entriesIndex] = [
+        tenantGatewayIndex(scope, gateway.Name),
+        configEntriesIndex(scope),
+      ];
+      const isLong = isSliced(linking) || linking.value.length >= stepsPerYield;
+      const view = isLong ? scope.coveredBy(configEntries.topic, legacyIntentions.topic).frozen() : scope;
+      function* collect(): SlicedWork<ReadResult<readonly Intention[]>> {
+        const { value: services, index } = yield* asSliced(linking);
+        const about = yield* flatMapSliced(services, ({ Service }) =>
+          matchIntentions(view, { side: "destination", name: joinName(Service) }),
+        );
+        // Deduplicates wildcard intentions, which match every service.
+        const byNames = new Map<string, Intention>();
+        yield* forEachSliced(about, (one) =>
+          byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
+        );
+        return { value: [...byNames.values()], index: tenantIndex ?? Math.max(index, entriesIndex) };
+      }
+      return isLong ? yield* collect() : completeWork(collect());
+    }
+    return { ...(await readVisible({ server, caller }, request, { read })), DataOrigin: "" };
   },
 });
 
@@ -219,9 +267,13 @@ const check = endpoint({
     const destination = destinationOf(named);
     if (SourceType !== "consul") throw new RpcError(`unsupported SourceType: ${quoteGo(SourceType)}`);
     if (destination !== "") enforce(caller.authorizer, qualifiedServiceRead, destination);
-    const about = matchIntentions(caller.scope, { side: "source", name: sourceName(named) });
+    const search = collectMatches(caller.scope, { side: "source", name: sourceName(named) });
     const to = { side: "destination", party: { name: destination } } as const;
     const isAllowedByDefault = allowsUnmatched(server.settings, server.access);
+    function* select(): SlicedWork<readonly Intention[]> {
+      return yield* filterSliced(yield* asSliced(search), (one) => intentionMatches(one, to.side, to.party));
+    }
+    const about = await runSliced(server.clock, select());
     const { isAllowed } = decide(about, to, { isAllowedByDefault, mayHavePermissions: false });
     return { Allowed: isAllowed };
   },

@@ -4,6 +4,18 @@
  * Names are qualified and case-insensitive. Source: Consul's exportedServicesForPeerTxn, peersForServiceTxn and
  * TrustBundleListByService.
  */
+import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
+import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
+import { catalogTopics } from "../../../state/catalog/tables.ts";
+import { isLargeMesh } from "../../mesh/mesh-view.ts";
+import {
+  afterWork,
+  completeWork,
+  forEachSliced,
+  mapSliced,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../../lib/async/sliced-work.ts";
 import { anyNamespace, withNamespace } from "../../../domain/namespaces.ts";
 import {
   type QualifiedName,
@@ -12,24 +24,29 @@ import {
   localName,
   namespacePart,
   patternsOf,
-  qualify,
 } from "../../../domain/qualified-name.ts";
 import {
   configEntriesIndex,
   entriesOf,
   readConfigEntry,
   readEntriesOf,
+  configEntries,
+  walkEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
-import { meshServices, namesOfKinds } from "../../../state/catalog/reads.ts";
+import { collectNamesOfKinds, meshServices } from "../../../state/catalog/reads.ts";
 import {
   getPeering,
   getTrustBundle,
   listPeerings,
   listTrustBundles,
 } from "../../../state/peering/peerings.ts";
-import { namesEverywhere, servicesIndexEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import {
+  namesEverywhere,
+  servicesIndexEverywhere,
+  collectNamesIn,
+} from "../../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -80,7 +97,7 @@ export function exportedServices(
     const hasMesh = readCaConfig(recording) !== undefined;
     const inMesh = hasMesh ? meshNames(recording) : new Set();
     const chains = recording.unwatched("meshNames watches all config entries");
-    const value = [...exportedNames(recording, peer)]
+    const value = [...completeWork(exportedNames(recording, peer))]
       .toSorted((a, b) => (a < b ? -1 : 1))
       .map((name) => {
         const isInMesh = inMesh.has(foldName(name));
@@ -91,47 +108,63 @@ export function exportedServices(
 }
 
 /** Returns each exported service with its consumers, both sorted. A consumer's peering need not exist yet. */
-export function exportsByService(scope: Scope): ReadResult<readonly ResolvedExportedService[]> {
+export function exportsByService(scope: Scope): MaybeSliced<Exports> {
+  const index = Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope));
+  if (!entryIn(scope).some(({ Name }) => isWildcardName(Name)) || !isLargeMesh(scope))
+    return { index, value: completeWork(collectExports(scope)) };
+  for (const one of namespaceScopes(scope)) one.dependOn(catalogTopics.serviceNames);
+  return afterWork(collectExports(scope.coveredBy(configEntries.topic).frozen()), (value) => ({
+    index,
+    value,
+  }));
+}
+
+type Exports = ReadResult<readonly ResolvedExportedService[]>;
+
+function* collectExports(scope: Scope): SlicedWork<readonly ResolvedExportedService[]> {
   const named = entryIn(scope).flatMap(({ Consumers }) => (Consumers ?? []).map(({ Peer }) => Peer));
   const peers = new Map(named.filter((peer) => peer !== "").map((peer) => [foldName(peer), peer]));
   const services = new Map<string, { Service: string; Consumers: { Peers: string[] } }>();
   for (const peer of [...peers.values()].sort(byBytes)) {
-    for (const Service of exportedNames(scope, peer)) {
+    yield* forEachSliced(yield* exportedNames(scope, peer), (Service) => {
       const row = services.get(foldName(Service)) ?? { Service, Consumers: { Peers: [] } };
       row.Consumers.Peers.push(peer);
       services.set(foldName(Service), row);
-    }
+    });
   }
-  const value = [...services.values()]
-    .sort((a, b) => byBytes(a.Service, b.Service))
-    .map((row) =>
-      withNamespace<ResolvedExportedService>(
-        { ...row, Service: localName(row.Service) },
-        namespacePart(row.Service),
-      ),
-    );
-  return { index: Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope)), value };
+  const sorted = sortSliced([...services.values()], (a, b) => byBytes(a.Service, b.Service));
+  return yield* mapSliced(sorted, (row) =>
+    withNamespace<ResolvedExportedService>(
+      { ...row, Service: localName(row.Service) },
+      namespacePart(row.Service),
+    ),
+  );
 }
 
-function exportedNames(scope: Scope, peer: string): Iterable<string> {
-  const wanted = entryIn(scope)
-    .filter(({ Consumers }) => (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)))
-    .flatMap(({ Name }) => (isWildcardName(Name) ? allNames(scope, Name) : [Name]))
-    // A name of the default namespace must not pose as another's.
-    .filter((name) => parseResourceName(resourceName(name)) === name);
-  const names = new Map(wanted.toReversed().map((name) => [foldName(name), name]));
+function* exportedNames(scope: Scope, peer: string): SlicedWork<Iterable<string>> {
+  const listed = entryIn(scope).filter(({ Consumers }) =>
+    (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)),
+  );
+  const names = new Map<string, string>();
+  for (const { Name } of listed)
+    yield* forEachSliced(isWildcardName(Name) ? yield* allNames(scope, Name) : [Name], (name) => {
+      // A name of the default namespace must not pose as another's.
+      if (parseResourceName(resourceName(name)) === name) getOrCreate(names, foldName(name), () => name);
+    });
   names.delete(serversName);
   return names.values();
 }
 
-function allNames(scope: Scope, wildcard: QualifiedName): readonly string[] {
-  const byEntries = routingKinds.flatMap((kind) => readEntriesOf(scope, kind).map(({ Name }) => Name));
+function* allNames(scope: Scope, wildcard: QualifiedName): SlicedWork<readonly string[]> {
   const namespace = namespacePart(wildcard);
   const scopes = namespace === anyNamespace ? namespaceScopes(scope) : [scope.in(namespace)];
-  const registered = scopes.flatMap((one) =>
-    namesOfKinds(one, [""]).map((name) => qualify(one.namespace, name)),
-  );
-  return [...registered, ...byEntries.filter((name) => patternsOf(name).includes(wildcard))];
+  const names = [...(yield* collectNamesIn(scopes, (one) => collectNamesOfKinds(one, [""])))];
+  for (const kind of routingKinds)
+    yield* forEachSliced(
+      walkEntriesOf(scope, kind),
+      ({ Name }) => patternsOf(Name).includes(wildcard) && names.push(Name),
+    );
+  return names;
 }
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
