@@ -73,14 +73,10 @@ export async function blockingRead<T>(
     await caller.refresh?.();
   }
   if (options.MinQueryIndex > 0) return waitAndRead({ server, caller, interrupt }, options, read);
-  for (;;) {
-    const { epoch } = caller.scope.changes;
-    const found = read(caller.scope);
-    const { index, value } = found instanceof Promise ? await found : found;
-    // A read in progress during a restore may have seen the old state.
-    if (caller.scope.changes.epoch === epoch)
-      return { value, meta: readMeta(server, options, Math.max(1, index)) };
-  }
+  // Not repeated after a restore: the endpoint has checked the permissions in the state that this run reads.
+  const found = read(caller.scope);
+  const { index, value } = found instanceof Promise ? await found : found;
+  return { value, meta: readMeta(server, options, Math.max(1, index)) };
 }
 
 async function waitAndRead<T>(

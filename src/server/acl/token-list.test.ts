@@ -3,6 +3,7 @@ import { completeWork } from "../../lib/async/sliced-work.ts";
 import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
+import { replaceState } from "../../state/testing/replace-state.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
@@ -76,4 +77,23 @@ test("a blocking list is refused if its token loses the permission between two s
   await world.token({ Description: "created afterwards" });
   await world.clock.pass(1_000);
   expect(await listing).toStartWith("Permission denied");
+});
+
+test("a list that a restore overtakes shows nothing of a state in which its token may not read", async () => {
+  const { world, list, narrow } = await slowWorld();
+  await narrow();
+  const { AccessorID } = await world.token({ Description: "only in the snapshot" });
+  const saved = StateStore.copyOf(world.store);
+  aclTokens.table.delete(world.store, 10_000, AccessorID);
+  world.store.commit();
+  await narrow("writer");
+  const listing = list(0);
+  replaceState(world.store, (fresh) => {
+    for (const row of aclPolicies.table.all(saved)) aclPolicies.table.put(fresh, 1, row);
+    for (const row of aclTokens.table.all(saved)) aclTokens.table.put(fresh, 1, row);
+  });
+  await world.clock.pass(1_000);
+  const { Tokens } = await listing;
+  expect(Tokens?.length).toBe(303);
+  expect(Tokens?.some((token) => token?.AccessorID === AccessorID)).toBe(false);
 });
