@@ -86,9 +86,9 @@ export interface AnyCommand {
 }
 
 /** Declares a command that reads its body lazily. It changes nothing if it refuses, or cannot decode a field. */
-export function lazyCommand(
+export function lazyCommand<Result>(
   type: number,
-  apply: (scope: Scope, index: number, body: Uint8Array) => unknown,
+  apply: (scope: Scope, index: number, body: Uint8Array) => MaybeSliced<Result>,
 ): AnyCommand {
   return {
     type,
@@ -96,7 +96,7 @@ export function lazyCommand(
     apply: (scope, index, body: Uint8Array) => {
       try {
         const outcome = scope.atomically(
-          () => apply(scope, index, body),
+          (): unknown => apply(scope, index, body),
           (result) => result instanceof Refusal && !result.keepsChanges,
         );
         return isSliced(outcome) ? unlessUndecodable(outcome) : outcome;
