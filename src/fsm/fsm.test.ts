@@ -13,6 +13,7 @@ import { kvsCommand } from "./kv/commands.ts";
 import { sessionCommand } from "./sessions/commands.ts";
 import { stateMachine } from "./state-machine.ts";
 import { listKvVerbs } from "../domain/kv-verbs.ts";
+import { completeCommand } from "../ports/consensus.ts";
 
 function machine(): Fsm {
   return stateMachine(new StateStore());
@@ -102,10 +103,10 @@ test("a snapshot is a point-in-time view, unaffected by commands applied while i
   fc.assert(
     fc.property(log, log, (before, after) => {
       const fsm = machine();
-      before.forEach((command, i) => fsm.apply(i + 1, command));
+      before.forEach((command, i) => completeCommand(fsm.apply(i + 1, command)));
       const expected = snapshotOf(fsm);
       const taken = fsm.snapshot();
-      after.forEach((command, i) => fsm.apply(before.length + i + 1, command));
+      after.forEach((command, i) => completeCommand(fsm.apply(before.length + i + 1, command)));
       expect(Buffer.concat([...taken]).toString("hex")).toBe(expected);
     }),
     { numRuns: 37 },

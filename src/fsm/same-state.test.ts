@@ -20,12 +20,13 @@ import { kvs } from "../state/kv/tables.ts";
 import { stateMachine } from "./state-machine.ts";
 import { Refusal } from "../state/store/refusal.ts";
 import { completeWork } from "../lib/async/sliced-work.ts";
+import { completeCommand } from "../ports/consensus.ts";
 
 function machine() {
   const store = new StateStore();
   const fsm = stateMachine(store);
   let index = 0;
-  const apply = (bytes: Uint8Array): unknown => fsm.apply((index += 1), bytes);
+  const apply = (bytes: Uint8Array): unknown => completeCommand(fsm.apply((index += 1), bytes));
   const request = (more: Partial<RegisterRequest>): RegisterRequest =>
     RegisterRequest.make({ Node: "n1", Address: "10.0.0.1", ...more });
   return {

@@ -10,7 +10,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
-import { stepsPerRowMax } from "./growing.ts";
 import type { Measurement } from "./measure.ts";
 import { groups, sizeFactor, type Group } from "./scenarios.ts";
 import { bounded, outOfReach } from "./unmeasured.ts";
@@ -24,14 +23,10 @@ function problemOf(
   { size, batchSteps = 0 }: Group,
 ): string | undefined {
   const perRow = large.steps / (sizeFactor * size);
-  const allowed = stepsPerRowMax[name];
   const text = `${name}: ${smallSteps} steps, then ${large.steps} (${perRow.toFixed(1)} per row)`;
   // The slack covers a slice that ends one batch later.
   const isGrowing = large.steps > Math.max(1.5 * smallSteps + 250, batchSteps);
-  if (allowed === undefined ? isGrowing : perRow > allowed) return [text, ...large.stacks].join("\n  ");
-  return allowed !== undefined && large.steps < 1.2 * smallSteps
-    ? `${text}: remove it from growing.ts`
-    : undefined;
+  return isGrowing ? [text, ...large.stacks].join("\n  ") : undefined;
 }
 
 test.concurrent.each(Object.entries(groups))(
@@ -67,5 +62,4 @@ test("each route has either a scenario or a reason", () => {
     routes.filter((route) => measured.has(route) === patterns.some((one) => matches(one, route))),
   ).toEqual([]);
   expect(patterns.filter((one) => !routes.some((route) => matches(one, route)))).toEqual([]);
-  expect(Object.keys(stepsPerRowMax).filter((name) => !names.includes(name))).toEqual([]);
 });

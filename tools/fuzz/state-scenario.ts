@@ -11,6 +11,7 @@ import { makeInput } from "./mutate.ts";
 import { StateCommands } from "./state-commands.ts";
 import { refusable } from "./target.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
+import { completeCommand } from "../../src/ports/consensus.ts";
 
 const eventsMax = 150;
 export class StateScenario {
@@ -42,7 +43,7 @@ export class StateScenario {
   #apply(command: Uint8Array): void {
     this.#index += 1 + this.#choices.below(3);
     const responses = this.#machines.map((machine) =>
-      outcome(() => machine.apply(this.#index, command.slice())),
+      outcome(() => completeCommand(machine.apply(this.#index, command.slice()))),
     );
     const [first] = responses;
     for (const other of responses)

@@ -19,6 +19,7 @@ import type { Contender } from "../../wire/locks/structs.ts";
 import { stateMachine } from "../state-machine.ts";
 import { randomCommand } from "../testing/random-commands.ts";
 import { itemStates } from "../../state/queues/item-state.ts";
+import { completeCommand } from "../../ports/consensus.ts";
 
 const canShare = (rows: readonly Contender[]): boolean =>
   rows.length < 2 || rows.every(({ Mode, Limit }) => Mode === "shared" && rows.length <= (Limit || Infinity));
@@ -56,8 +57,8 @@ function run(seed: number): string[] {
   const events = new Set<string>();
   for (let index = 1; index <= 1_000; index += 1) {
     const command = randomCommand(rng, store, index);
-    const result = fsm.apply(index, command);
-    expect(follower.apply(index, command), `seed ${seed}, index ${index}`).toEqual(result);
+    const result = completeCommand(fsm.apply(index, command));
+    expect(completeCommand(follower.apply(index, command)), `seed ${seed}, index ${index}`).toEqual(result);
     if (result instanceof Refusal) events.add(result.text);
     for (const scope of namespaceScopes(store))
       for (const row of contenders.all(scope)) {

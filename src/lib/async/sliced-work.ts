@@ -61,15 +61,15 @@ export class SlicedResult<T> {
   /** Set once the work is done. */
   now: { readonly value: T } | undefined;
   readonly #clock: Clock;
-  readonly #work: SlicedWork<T>;
+  readonly #work: Steps<T>;
   #done: Promise<T> | undefined;
   readonly #listeners: ((value: T) => void)[] = [];
 
   /** Runs the first slice synchronously. */
   constructor(clock: Clock, work: SlicedWork<T>) {
     this.#clock = clock;
-    this.#work = work;
-    this.now = turn(clock, work);
+    this.#work = rethrowing(work);
+    this.now = turn(clock, this.#work);
   }
 
   /** Resolves with the result. The first call starts the remaining slices. */
@@ -124,7 +124,25 @@ export async function runSliced<T>(clock: Clock, work: SlicedWork<T>): Promise<T
   return new SlicedResult(clock, work).done();
 }
 
-function turn<T>(clock: Clock, work: SlicedWork<T>): { readonly value: T } | undefined {
+type Steps<T> = Pick<Iterator<undefined, T>, "next">;
+
+/** Repeats the work's error for each consumer. A generator that has thrown would report that it is done. */
+function rethrowing<T>(work: SlicedWork<T>): Steps<T> {
+  let failure: { readonly error: unknown } | undefined;
+  return {
+    next: () => {
+      if (failure !== undefined) throw failure.error;
+      try {
+        return work.next();
+      } catch (error) {
+        failure = { error };
+        throw error;
+      }
+    },
+  };
+}
+
+function turn<T>(clock: Clock, work: Steps<T>): { readonly value: T } | undefined {
   const endMs = clock.monotonicMs() + turnMs;
   do {
     const step = work.next();

@@ -20,6 +20,7 @@ import { pure, refusable, type FuzzTargetPlan } from "../target.ts";
 import { vectorsOf } from "../../recordings.ts";
 import { vectorBytes } from "../vectors.ts";
 import { stateMachine } from "../../../src/fsm/state-machine.ts";
+import { completeCommand } from "../../../src/ports/consensus.ts";
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 
@@ -120,7 +121,7 @@ const seedLog = (): readonly Uint8Array[] => vectorBytes("fsm_log.json", /data_h
 export function stateBytes(): readonly Uint8Array[] {
   const store = new StateStore();
   const machine = stateMachine(store);
-  seedLog().forEach((command, at) => refusable(() => machine.apply(at + 1, command)));
+  seedLog().forEach((command, at) => refusable(() => completeCommand(machine.apply(at + 1, command))));
   const chunks = [...machine.snapshot()].flatMap((chunk) => [...chunk]);
   return [Uint8Array.from(chunks), ...vectorBytes("fsm_snapshot.json", /hex/)];
 }
@@ -165,7 +166,10 @@ export const serverTargets: readonly FuzzTargetPlan[] = [
     open: () => {
       const machine = stateMachine(new StateStore());
       let index = 0;
-      return { seeds: seedLog(), run: (input) => void refusable(() => machine.apply((index += 1), input)) };
+      return {
+        seeds: seedLog(),
+        run: (input) => void refusable(() => completeCommand(machine.apply((index += 1), input))),
+      };
     },
   },
   {
