@@ -98,6 +98,16 @@ test.each([200, 3000, 17_000])("the deletion of %d keys wakes their readers only
   expect(store.changes.since(1)?.[0]?.changes.length).toBe(count < 16_384 ? count : undefined);
 });
 
+test("a large write wakes the readers of keys that it writes out of order", () => {
+  const store = new StateStore();
+  const fsm = stateMachine(store);
+  const woken = [onChange(store, (set) => set.kvKey("m/7")), onChange(store, (set) => set.kvPrefix("m/29"))];
+  const idle = [onChange(store, (set) => set.kvKey("m/")), onChange(store, (set) => set.kvPrefix("n"))];
+  const keys = ["z", ...Array.from({ length: 3000 }, (_, at) => `m/${at}`)];
+  completeCommand(fsm.apply(1, txnOf(keys.map((key) => kvOp("set", key)))));
+  expect([...woken, ...idle].map(({ hasFired }) => hasFired)).toEqual([true, true, false, false]);
+});
+
 test("a paused command admits no snapshot and no other command, and a restore ends it", () => {
   const { store, fsm } = withTree(500);
   const snapshot = Buffer.concat([...fsm.snapshot()]);

@@ -2,29 +2,45 @@
 import { hasScopePrefix } from "../../domain/qualified-name.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { OrderedMap } from "../../lib/collections/ordered-map.ts";
+import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
+
+const keysPerYield = 4;
 
 export class KeyLookup {
-  readonly #keys = new OrderedMap<true>();
+  /** Most large commands write their keys in order, which needs no tree. */
+  readonly #ascending: string[] = [];
+  readonly #others = new OrderedMap<true>();
   #hasDefaultNamespace = false;
 
   static *of(keys: Iterable<string>): SlicedWork<KeyLookup> {
     const lookup = new KeyLookup();
+    let last = "";
+    let count = 0;
     for (const key of keys) {
-      lookup.#keys.set(key, true);
+      if (key > last) lookup.#ascending.push((last = key));
+      else lookup.#others.set(key, true);
       lookup.#hasDefaultNamespace ||= !hasScopePrefix(key);
-      yield;
+      count += 1;
+      if (count % keysPerYield === 0) yield;
     }
     return lookup;
   }
 
   has(key: string): boolean {
-    return this.#keys.has(key);
+    return this.#ascendingFrom(key) === key || this.#others.has(key);
   }
 
   /** The empty prefix is that of the default namespace. */
   hasPrefix(prefix: string): boolean {
     if (prefix === "") return this.#hasDefaultNamespace;
-    return this.#keys.firstEntryFrom(prefix)?.[0].startsWith(prefix) === true;
+    return [this.#ascendingFrom(prefix), this.#others.firstEntryFrom(prefix)?.[0]].some((key) =>
+      key?.startsWith(prefix),
+    );
+  }
+
+  #ascendingFrom(key: string): string | undefined {
+    const keys = this.#ascending;
+    return keys[firstIndexWhere(keys.length, (at) => (keys[at] as string) >= key)];
   }
 }
 
