@@ -1,19 +1,14 @@
 /**
- * Applies the entries of the log in order. An entry is applied at once, unless a long command has paused before it.
+ * Applies the entries of the log in order. An entry is applied at once, unless the time slice is exhausted.
  *
  * The log's position may therefore be ahead of the state, as Raft's commit index is.
  */
 import { assert } from "../lib/assert.ts";
-import type { Clock } from "../lib/clock.ts";
+import { SliceBudget, type SliceBudgetDeps } from "../lib/async/slice-budget.ts";
+import { sliceMs } from "../lib/async/time-slicer.ts";
 import { PausedCommand } from "../ports/consensus.ts";
 
-/** As in the Raft engine. */
-const sliceMs = 8;
-
-export interface ApplyQueueDeps {
-  readonly clock: Clock;
-  /** Runs a callback after pending I/O. */
-  defer(run: () => void): void;
+export interface ApplyQueueDeps extends Omit<SliceBudgetDeps, "sliceMs"> {
   /** Called if the state machine throws in a later slice. The node must stop. */
   failed(error: unknown): void;
 }
@@ -34,7 +29,7 @@ export interface QueuedEntry {
 }
 
 export class ApplyQueue {
-  readonly #deps: ApplyQueueDeps;
+  readonly #budget: SliceBudget;
   #entries: QueuedEntry[] = [];
   /** Position in `#entries`. */
   #at = 0;
@@ -42,8 +37,19 @@ export class ApplyQueue {
   #appliedIndex = 0;
   #stopped: { readonly error: unknown } | undefined;
 
-  constructor(deps: ApplyQueueDeps) {
-    this.#deps = deps;
+  constructor({ clock, defer, failed }: ApplyQueueDeps) {
+    this.#budget = new SliceBudget({ clock, defer, sliceMs }, () => {
+      try {
+        if (this.backlog > 0) this.#slice();
+      } catch (error) {
+        failed(error);
+      }
+    });
+  }
+
+  /** Number of queued entries not yet applied. */
+  get backlog(): number {
+    return this.#entries.length - this.#at;
   }
 
   get appliedIndex(): number {
@@ -78,28 +84,22 @@ export class ApplyQueue {
   }
 
   #slice(): void {
-    const { clock, defer, failed } = this.#deps;
-    const endMs = clock.monotonicMs() + sliceMs;
     try {
-      do this.#advance();
-      while (this.#at < this.#entries.length && clock.monotonicMs() < endMs);
+      this.#budget.run(this.#step);
     } catch (error) {
       this.stop(error);
       throw error;
     }
-    if (this.#at >= this.#entries.length) {
-      this.#entries = [];
-      this.#at = 0;
-      return;
-    }
-    defer(() => {
-      try {
-        if (this.#stopped === undefined) this.#slice();
-      } catch (error) {
-        failed(error);
-      }
-    });
+    // Releases the applied entries in linear time, also if the queue never runs empty.
+    if (this.#at < this.backlog) return;
+    this.#entries = this.#entries.slice(this.#at);
+    this.#at = 0;
   }
+
+  readonly #step = (): boolean => {
+    this.#advance();
+    return this.backlog > 0;
+  };
 
   #advance(): void {
     const entry = this.#entries[this.#at];

@@ -10,6 +10,9 @@ import { EtcdError } from "../wire/etcd/errors.ts";
 import { decodeValue, type Meta } from "./log-space.ts";
 import type { EngineDeps } from "./deps.ts";
 
+/** Above this number of unapplied entries, the follower stops reading its watch. */
+const applyBacklogMax = 8_192;
+
 export interface FollowRequest {
   /** The description that the replica has caught up with. */
   readonly from: Meta;
@@ -37,12 +40,18 @@ export async function follow(deps: EngineDeps, request: FollowRequest): Promise<
 
 async function applyEvents(deps: EngineDeps, { from }: FollowRequest, signal: AbortSignal): Promise<void> {
   const { client, keys } = deps.space;
+  const { commands } = deps.replica;
   const wanted = { key: keys.log.key, end: keys.meta.end, startRevision: from.revision + 1 };
   for await (const { canceled, events } of client.stream(watch, wanted, signal)) {
     if (signal.aborted || canceled?.isCompacted === true) return;
     if (canceled !== undefined)
       throw new EtcdError("unavailable", `etcd ended the watch: ${canceled.reason}`);
-    if (!events.every((event) => applyEvent(deps, event))) return;
+    for (const event of events) {
+      if (!applyEvent(deps, event)) return;
+      if (commands.backlog <= applyBacklogMax) continue;
+      await commands.applied();
+      if (signal.aborted) return;
+    }
   }
 }
 

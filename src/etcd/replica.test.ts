@@ -35,13 +35,22 @@ function open(...paused: readonly string[]) {
     held.delete(item);
     for (const run of deferred.splice(0)) run();
   };
-  return { replica, machine, deferred, failures, append, release };
+  return { clock, replica, machine, deferred, failures, append, release };
 }
 
 test("a short command is applied at once, and schedules nothing", () => {
   const { replica, machine, deferred, append } = open();
   void append("a");
   expect([machine.items, replica.commands.appliedIndex, deferred]).toEqual([["a"], 1, []]);
+});
+
+test("the short commands of one turn share a slice", () => {
+  const { clock, replica, machine, append, release } = open();
+  machine.isPaused = () => (clock.spend(1), false);
+  for (const item of "abcdef") void append(item);
+  expect([machine.items.join(""), replica.commands.backlog]).toEqual(["abcd", 2]);
+  release("");
+  expect([machine.items.join(""), replica.commands.backlog]).toEqual(["abcdef", 0]);
 });
 
 test("the position passes a paused command, and the applied index does not", async () => {

@@ -134,6 +134,21 @@ describe.skipIf(!hasEtcd)("following", () => {
     await expectEverywhere(nodes, items);
   });
 
+  test("a follower with a paused command limits its backlog, and then catches up", async () => {
+    await using nodes = await start(2, noSnapshots);
+    const { leader, follower } = nodes;
+    const items = ["long", ...numbered(10_000)];
+    let isPaused = true;
+    follower.machine.isPaused = (item) => isPaused && item === "long";
+    for (let at = 0; at < items.length; at += 500)
+      await Promise.all(items.slice(at, at + 500).map((item) => leader.node.propose(text(item))));
+    await nodes.until(() => follower.node.status().lastIndex > 8_192);
+    const { lastIndex } = follower.node.status();
+    isPaused = false;
+    expect(lastIndex).toBeLessThan(9_000);
+    await expectEverywhere(nodes, items);
+  });
+
   test("a watch that stalls without an error is noticed", async () => {
     await using nodes = await start(2);
     nodes.follower.link.isWatchStalled = true;

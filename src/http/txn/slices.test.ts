@@ -25,6 +25,19 @@ test("a large transaction waits for the next time slice, and a small one overtak
   expect((await world.send("GET kv/k63")).status).toBe(200);
 });
 
+test("a large transaction is parsed, proposed and rendered in three steps, and a small one in none", async () => {
+  const world = new HttpWorld();
+  const steps: string[] = [];
+  const next = async (queue: string): Promise<void> => {
+    steps.push(`${queue}: ${(await world.send("GET kv/k63")).status}`);
+  };
+  Object.assign(world.clock, { slicer: { next } });
+  await world.send("PUT txn", writes(2));
+  expect(steps).toEqual([]);
+  await world.send("PUT txn", writes(64));
+  expect(steps).toEqual(["transactions: 404", "computations: 404", "renderings: 200"]);
+});
+
 test("a long tree is filtered and rendered like a short one, also beside a write", async () => {
   const world = new HttpWorld();
   const keys = Array.from(

@@ -1,6 +1,7 @@
 /** `/v1/txn`. Read-only transactions use the read RPC, which needs no Raft log entry. */
 import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
 import { slicerOf } from "../../lib/async/time-slicer.ts";
+import type { SlicerQueue } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
@@ -19,7 +20,7 @@ import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { jsonResponse, parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { parseTxn } from "./txn-ops.ts";
-import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { txnApplyExtended, txnReadExtended } from "../../wire/txn/methods.ts";
 import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/requests.ts";
 import { callTxn } from "../namespaces/txn-namespaces.ts";
@@ -28,13 +29,19 @@ import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
-/** A larger body has more than a few operations, so parsing, checking and encoding it is a step of the slicer. */
+/** A larger body has more than a few operations. It is parsed, proposed and answered in steps of the slicer. */
 const unslicedBytesMax = 2_048;
 
 async function handle(received: RoutedRequest): Promise<HttpResponse> {
   refuseTtl(received);
   const IdempotencyKey = parseIdempotencyKey(received);
-  const { request, value } = await givenOps(received, received.context);
+  const { clock } = received.context;
+  const body = await readBody(received);
+  const nextStep = (queue: SlicerQueue): Promise<void> | undefined =>
+    body.length > unslicedBytesMax && clock !== undefined ? slicerOf(clock).next(queue) : undefined;
+  await nextStep("transactions");
+  const { request, value } = parseOps(received, body);
+  await nextStep("computations");
   const { context } = request;
   const { Ops, Branches } = value;
   const isExtended = isExtendedTxn({ Ops, Branches });
@@ -46,6 +53,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
       args: { ...params, Ops, Branches },
       signal: request.signal,
     }).catch(rethrowRefusal);
+    await nextStep("renderings");
     return respond(request, { reply, json: readJson, headers: contactHeaders(reply) });
   }
   const Datacenter = datacenterOf(request, context);
@@ -62,6 +70,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
       Idempotency: null,
     },
   }).catch(rethrowRefusal);
+  await nextStep("renderings");
   return respond(request, {
     reply,
     json: (shown) => TxnResponse.json(shown),
@@ -69,16 +78,17 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
   });
 }
 
-async function givenOps(request: RoutedRequest, context: HttpContext): Promise<Addressed<TxnOperations>> {
-  const bytesMax = Math.max(context.txnBytesMax, context.kvValueBytesMax);
+function readBody(request: RoutedRequest): Promise<Uint8Array> {
+  const bytesMax = Math.max(request.context.txnBytesMax, request.context.kvValueBytesMax);
   checkBodyLength(request, bytesMax, limitHelp);
-  const body = await request.body(bytesMax);
-  if (body.length > unslicedBytesMax && context.clock !== undefined)
-    await slicerOf(context.clock).next("transactions");
+  return request.body(bytesMax);
+}
+
+function parseOps(request: RoutedRequest, body: Uint8Array): Addressed<TxnOperations> {
   try {
     const json = parseJson(body);
     const given = isJsonObject(json) ? takeNamespace(request, json) : new Addressed(request, json);
-    return given.map((ops) => parseTxn(ops, context));
+    return given.map((ops) => parseTxn(ops, request.context));
   } catch (error) {
     if (error instanceof DecodeError) throw new HttpError(400, `Failed to parse body: ${error.message}`);
     throw error;

@@ -10,7 +10,7 @@
 import type { Clock, Slicer, SlicerQueue } from "../clock.ts";
 
 /** One query of a large service takes as long as a thousand small ones, so a slice is limited in time. */
-const sliceMs = 4;
+export const sliceMs = 4;
 /** Limits a slice whose steps await something before they spend their time. */
 const stepsMax = 256;
 /** Microtasks between two releases. A step that needs more is still charged, only to a later release. */
@@ -32,16 +32,16 @@ export class TimeSlicer implements Slicer {
     const waiting = this.#queues.get(queue) ?? new Set();
     this.#queues.set(queue, waiting);
     const turn = new Promise<void>((resolve) => void waiting.add(resolve));
-    if (!this.#isReleasing) void this.#release();
+    if (!this.#isReleasing) void this.#release(false);
     return turn;
   }
 
-  async #release(): Promise<void> {
+  async #release(isInTimer: boolean): Promise<void> {
     const clock = this.#clock;
     this.#isReleasing = true;
     for (const { queue, waiting, proceed } of this.#steps()) {
       const slice = (this.#slice ??= { endMs: clock.monotonicMs() + sliceMs, count: 0 });
-      if (slice.count === 0) clock.after(0, () => this.#endSlice(queue, waiting));
+      if (slice.count === 0) this.#endSliceAfterIo(queue, waiting, isInTimer);
       if (slice.count >= stepsMax || (slice.count > 0 && clock.monotonicMs() >= slice.endMs)) break;
       slice.count += 1;
       waiting.delete(proceed);
@@ -54,9 +54,24 @@ export class TimeSlicer implements Slicer {
 
   /** Yields the steps queue by queue, including those that arrive meanwhile. The caller removes each one, or stops. */
   *#steps(): Generator<{ queue: SlicerQueue; waiting: Set<() => void>; proceed: () => void }> {
-    while ([...this.#queues.values()].some(({ size }) => size > 0))
+    while (this.#hasSteps())
       for (const [queue, waiting] of this.#queues)
         for (const proceed of waiting) yield { queue, waiting, proceed };
+  }
+
+  /**
+   * Timers run after I/O callbacks and before the next poll. If such a callback began the slice, the first timer is too
+   * early to begin another.
+   */
+  #endSliceAfterIo(queue: SlicerQueue, waiting: Set<() => void>, hasBegunInTimer: boolean): void {
+    this.#clock.after(0, () => {
+      if (hasBegunInTimer || !this.#hasSteps()) this.#endSlice(queue, waiting);
+      else this.#endSliceAfterIo(queue, waiting, true);
+    });
+  }
+
+  #hasSteps(): boolean {
+    return [...this.#queues.values()].some(({ size }) => size > 0);
   }
 
   /** Gives the lowest priority to the queue that began the slice. */
@@ -64,7 +79,7 @@ export class TimeSlicer implements Slicer {
     this.#queues.delete(queue);
     this.#queues.set(queue, waiting);
     this.#slice = undefined;
-    if (!this.#isReleasing) void this.#release();
+    if (!this.#isReleasing) void this.#release(true);
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { must } from "../../lib/assert.ts";
-import type { Clock } from "../../lib/clock.ts";
+import { SliceBudget, type SliceBudgetDeps } from "../../lib/async/slice-budget.ts";
 import { PausedCommand, applyAfter, type StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -21,16 +21,12 @@ import { configurationCodec } from "./configuration-codec.ts";
 import type { Pending, EntryWaiter } from "./pending.ts";
 import { AbortedByRestoreError, NothingToSnapshotError, RaftShutdownError } from "./refusal.ts";
 
-export interface ApplierDeps {
+export interface ApplierDeps extends SliceBudgetDeps {
   readonly machine: StateMachine;
   /** Commands already decoded on receipt. */
   readonly commands: Commands;
   readonly pending: Pending;
-  readonly clock: Clock;
   readonly log: Log;
-  /** Runs a callback after pending I/O. */
-  readonly defer: (run: () => void) => void;
-  readonly sliceMs: number;
   /** Called if the state machine throws. The node must stop. */
   readonly failed: (error: unknown) => void;
   /** Called when the queue becomes empty. */
@@ -61,13 +57,13 @@ interface CaptureWaiter {
 
 export class Applier {
   readonly #deps: ApplierDeps;
+  readonly #budget: SliceBudget;
   readonly #assembler = new ChunkAssembler();
   readonly #work: Work[] = [];
   /** Position within the first item of `#work`. */
   #at = 0;
   #queued = 0;
   #appliedBytes = 0;
-  #isScheduled = false;
   #isStopped = false;
   #stopError: unknown;
   /** Last applied index, with the term and configuration that a snapshot there needs. */
@@ -84,6 +80,7 @@ export class Applier {
 
   constructor(deps: ApplierDeps, metadata: SnapshotMetadata) {
     this.#deps = deps;
+    this.#budget = new SliceBudget(deps, () => this.run());
     this.#metadata = metadata;
     this.#chains = new LogChains(metadata);
   }
@@ -130,22 +127,17 @@ export class Applier {
     this.#serveCaptures();
   }
 
-  /** Applies one time slice and schedules another if work remains. */
+  /** Applies entries until the time slice ends. The rest follows in later slices. */
   run(): void {
-    if (this.#isStopped || this.#isScheduled || this.#work.length === 0) return;
+    if (this.#isStopped || this.#work.length === 0) return;
     try {
-      this.#slice();
+      this.#budget.run(this.#step);
     } catch (error) {
       this.#deps.failed(error);
       return;
     }
     this.#wake();
-    if (this.#work.length === 0) return this.#deps.drained();
-    this.#isScheduled = true;
-    this.#deps.defer(() => {
-      this.#isScheduled = false;
-      this.run();
-    });
+    if (this.#work.length === 0) this.#deps.drained();
   }
 
   /** Resolves when the entry at `index` is applied. */
@@ -174,30 +166,23 @@ export class Applier {
     this.#captures = [];
   }
 
-  #slice(): void {
-    const { clock, sliceMs } = this.#deps;
-    const endMs = clock.monotonicMs() + sliceMs;
-    while (this.#work.length > 0) {
-      const work = must(this.#work[0], "the queue is not empty");
-      if (work.kind === "install") {
-        this.#work.shift();
-        this.#install(work.metadata, work.replace);
-        continue;
-      }
-      while (this.#at < work.entries.length) {
-        if (this.#advance(must(work.entries[this.#at], "the index must be within the list"))) {
-          this.#at += 1;
-          this.#queued -= 1;
-          if (this.#captures.length > 0) this.#serveCaptures();
-        }
-        if (clock.monotonicMs() >= endMs) break;
-      }
-      if (this.#at < work.entries.length) return;
+  /** Advances the first item of the queue. Returns true if work remains. */
+  readonly #step = (): boolean => {
+    const work = must(this.#work[0], "the queue is not empty");
+    if (work.kind === "install") {
       this.#work.shift();
-      this.#at = 0;
-      if (clock.monotonicMs() >= endMs) return;
+      this.#install(work.metadata, work.replace);
+    } else if (this.#advance(must(work.entries[this.#at], "the index must be within the list"))) {
+      this.#at += 1;
+      this.#queued -= 1;
+      if (this.#at === work.entries.length) {
+        this.#work.shift();
+        this.#at = 0;
+      }
+      this.#serveCaptures();
     }
-  }
+    return this.#work.length > 0;
+  };
 
   /** Begins or resumes an entry. Returns false if its command has paused. */
   #advance(entry: Entry): boolean {

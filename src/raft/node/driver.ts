@@ -7,6 +7,7 @@
  * Two things are stepped earlier: a completed write, because clients are waiting for it, and a lone server's proposals
  * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest.
  */
+import { sliceMs } from "../../lib/async/time-slicer.ts";
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
@@ -77,7 +78,7 @@ export const defaultNodeSettings: NodeSettings = {
   snapshotIntervalMs: 30_000,
   snapshotThreshold: 16_384,
   snapshotLogBytes: 64 * 1024 * 1024,
-  applySliceMs: 8,
+  applySliceMs: sliceMs,
   changeTimeoutMs: 10_000,
 };
 

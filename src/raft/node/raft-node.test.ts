@@ -463,7 +463,7 @@ test("applying yields to the event loop between time slices", async () => {
   await using cluster = new TestCluster(1);
   const node = await cluster.start();
   const { machine } = cluster.members[0]!;
-  // Each command takes 3 ms: a slice of 8 ms holds three of them.
+  // Each command takes 3 ms: a slice of 4 ms holds two of them.
   machine.apply = (index, command) => {
     cluster.clock.advance(3);
     return ListMachine.prototype.apply.call(machine, index, command);
@@ -477,5 +477,5 @@ test("applying yields to the event loop between time slices", async () => {
     seen = machine.items.length;
   }
   await all;
-  expect(Math.max(...sizes)).toBeLessThanOrEqual(3);
+  expect(Math.max(...sizes)).toBe(2);
 });
