@@ -232,3 +232,24 @@ test.each([
   const { exit, stderr } = await (await Fleet.start()).run("good", words);
   expect([exit, stderr]).toEqual([1, expect.stringContaining(message)]);
 });
+
+test.each([
+  ["at once", 0],
+  ["in the next run, if the first is cut off", 1],
+])("a revert gives pruned and replaced counters their mark %s", async (_, cutCount) => {
+  const fleet = await Fleet.start();
+  const { ams } = fleet.sites;
+  await ams.put({ "shop/hits?add=5": "", "shop/added?add=7": "", "shop/number": "3" });
+  const flags = "-yes -prune-also=counters";
+  const intercept: Interceptor = (_name, { body }, forward) => (body.includes('"add"') ? never() : forward());
+  if (cutCount > 0) expect((await fleet.rollOut("bad", { intercept }, flags)).exit).toBe(1);
+  expect((await fleet.rollOut("bad", {}, flags)).exit).toBe(2);
+  expect((await fleet.rollOut("good", {}, "-dry-run")).stdout).toContain("shop/hits (it is a counter)");
+  expect(JSON.parse((await ams.send("GET kv/shop/?recurse&items")).text)).toMatchObject([
+    { Key: "shop/added", Value: btoa("7"), IsCounter: true },
+    { Key: "shop/gone", IsCounter: false },
+    { Key: "shop/hits", Value: btoa("5"), IsCounter: true },
+    { Key: "shop/mode", IsCounter: false },
+    { Key: "shop/number", IsCounter: false },
+  ]);
+});

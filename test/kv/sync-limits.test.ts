@@ -175,3 +175,20 @@ test("a counter keeps its mark through an import and a revert, and a barrier has
   expect(await marked()).toBe("app/hits app/seen copy/app/hits copy/app/seen start");
   expect((await site.entries())[0]).toMatchObject({ Key: "app/hits", Value: btoa("5"), Flags: 3 });
 });
+
+test("a counter keeps its mark when its deleted tree is restored", async () => {
+  const site = new KeyWorld();
+  await site.put({ "app/hits?add=5&flags=3": "", "app/number": "5", "app/text": "x" });
+  const restore = async (intercept?: Interceptor): Promise<unknown> => {
+    await site.send("DELETE kv/app/?recurse");
+    const argv = ["kv", "revert", "-http-addr=site:8500", "-deleted", "app/"];
+    expect((await runAgainst({ site }, argv, { ...(intercept && { intercept }) })).exit).toBe(0);
+    return JSON.parse((await site.send("GET kv/?recurse&items")).text);
+  };
+  const [hits, others] = [{ Value: btoa("5"), Flags: 3 }, [{ IsCounter: false }, { IsCounter: false }]];
+  expect(await restore()).toMatchObject([{ ...hits, IsCounter: true }, ...others]);
+  // A full history may displace the version after its value was read.
+  const displaced: Interceptor = (_, request) =>
+    site.respond({ ...request, target: request.target.replace(/(?<=revert.*version=)\d+/u, "999") });
+  expect(await restore(displaced)).toMatchObject([{ ...hits, IsCounter: false }, ...others]);
+});

@@ -21,7 +21,7 @@ const countersAtOnce = 32;
 export async function markCounters(
   client: HttpClient,
   written: readonly WrittenKey[],
-  options: Pick<ReadOptions, "signal"> = {},
+  { onProgress, ...options }: Pick<ReadOptions, "signal"> & { readonly onProgress?: () => void } = {},
 ): Promise<void> {
   const counters = written.filter(({ isCounter }) => isCounter === true);
   if (counters.length === 0 || !(await hasCoordination(client, options))) return;
@@ -29,6 +29,7 @@ export async function markCounters(
     let rest = counters.slice(at, at + countersAtOnce);
     while (rest.length > 0) {
       const { errors } = await sendTxn(client, rest.flatMap(operationsOf), options);
+      onProgress?.();
       const failed = new Set(errors.map(({ OpIndex }) => Math.floor(OpIndex / 2)));
       const others = rest.filter((_, position) => !failed.has(position));
       rest = others.length < rest.length ? others : [];

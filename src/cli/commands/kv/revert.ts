@@ -14,6 +14,7 @@ import { boolFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { Progress, withProgress } from "../../output/progress.ts";
+import { parseCounter } from "../../../domain/counter-value.ts";
 import { parentOfSequenceKey } from "../../../domain/sequence-keys.ts";
 import { kvCommit } from "../../../client/kv/changes.ts";
 import { canRestoreItems } from "../../../client/queues/item-copies.ts";
@@ -128,6 +129,12 @@ async function restoreKey(
     const [refusal] = await kvCommit(client, [put]);
     if (refusal !== undefined && !hasCode(refusal, codes.staleIndex)) return refusal;
     return refusal === undefined;
+  }
+  // Only the server knows the mark of a counter, but its revert cannot set a TTL.
+  if (ttlMs === undefined && version.Value.length > 0 && parseCounter(version.Value) !== undefined) {
+    const reverted = await orRefusal(kvRevert(client, { key, version: LastVersion, cas: 0 }));
+    if (!(reverted instanceof StatusError)) return reverted;
+    if (!hasCode(reverted.body, codes.unknownVersion)) throw reverted;
   }
   const condition = { kind: "cas", modifyIndex: 0n } as const;
   return kvPut(client, { key, value: version.Value, flags: version.Flags, ttlMs, condition });

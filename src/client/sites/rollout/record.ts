@@ -172,10 +172,12 @@ export interface EarlierKey {
   readonly flags: bigint;
   /** The change deleted the key. */
   readonly isDeleted: boolean;
+  /** The key had the mark of a counter. Always false in a record of 0.4. */
+  readonly isCounter: boolean;
 }
 
 const toEarlierHeads = listOf(
-  objectOf({ Key: text, Size: number, Flags: bigInteger, Created: flag, Deleted: flag }),
+  objectOf({ Key: text, Size: number, Flags: bigInteger, Created: flag, Deleted: flag, Counter: flag }),
 );
 
 /** Stores the values that `changes` replace, while the record stays at `index`. Returns their digest. */
@@ -190,6 +192,7 @@ export async function storeEarlier(
     Flags: current?.Flags,
     Created: current === undefined || undefined,
     Deleted: value === undefined || undefined,
+    Counter: current?.IsCounter === true || undefined,
   }));
   const bytes = joinBytes([
     new TextEncoder().encode(`${stringifyExact(heads)}\n`),
@@ -213,12 +216,12 @@ export async function loadEarlier(target: SiteTarget, digest: string): Promise<r
     throw new RolloutError(`the earlier values under ${recordsRoot}${prefix} are missing or damaged`);
   let at = bytes.indexOf(lineFeed) + 1;
   const heads = toEarlierHeads(parseExactJson(new TextDecoder().decode(bytes.subarray(0, at))));
-  return heads.map(({ Key, Size, Flags, Created, Deleted }) => {
+  return heads.map(({ Key, Size, Flags, Created, Deleted, Counter }) => {
     // The writer of a record must not borrow the operator's token for other keys.
     if (!Key.startsWith(prefix)) throw new RolloutError(`the earlier values name a key outside ${prefix}`);
     at += Size;
     const value = Created ? undefined : bytes.subarray(at - Size, at);
-    return { key: Key, value, flags: Flags, isDeleted: Deleted };
+    return { key: Key, value, flags: Flags, isDeleted: Deleted, isCounter: Counter };
   });
 }
 

@@ -6,6 +6,7 @@ import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode, isDenial, isNamespaceFull } from "../../../domain/errors/match.ts";
 import { capacityProblem, commitKv, type KvOperation } from "../../kv/batch.ts";
+import { markCounters } from "../../kv/counter-marks.ts";
 import type { KvPair } from "../../kv/kv.ts";
 import {
   applySync,
@@ -234,7 +235,7 @@ interface RevertRequest {
   readonly overridesDone: boolean;
 }
 
-/** Restores the earlier values and marks the record at one index. */
+/** Restores the earlier values and marks the record at one index. The marks of counters follow. */
 export async function revertSite(
   target: SiteTarget,
   { run, reason, overridesDone }: RevertRequest,
@@ -247,11 +248,20 @@ export async function revertSite(
     const { record, index } = stored;
     const wasChanged = record.EarlierDigest !== "";
     if (record.Stage === "done" && !overridesDone) return { kind: "done" };
-    if (record.Stage === "reverted") return { kind: "reverted", wasChanged, kept: [] };
-    const { operations, kept } = wasChanged ? await planRevert(target, stored) : { operations: [], kept: [] };
+    if (record.Stage === "reverted") {
+      // The run that reverted may have ended before the marks.
+      if (wasChanged)
+        await restoreMarks(target, await loadEarlier(target, record.EarlierDigest).catch(ifRemoved));
+      return { kind: "reverted", wasChanged, kept: [] };
+    }
+    const earlier = wasChanged ? await loadEarlier(target, record.EarlierDigest) : [];
+    const { operations, kept } = wasChanged
+      ? await planRevert(target, stored, earlier)
+      : { operations: [], kept: [] };
     const reverted = { ...record, Stage: "reverted", Reason: reason.slice(0, 300) } as const;
     try {
       await commit(target, [...operations, recordWrite(target.prefix, { record: reverted, index })]);
+      await restoreMarks(target, earlier);
       return { kind: "reverted", wasChanged, kept };
     } catch (error) {
       if (!(error instanceof RolloutError) || attempt === revertAttemptsMax) throw error;
@@ -259,13 +269,25 @@ export async function revertSite(
   }
 }
 
+/** The end of a roll-out removes the earlier values before the record. */
+function ifRemoved(error: unknown): readonly EarlierKey[] {
+  if (error instanceof RolloutError) return [];
+  throw error;
+}
+
+/** A batch cannot add, so the marks take transactions of their own. */
+function restoreMarks({ client, signal, renew }: SiteTarget, earlier: readonly EarlierKey[]): Promise<void> {
+  const written = earlier.flatMap(({ value, ...rest }) => (value === undefined ? [] : { ...rest, value }));
+  return markCounters(client, written, { signal, onProgress: renew });
+}
+
 async function planRevert(
   target: SiteTarget,
   { record, index }: StoredRecord,
+  earlier: readonly EarlierKey[],
 ): Promise<{ readonly operations: readonly KvOperation[]; readonly kept: readonly string[] }> {
   const { client, prefix, signal, renew } = target;
   const appliedIndex = appliedIndexOf({ record, index });
-  const earlier = await loadEarlier(target, record.EarlierDigest);
   const pairs = await readWholeTree(client, prefix, { signal, onBytes: renew });
   const byKey = new Map(pairs.map((pair) => [pair.Key, pair]));
   const operations: KvOperation[] = [];
@@ -279,7 +301,10 @@ async function planRevert(
   return { operations, kept };
 }
 
-function restoreOf({ key, value, flags }: Omit<EarlierKey, "isDeleted">, index: number): KvOperation {
+function restoreOf(
+  { key, value, flags }: Pick<EarlierKey, "key" | "value" | "flags">,
+  index: number,
+): KvOperation {
   return value === undefined ? { verb: "delete-cas", key, index } : { verb: "cas", key, value, flags, index };
 }
 

@@ -17,11 +17,17 @@ const encoder = new TextEncoder();
 
 /** Renders the format of `proconsul kv export`. */
 export function renderJsonFile(entries: readonly Entry[]): string {
-  const rendered = entries.map(
-    ({ key, flags, value, item }) =>
-      // Serialized by hand, because JSON.stringify does not support 64-bit integers.
-      `\t{\n\t\t"key": ${JSON.stringify(key)},\n\t\t"flags": ${flags},\n\t\t"value": "${toBase64(value)}"${item ? `,\n\t\t"item": ${JSON.stringify(item)}` : ""}\n\t}`,
-  );
+  const rendered = entries.map(({ key, flags, value, item, isCounter }) => {
+    // Serialized by hand, because JSON.stringify does not support 64-bit integers.
+    const members = [
+      `"key": ${JSON.stringify(key)}`,
+      `"flags": ${flags}`,
+      `"value": "${toBase64(value)}"`,
+      ...(item ? [`"item": ${JSON.stringify(item)}`] : []),
+      ...(isCounter === true ? ['"isCounter": true'] : []),
+    ];
+    return `\t{\n\t\t${members.join(",\n\t\t")}\n\t}`;
+  });
   return rendered.length === 0 ? "[]\n" : `[\n${rendered.join(",\n")}\n]\n`;
 }
 
@@ -35,7 +41,7 @@ export async function renderYamlFile(entries: readonly Entry[]): Promise<string>
     scalar.type = Scalar.QUOTE_DOUBLE;
     return scalar;
   };
-  const rows = entries.map(({ key, flags, value, item }) => {
+  const rows = entries.map(({ key, flags, value, item, isCounter }) => {
     const form = formOf(value);
     const isText = form.kind === "text" && form.encoding === "utf-8";
     return {
@@ -43,6 +49,7 @@ export async function renderYamlFile(entries: readonly Entry[]): Promise<string>
       ...(flags === 0n ? {} : { flags }),
       ...(isText ? { text: toScalar(decoder.decode(value)) } : { value: toBase64(value) }),
       ...(item && { item }),
+      ...(isCounter === true && { isCounter }),
     };
   });
   return stringify(rows, { lineWidth: 0 });
@@ -83,7 +90,8 @@ function toEntry(row: unknown): Entry {
   if (typeof flags !== "bigint" || BigInt.asUintN(64, flags) !== flags)
     throw new DecodeError("flags must be an unsigned 64-bit integer");
   const item = parseWithheldItem(members.get("item"), key);
-  return { key, flags, value: valueOf(members), ...(item && { item }) };
+  const isCounter = members.get("iscounter") === true;
+  return { key, flags, value: valueOf(members), ...(item && { item }), ...(isCounter && { isCounter }) };
 }
 
 function valueOf(members: ReadonlyMap<string, unknown>): Uint8Array {

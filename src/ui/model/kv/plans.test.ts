@@ -29,6 +29,16 @@ const pair = (Key: string, more: Partial<KvPair> = {}): KvPair => ({
   ...more,
 });
 
+test("a counter keeps its mark in a file, also over a key with its value", async () => {
+  const number = { key: "number", value: bytes("5"), flags: 0n };
+  const entries = [{ ...number, key: "hits", isCounter: true }, number];
+  const present = new Map(entries.map(({ key }) => [key, toPair({ Key: key, Value: btoa("5") })]));
+  for (const file of [renderJsonFile(entries), await renderYamlFile(entries)])
+    expect(planImport(compareEntries(await readKeyFile(Buffer.from(file)), present))).toMatchObject([
+      [{ key: "hits", isCounter: true }],
+    ]);
+});
+
 test("a dead letter keeps its state in a file, an undo and a move, unless it leaves its queue", async () => {
   const [key, item] = ["q/00000000000000070000", { state: "dead", attempts: 3 } as const];
   const entries = [{ key, value: new Uint8Array(), flags: 0n, item }];

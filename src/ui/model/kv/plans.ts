@@ -109,6 +109,7 @@ export interface Entry {
   readonly value: Uint8Array;
   readonly flags: bigint;
   readonly item?: WithheldItem | undefined;
+  readonly isCounter?: boolean | undefined;
 }
 
 /** An imported entry and the existing key that it would replace. */
@@ -120,7 +121,7 @@ export interface ImportRow {
 
 /**
  * Compares entries with the existing keys. For duplicate keys, the last entry wins. An entry with the state of a
- * queue item is always written.
+ * queue item or the mark of a counter is always written, since `present` shows neither.
  */
 export function compareEntries(
   entries: readonly Entry[],
@@ -131,6 +132,7 @@ export function compareEntries(
     const there = present.get(entry.key);
     const isEqual =
       entry.item === undefined &&
+      entry.isCounter !== true &&
       there !== undefined &&
       there.Flags === entry.flags &&
       sameBytes(there.Value, entry.value);

@@ -16,6 +16,7 @@ export async function exportKeys(
     value: pair.Value,
     flags: pair.Flags,
     item: pair.Item ?? undefined,
+    isCounter: pair.IsCounter,
   }));
   const content = format === "json" ? renderJsonFile(entries) : await renderYamlFile(entries);
   const name = paths.length === 1 ? nameOf(paths[0] ?? "").replace("/", "") : "";
