@@ -253,3 +253,17 @@ test.each([
     { Key: "shop/number", IsCounter: false },
   ]);
 });
+
+test("the plan, the change and the revert each repeat a batch that a busy agent refuses", async () => {
+  const fleet = await Fleet.start();
+  const files = Object.fromEntries(Array.from({ length: 150 }, (_, at) => [`dir/k${at}`, "v"]));
+  let uploads = 0;
+  // The four pauses before each success outlast the site's timeout.
+  const intercept: Interceptor = async (_, { target, body }, forward) =>
+    target === "/v1/kv-batch" && body !== "" && (uploads += 1) % 5 !== 0
+      ? { status: 429, body: "Too many batches are in progress at this agent" }
+      : forward();
+  const { exit } = await fleet.rollOut("bad", { files, intercept }, "-yes -site=ams");
+  expect([exit, uploads, [...fleet.sawBad]]).toEqual([2, 15, ["ams"]]);
+  expect(await fleet.values()).toEqual([before, before, before]);
+});

@@ -1,4 +1,6 @@
 /** Applies KV operations atomically: in a transaction if they fit one, and otherwise in a batch. */
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import {
   batchSizeProblem,
   defaultTxnBytesMax,
@@ -10,7 +12,7 @@ import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import * as wireTxn from "../../wire/txn/structs.ts";
-import { ClientUseError, StatusError } from "../http/errors.ts";
+import { ClientUseError, StatusError, TransportError } from "../http/errors.ts";
 import { readJson, readRequest, readText, type HttpClient } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
@@ -30,6 +32,8 @@ export interface CommitOptions {
   readonly signal?: AbortSignal;
   /** Called while a batch is uploaded, with the bytes of keys and values that were just sent, and their total. */
   readonly onSent?: (count: number, total: number) => void;
+  /** Pauses before a batch is sent again from its start. */
+  readonly wait: (delayMs: number) => Promise<void>;
 }
 
 /** The operations exceed what the cluster can apply at once. Nothing was written. */
@@ -37,6 +41,7 @@ export class TooLargeError extends ClientUseError {}
 
 /** An agent closes the connection on a much larger body, which would hide its refusal. */
 const triedTxnBytesMax = 8 * 1024 * 1024;
+const busyDelaysMs = [2_000, 4_000, 8_000, 16_000];
 const chunkBytes = 64 * 1024;
 const toResponse = readerOf(wireTxn.KVBatchResponse);
 
@@ -47,7 +52,7 @@ const toResponse = readerOf(wireTxn.KVBatchResponse);
 export async function commitKv(
   client: HttpClient,
   operations: readonly KvOperation[],
-  options: CommitOptions = {},
+  options: CommitOptions,
 ): Promise<readonly string[]> {
   const transact = async (): Promise<readonly string[]> => {
     const json = operations.map((operation) => ({ KV: toJson(operation) }));
@@ -55,7 +60,7 @@ export async function commitKv(
   };
   if (fitsTxn(operations)) return transact();
   const problem = await capacityProblem(client, operations, options);
-  if (problem === undefined) return sendBatch(client, operations, options);
+  if (problem === undefined) return commitBatch(client, operations, options);
   // An agent without batches may have raised limits.
   if (operations.length > txnOpsCeiling || sizeOf(operations) > triedTxnBytesMax)
     throw new TooLargeError(problem);
@@ -103,6 +108,33 @@ export async function capacityProblem(
     `The change needs ${size}${share}, and a transaction holds ${defaultTxnOpsMax} operations and ` +
     `${defaultTxnBytesMax / 1024} KiB of JSON. Larger changes need an agent and servers that run a current Proconsul`
   );
+}
+
+/** Repeats a batch that had to give way to others. The agent refuses it, or closes the connection during the upload. */
+async function commitBatch(
+  client: HttpClient,
+  operations: readonly KvOperation[],
+  options: CommitOptions,
+): Promise<readonly string[]> {
+  for (const delayMs of busyDelaysMs) {
+    let sent = 0;
+    const onSent = (count: number, total: number): void => {
+      sent = (sent + count) % total;
+      options.onSent?.(count, total);
+    };
+    try {
+      return await sendBatch(client, operations, { ...options, onSent });
+    } catch (error) {
+      // An incomplete upload writes nothing.
+      const mayRepeat =
+        error instanceof StatusError
+          ? hasCode(error.body, codes.tooManyBatches)
+          : error instanceof TransportError && sent > 0;
+      if (!mayRepeat || options.signal?.aborted === true) throw error;
+    }
+    await options.wait(delayMs);
+  }
+  return sendBatch(client, operations, options);
 }
 
 async function sendBatch(

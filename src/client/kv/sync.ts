@@ -154,7 +154,7 @@ export function isChange({ action }: SyncStep): boolean {
 export async function applySync(
   client: HttpClient,
   steps: readonly SyncStep[],
-  { extra = [], ...options }: CommitOptions & { readonly extra?: readonly KvOperation[] } = {},
+  { extra = [], ...options }: CommitOptions & { readonly extra?: readonly KvOperation[] },
 ): Promise<readonly string[]> {
   const changes = [...steps.filter(isChange).map(operationOf), ...extra];
   const guarded = [...changes, ...steps.filter(({ action }) => action === "same").map(operationOf)];

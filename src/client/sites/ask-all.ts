@@ -30,6 +30,8 @@ export interface SiteCall<Value> {
   readonly signal: AbortSignal;
   /** Restarts the timeout, for long transfers that make progress. It then allows for a busy process. */
   readonly renew: () => void;
+  /** Pauses, and then restarts the timeout, which does not run meanwhile. */
+  readonly wait: (delayMs: number) => Promise<void>;
   /** Sets the value with which a timeout counts as an answer. */
   readonly setPartial: (value: Value) => void;
   /** Sets the reason with which a timeout fails. */
@@ -95,6 +97,7 @@ function outcomeOf<Value>(
     const call: SiteCall<Value> = {
       signal,
       renew: () => timeout.renew(),
+      wait: (delayMs) => timeout.suspend(delayMs),
       setPartial: (value) => {
         atTimeout = { kind: "answered", site, value };
       },

@@ -1,3 +1,4 @@
+import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 
 const stepCount = 10;
@@ -27,6 +28,13 @@ export class SiteTimeout {
   renew(): void {
     this.#timer[Symbol.dispose]();
     if (!this.signal.aborted) this.#wait(stepCount);
+  }
+
+  /** Pauses without counting the time, and then renews. */
+  async suspend(delayMs: number): Promise<void> {
+    this.#timer[Symbol.dispose]();
+    await pause(this.#clock, delayMs, this.signal);
+    this.renew();
   }
 
   end(): void {

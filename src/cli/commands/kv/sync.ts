@@ -1,7 +1,7 @@
 /** Makes a prefix equal to a folder. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
-import { StatusError, TransportError } from "../../../client/http/errors.ts";
+import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { capacityProblem, TooLargeError } from "../../../client/kv/batch.ts";
 import {
@@ -32,7 +32,6 @@ const flags = {
 
 const driftExit = 2;
 const reasonsShownMax = 20;
-const busyDelaysMs = [2_000, 4_000, 8_000, 16_000];
 
 export const kvSyncCommand = defineCommand({
   usage: "kv sync [options] DIR PREFIX",
@@ -113,8 +112,7 @@ interface Writing {
   readonly clock: Clock;
 }
 
-/** Repeats a batch that had to give way to others. The agent refuses it, or closes the connection during the upload. */
-async function send(
+function send(
   client: HttpClient,
   steps: readonly SyncStep[],
   { progress, clock }: Writing,
@@ -126,22 +124,12 @@ async function send(
     sent = (sent + count) % total;
     if (sent === 0) progress.begin("Committing", "time");
   };
-  // An incomplete upload writes nothing.
-  const mayRepeat = (error: unknown): boolean =>
-    error instanceof StatusError
-      ? hasCode(error.body, codes.tooManyBatches)
-      : error instanceof TransportError && sent > 0;
-  for (const delayMs of busyDelaysMs) {
-    try {
-      return await applySync(client, steps, { onSent });
-    } catch (error) {
-      if (!mayRepeat(error)) throw error;
-    }
+  const wait = (delayMs: number): Promise<void> => {
     sent = 0;
     progress.begin("Waiting for other batches", "time");
-    await pause(clock, delayMs);
-  }
-  return applySync(client, steps, { onSent });
+    return pause(clock, delayMs);
+  };
+  return applySync(client, steps, { onSent, wait });
 }
 
 async function apply(client: HttpClient, steps: readonly SyncStep[], writing: Writing): Promise<void> {

@@ -39,7 +39,7 @@ export async function atSites<Value>(
     outcomes.push(
       ...(await askAll<Value>(
         sites.slice(at, at + atOnce),
-        (site, { signal, renew }) => step({ client: site.client, prefix, signal, renew }, site),
+        (site, { signal, renew, wait }) => step({ client: site.client, prefix, signal, renew, wait }, site),
         { ...options, timeoutMs },
       )),
     );

@@ -75,6 +75,8 @@ export interface SiteTarget {
   readonly signal: AbortSignal;
   /** Restarts the step's timeout. */
   readonly renew: () => void;
+  /** Pauses outside the step's timeout. */
+  readonly wait: (delayMs: number) => Promise<void>;
 }
 
 /** A site answered, but the roll-out cannot go on there. */
@@ -141,10 +143,10 @@ export function recordWrite(prefix: string, { record, index }: StoredRecord): Kv
 
 /** Rejects with `RolloutError` after a rollback. */
 export async function commit(
-  { client, signal, renew }: SiteTarget,
+  { client, signal, renew, wait }: SiteTarget,
   operations: readonly KvOperation[],
 ): Promise<void> {
-  refuseRollback(await commitKv(client, operations, { signal, onSent: renew }));
+  refuseRollback(await commitKv(client, operations, { signal, onSent: renew, wait }));
   renew();
 }
 

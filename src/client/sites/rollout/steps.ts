@@ -95,10 +95,13 @@ export async function checkPermission(target: SiteTarget, steps: readonly SyncSt
   await tryWriting(target, [historyKey(target.prefix)]);
 }
 
-async function tryWriting(target: SiteTarget, keys: readonly string[]): Promise<void> {
+async function tryWriting(
+  { client, signal, renew, wait }: SiteTarget,
+  keys: readonly string[],
+): Promise<void> {
   const index = Number.MAX_SAFE_INTEGER;
   const attempts = keys.map((key): KvOperation => ({ verb: "cas", key, index }));
-  const errors = await commitKv(target.client, attempts, { signal: target.signal, onSent: target.renew });
+  const errors = await commitKv(client, attempts, { signal, onSent: renew, wait });
   const mirrored = errors.find((error) => hasCode(error, codes.mirroredKey));
   if (mirrored !== undefined) throw new RolloutError(`a mirror would bypass the waves. ${mirrored}`);
   const denial = errors.find(isDenial);
@@ -172,10 +175,10 @@ export async function applySite(target: SiteTarget, change: SiteChange): Promise
   const EarlierDigest = await storeEarlier(target, changes, index);
   const Baseline = (await readGates(target, change.gates)).map(healthOf);
   const record = { ...claimed, Stage: "applied", EarlierDigest, Baseline } as const;
-  const { client, prefix, signal, renew } = target;
+  const { client, prefix, signal, renew, wait } = target;
   const extra = [recordWrite(prefix, { record, index })];
   renew();
-  refuseRollback(await applySync(client, steps, { extra, signal, onSent: renew }));
+  refuseRollback(await applySync(client, steps, { extra, signal, onSent: renew, wait }));
   return record;
 }
 
