@@ -96,9 +96,13 @@ async function waitAndRead<T>(
     const overtake = (): void => void (isOvertaken = true);
     const earlyWatch = found instanceof Promise ? caller.scope.watches.watch(watch, overtake) : undefined;
     // Never await a synchronous result: a change during that gap would be missed.
-    const result = found instanceof Promise ? await found : found;
-    if (found instanceof Promise) await caller.refresh?.();
-    earlyWatch?.[Symbol.dispose]();
+    let result: ReadResult<T>;
+    try {
+      result = found instanceof Promise ? await found : found;
+      if (found instanceof Promise) await caller.refresh?.();
+    } finally {
+      earlyWatch?.[Symbol.dispose]();
+    }
     const index = Math.max(1, result.index);
     const leftMs = deadlineMs - server.clock.monotonicMs();
     const isRestored = caller.scope.changes.epoch !== epoch;

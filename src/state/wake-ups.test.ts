@@ -20,7 +20,7 @@ import {
   transitionsOf,
 } from "./catalog/health-history.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/health.ts";
-import { listServices, meshServices } from "./catalog/reads.ts";
+import { listServices, collectMeshServices } from "./catalog/reads.ts";
 import { walkChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
 import {
@@ -91,7 +91,7 @@ const cases: Readonly<Record<string, Case>> = {
     write: (scope) => putWeb(scope, { Tags: ["new"] }),
   },
   "a first proxy wakes the list of mesh services": {
-    read: meshServices,
+    read: (scope) => completeWork(collectMeshServices(scope)),
     write: (scope) => putWeb(scope, { Kind: "connect-proxy" }),
   },
   "a gateway's link wakes Connect lookups": {

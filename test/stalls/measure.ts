@@ -1,6 +1,7 @@
 /** `bun test/stalls/measure.ts [GROUP…]` runs the scenarios at two sizes, and prints a line of JSON for each. */
 import { countSteps } from "./count-steps.ts";
-import { groups, sizeFactor, type Scenario } from "./scenarios.ts";
+import type { Scenario } from "./scenario.ts";
+import { groups, sizeFactor } from "./scenarios.ts";
 import { StepLoop, type Turn } from "./step-loop.ts";
 import { World } from "./world.ts";
 

@@ -6,24 +6,9 @@ import { kvHistoryLog, kvs } from "../../src/state/kv/tables.ts";
 import { tombstones } from "../../src/state/kv/tombstones.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
 import { namespaces } from "../../src/state/namespaces/table.ts";
+import { meshGroups } from "./mesh-scenarios.ts";
+import type { Group, Scenario } from "./scenario.ts";
 import type { World } from "./world.ts";
-
-export interface Scenario {
-  /** A request below `/v1/`, or the name of a routine. A remark may follow after a comma. */
-  readonly name: string;
-  /** Not measured. */
-  readonly prepare?: (world: World) => Promise<unknown>;
-  /** Defaults to sending the request of `name`. */
-  readonly run?: (world: World) => Promise<unknown>;
-}
-
-export interface Group {
-  /** The smaller number of rows. */
-  readonly size: number;
-  /** Steps of a turn that fixed batches explain. Below the larger size, so that a step per row exceeds it. */
-  readonly batchSteps?: number;
-  readonly scenarios: readonly Scenario[];
-}
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 const padded = (at: number): string => String(at).padStart(6, "0");
@@ -359,4 +344,5 @@ export const groups: Readonly<Record<string, Group>> = {
   // One piece of a rendered list, 128 KiB, takes up to 1,250 steps.
   catalog: { size: 600, batchSteps: 1_400, scenarios: catalog },
   lists: { size: 200, scenarios: lists() },
+  ...meshGroups,
 };

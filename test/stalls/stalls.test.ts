@@ -11,8 +11,9 @@ import { promisify } from "node:util";
 import { findOperation } from "../../src/wire/api/find-operation.ts";
 import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import type { Measurement } from "./measure.ts";
-import { groups, sizeFactor, type Group } from "./scenarios.ts";
-import { bounded, outOfReach } from "./unmeasured.ts";
+import type { Group } from "./scenario.ts";
+import { groups, sizeFactor } from "./scenarios.ts";
+import { bounded } from "./unmeasured.ts";
 
 const names = Object.values(groups).flatMap(({ scenarios }) => scenarios.map(({ name }) => name));
 const routeName = ({ method, path }: { method: string; path: string }): string =>
@@ -54,7 +55,7 @@ test("each route has either a scenario or a reason", () => {
       return found === undefined ? [] : [routeName({ method, path: found.path })];
     }),
   );
-  const patterns = [...Object.values(bounded), ...Object.values(outOfReach)].flat();
+  const patterns = Object.values(bounded).flat();
   const matches = (pattern: string, route: string): boolean =>
     new RegExp(`^${pattern.replace(/[{}.]/gu, "\\$&").replaceAll("*", ".*")}$`, "u").test(route);
   const routes = areas.flatMap(entriesOf).map(routeName);

@@ -41,7 +41,8 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
     "PUT internal/service-virtual-ip",
     "POST connect/intentions",
     "* connect/intentions/exact",
-    "* connect/intentions/{id}",
+    "PUT connect/intentions/{id}",
+    "DELETE connect/intentions/{id}",
     "* connect/ca/*",
     "GET /api/multicluster/v2/exportedservices/{name}",
   ],
@@ -79,10 +80,4 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
     "GET internal/ui/metrics-proxy/{path}",
   ],
   "serves fixed data": ["* acl/templated-polic*", "GET openapi.json"],
-};
-
-/** Routes that may touch many rows, which `World` cannot set up, by reason. */
-export const outOfReach: Readonly<Record<string, readonly string[]>> = {
-  "needs a second cluster": ["* peering/{name}", "GET peerings", "GET internal/ui/exported-services"],
-  "needs the runner of external checks": ["GET operator/external-checks"],
 };

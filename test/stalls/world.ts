@@ -13,6 +13,7 @@ import { archiveTools } from "../../src/client/operator/archive-tools.ts";
 import { testLoad } from "../../src/config/testing/kit.ts";
 import { allRoutes } from "../../src/http/all-routes.ts";
 import { createApp, type App } from "../../src/http/app.ts";
+import { createExternalCheckRoutes } from "../../src/http/catalog/external-check-routes.ts";
 import type { HttpResponse } from "../../src/http/types.ts";
 import { must } from "../../src/lib/assert.ts";
 import { silentLog } from "../../src/lib/log.ts";
@@ -24,6 +25,7 @@ import { MemoryLogStore } from "../../src/raft/node/memory-log-store.ts";
 import { MemorySnapshotStore } from "../../src/raft/node/memory-snapshot-store.ts";
 import { Snapshots } from "../../src/server/endpoints/snapshot.ts";
 import type { Scope } from "../../src/state/store/scope.ts";
+import type { RpcMethod } from "../../src/wire/rpc/method.ts";
 import type { StepLoop } from "./step-loop.ts";
 
 const secret = "5ec2e700-0000-4000-8000-000000000001";
@@ -131,6 +133,15 @@ export class World {
     return (JSON.parse(String(await this.send(line, body))) as { ID: string }).ID;
   }
 
+  /** Calls a method that has no route. */
+  call<Q extends { readonly Token: string }, R>(
+    method: RpcMethod<Q, R>,
+    fields: Partial<Q> = {},
+  ): Promise<R> {
+    const request = { ...method.request.zero, ...fields, Token: secret };
+    return must(this.#running, "the server has started").server.server.call(method, request);
+  }
+
   /** Lets time pass until `isDone`. */
   async until(isDone: () => boolean): Promise<void> {
     while (!isDone()) await this.loop.pass(5_000);
@@ -187,7 +198,7 @@ export class World {
     });
     const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
     return createApp({
-      routes: allRoutes(agent),
+      routes: [...allRoutes(agent), ...createExternalCheckRoutes(agent, () => "consul-esm/")],
       context: { ...shared, ...limits, datacenter: "dc1", nodeName: "server", cache: agent.cache, snapshots },
       clock,
       blockedEndpoints: [],

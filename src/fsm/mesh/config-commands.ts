@@ -61,7 +61,10 @@ export function* applyIntention(
       configEntries.touch(scope, index);
       return undefined;
     case "delete-all":
-      for (const one of legacyIntentions.all(scope)) legacyIntentions.delete(scope, index, one.get("ID"));
+      for (const one of legacyIntentions.walk(scope)) {
+        legacyIntentions.delete(scope, index, one.get("ID"));
+        yield;
+      }
       legacyIntentions.touch(scope, index);
       configEntries.touch(scope, index);
       setSystemMetadata(scope, index, { Key: "intention-format", Value: "config-entry" });
@@ -172,8 +175,9 @@ function protocolOf(fields: EntryFields): string | undefined {
   return kind === "int" || kind === "float" ? String(value.float()) : undefined;
 }
 
-/** Validating an entry may visit all others. */
-const isLong = (scope: Scope): boolean => configEntries.scan(scope).size >= stepsPerYield;
+/** Validating an entry may visit all others, and the end of a migration deletes all legacy intentions. */
+const isLong = (scope: Scope): boolean =>
+  configEntries.scan(scope).size + legacyIntentions.scan(scope).size >= stepsPerYield;
 
 export const configCommands: readonly AnyCommand[] = [
   encodedCommand({ type: commandType.intention, codec: IntentionRequest }, applyIntention),

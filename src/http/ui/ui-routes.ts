@@ -33,7 +33,6 @@ import {
   internalServiceTopology,
 } from "../../wire/rpc/mesh-methods.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
-import { list } from "../../wire/schema/collections.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest, NodeSpecificRequest } from "../../wire/structs/common.ts";
 import { CatalogSummary, NodeInfo, ServiceDumpRequest } from "../../wire/structs/dump.ts";
@@ -50,7 +49,7 @@ import {
 import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
 import { cursorOf } from "../paging.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, plainResponse, renderJson } from "../respond.ts";
+import { jsonResponse, plainResponse } from "../respond.ts";
 import { listResponse, jsonList } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
@@ -61,11 +60,10 @@ import { shownRow } from "../namespaces/agent-namespace.ts";
 import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { jsonSliced } from "../../wire/schema/json-sliced.ts";
+import { jsonSliced, listJson } from "../../wire/schema/json-sliced.ts";
 
 /** Services and checks from which one node takes milliseconds to render. */
 const largeNodeRowsMin = 1024;
-const ServiceSummaries = list(ServiceSummary);
 
 /** Falls back to a stale read if there is no leader. */
 async function read<Q extends { readonly AllowStale: boolean }, R>(
@@ -190,8 +188,12 @@ async function exportedServices(request: RoutedRequest, context: HttpContext): P
   const args = ServiceDumpRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalExportedToPeer, args });
   const { Datacenter } = args;
-  const rows = (reply.Services ?? []).map((named) => ServiceSummary.make({ ...named, Datacenter }));
-  return jsonResponse(request, renderJson(ServiceSummaries, rows), readHeaders(reply));
+  const json = await context.renderings.runSliced(
+    listJson(reply.Services ?? [], (writer, named) =>
+      ServiceSummary.writeJson(writer, ServiceSummary.make({ ...named, Datacenter })),
+    ),
+  );
+  return jsonResponse(request, json, readHeaders(reply));
 }
 
 async function gatewayServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
@@ -32,7 +33,7 @@ const problemOf = (service: string, protocol: string): string | undefined =>
   (service === "api") === (protocol === "http") ? undefined : "another protocol";
 
 const bind = (entries: readonly ConfigEntry[], nowNs = 1n): BindChanges =>
-  bindRoutes(entries, { problemOf, nowNs });
+  completeWork(bindRoutes(entries, { problemOf, nowNs }));
 
 /** Applies the changes to the entries. */
 function after(

@@ -5,6 +5,7 @@
  * hostname, if its backend services use that protocol too. Everything is recomputed from all entries, so the result
  * does not depend on their order or on earlier results. Source: Consul's gateways/controller_gateways.go.
  */
+import { collectSliced, filterSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import {
@@ -176,8 +177,10 @@ class Binding {
   }
 }
 
+/** Routes are bound one after another, so only the last row can be the same route. */
 function addTo(rows: ResourceReference[], row: ResourceReference): void {
-  if (!rows.some((one) => one.Kind === row.Kind && one.Name === row.Name)) rows.push(row);
+  const last = rows.at(-1);
+  if (last?.Kind !== row.Kind || last.Name !== row.Name) rows.push(row);
 }
 
 function routeFindings(
@@ -217,38 +220,46 @@ function acceptanceOf(route: GatewayRoute, chainProblem: string | undefined): Un
 const nameOf = ({ Name }: { readonly Name: string }): string => Name.toLowerCase();
 
 /** Takes and returns entries in their qualified form, and ignores unrelated kinds. */
-export function bindRoutes(entries: readonly ConfigEntry[], options: BindOptions): BindChanges {
-  const ofKind = <K extends (typeof bindingKinds)[number]>(
-    kind: K,
-  ): readonly Extract<ConfigEntry, { readonly Kind: K }>[] =>
-    entries.filter((one): one is Extract<ConfigEntry, { readonly Kind: K }> => one.Kind === kind);
-  const known = {
-    certificates: new Set(
-      certificateKinds.flatMap((kind) => ofKind(kind).map(({ Name }) => certificateKey(kind, Name))),
-    ),
-    jwtProviders: new Map(ofKind("jwt-provider").map((one) => [one.Name, unusableProviderReason(one)])),
-  };
-  const bindings = new Map(
-    ofKind("api-gateway").map((gateway) => [nameOf(gateway), new Binding(gateway, known)]),
+export function* bindRoutes(entries: readonly ConfigEntry[], options: BindOptions): SlicedWork<BindChanges> {
+  const byKind = new Map<string, ConfigEntry[]>();
+  yield* forEachSliced(entries, (one) => getOrCreate(byKind, one.Kind, () => []).push(one));
+  const ofKind = <K extends (typeof bindingKinds)[number]>(kind: K): readonly EntryOf<K>[] =>
+    (byKind.get(kind) ?? []) as EntryOf<K>[];
+  const known = { certificates: new Set<string>(), jwtProviders: new Map<string, string | undefined>() };
+  for (const kind of certificateKinds)
+    yield* forEachSliced(ofKind(kind), ({ Name }) => known.certificates.add(certificateKey(kind, Name)));
+  yield* forEachSliced(ofKind("jwt-provider"), (one) =>
+    known.jwtProviders.set(one.Name, unusableProviderReason(one)),
   );
+  const bindings = new Map<string, Binding>();
+  yield* forEachSliced(ofKind("api-gateway"), (one) => bindings.set(nameOf(one), new Binding(one, known)));
   const applyConditions = <E extends APIGateway | GatewayRoute>(
     entry: E,
     findings: readonly UntimedCondition[],
-  ): readonly E[] => {
+  ): E | undefined => {
     const Conditions = newConditions(entry.Status.Conditions, findings, options.nowNs);
-    return Conditions === undefined ? [] : [{ ...entry, Status: { Conditions } }];
+    return Conditions && { ...entry, Status: { Conditions } };
   };
-  const routes = [...ofKind("http-route"), ...ofKind("tcp-route")].flatMap((route) =>
-    applyConditions<GatewayRoute>(route, routeFindings(route, bindings, { ...options, known })),
+  const routes = yield* collectSliced(
+    [...ofKind("http-route"), ...ofKind("tcp-route")],
+    (route) => applyConditions<GatewayRoute>(route, routeFindings(route, bindings, { ...options, known })),
+    1,
   );
-  const gateways = [...bindings.values()].flatMap((one) => applyConditions(one.gateway, one.findings()));
-  const before = new Map(ofKind("bound-api-gateway").map((one) => [nameOf(one), one]));
-  const bound = [...bindings].flatMap(([name, binding]) => {
+  const gateways = yield* collectSliced(
+    bindings.values(),
+    (one) => applyConditions(one.gateway, one.findings()),
+    1,
+  );
+  const before = new Map<string, BoundAPIGateway>();
+  yield* forEachSliced(ofKind("bound-api-gateway"), (one) => before.set(nameOf(one), one));
+  const changedBinding = ([name, binding]: readonly [string, Binding]): BoundAPIGateway | undefined => {
     const old = before.get(name) ?? BoundAPIGateway.make({ Name: binding.gateway.Name });
     const fresh = { ...old, ...binding.result() };
-    const isSame = before.has(name) && BoundAPIGateway.json(old) === BoundAPIGateway.json(fresh);
-    return isSame ? [] : [fresh];
-  });
-  const gone = [...before].flatMap(([name, one]) => (bindings.has(name) ? [] : [one]));
+    return before.has(name) && BoundAPIGateway.json(old) === BoundAPIGateway.json(fresh) ? undefined : fresh;
+  };
+  const bound = yield* collectSliced(bindings, changedBinding, 1);
+  const gone = yield* filterSliced(before.values(), (one) => !bindings.has(nameOf(one)));
   return { evaluated: [...gateways, ...routes], bound, gone };
 }
+
+type EntryOf<K> = Extract<ConfigEntry, { readonly Kind: K }>;

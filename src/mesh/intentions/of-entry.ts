@@ -27,7 +27,7 @@ export function intentionsOf(entry: ServiceIntentions): readonly Intention[] {
   return (entry.Sources ?? []).map((source) => intentionOf(entry, source));
 }
 
-function intentionOf(entry: ServiceIntentions, source: SourceIntention): Intention {
+export function intentionOf(entry: ServiceIntentions, source: SourceIntention): Intention {
   const isLegacy = source.LegacyID !== "";
   const intention = Intention.make({
     ID: source.LegacyID,

@@ -1,10 +1,12 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
+import { inSlices } from "../sliced-read.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
+import { asSliced, concatSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { dumpNodes, dumpServices, nodeDump, serviceDump, dumpNode } from "../../state/catalog/dumps.ts";
+import { dumpNodes, dumpServices, dumpNode } from "../../state/catalog/dumps.ts";
 import { listPeerings } from "../../state/peering/peerings.ts";
 import {
   internalCatalogOverview,
@@ -52,29 +54,26 @@ const allNodes = endpoint({
   merge: mergeDumps,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, NodeInfo);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const imported = importedRows(scope, {
-        peer: request.PeerName,
-        method: "node-dump",
-        args: undefined,
-        read: nodeDump,
-      });
-      if (request.PeerName !== "") return { index: imported.index, value: { local: [], imported } };
-      const index = Math.max(scope.maxIndex(...catalogIndexes), imported.index);
-      return scope
-        .cached("local node-dump", null, (scope) => new SlicedResult(server.clock, dumpNodes(scope)))
-        .with((local) => ({ index, value: { local, imported } }));
-    });
+    const read = inSlices(server, (scope) => nodesRead(scope, request.PeerName));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
     for (const one of [local, others]) one.pinPermissions();
     const Dump = await visibleNodes(server, value.local, { aclFilter: local, filter });
-    const ImportedDump = orNull(
-      await visibleNodes(server, value.imported.value, { aclFilter: others, filter }),
-    );
+    const ImportedDump = orNull(await visibleNodes(server, value.imported, { aclFilter: others, filter }));
     return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
+
+function* nodesRead(
+  scope: Scope,
+  peer: string,
+): SlicedWork<ReadResult<Readonly<Record<"local" | "imported", readonly NodeInfo[]>>>> {
+  const imported = importedRows(scope, { peer, method: "node-dump", args: undefined, read: dumpNodes });
+  const index = Math.max(peer === "" ? scope.maxIndex(...catalogIndexes) : 0, imported.index);
+  const local = peer === "" ? cachedWork(scope, ["local node-dump"], dumpNodes) : [];
+  return { index, value: { local: yield* asSliced(local), imported: yield* asSliced(imported.value) } };
+}
 
 type NodeDump = typeof internalNodeDump.reply.zero;
 
@@ -96,9 +95,8 @@ const allServices = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      servicesRead(scope, request, server.clock),
-    );
+    const read = inSlices(server, (scope) => servicesRead(scope, request));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
     for (const one of [local, others]) one.pinPermissions();
@@ -119,24 +117,24 @@ interface FoundServices {
   readonly gateways: readonly GatewayService[];
 }
 
-function servicesRead(
+function* servicesRead(
   scope: Scope,
   { PeerName: peer, UseServiceKind, ServiceKind }: ServiceDumpRequest,
-  clock: Clock,
-): ReadResult<FoundServices> | Promise<ReadResult<FoundServices>> {
-  const kind = UseServiceKind ? ServiceKind : undefined;
-  const imported = importedRows(scope, { peer, method: "service-dump", args: { kind }, read: serviceDump });
-  if (peer !== "")
-    return { index: imported.index, value: { instances: [], imported: imported.value, gateways: [] } };
-  const { index, value: gateways } = scope.isHidden ? { index: 0, value: [] } : ownGatewayServices(scope);
-  const highest = Math.max(scope.maxIndex(...catalogIndexes), index, imported.index);
-  return scope
-    .cached(
-      "local service-dump",
-      { kind },
-      (recording, args) => new SlicedResult(clock, dumpServices(recording, args)),
-    )
-    .with((instances) => ({ index: highest, value: { instances, imported: imported.value, gateways } }));
+): SlicedWork<ReadResult<FoundServices>> {
+  const args = { kind: UseServiceKind ? ServiceKind : undefined };
+  const imported = importedRows(scope, { peer, method: "service-dump", args, read: dumpServices });
+  if (peer !== "") {
+    const value = { instances: [], imported: yield* asSliced(imported.value), gateways: [] };
+    return { index: imported.index, value };
+  }
+  const linking = scope.isHidden ? { index: 0, value: [] } : ownGatewayServices(scope);
+  const catalogIndex = scope.maxIndex(...catalogIndexes);
+  const local = cachedWork(scope, ["local service-dump", args], (recording) => dumpServices(recording, args));
+  const { index, value: gateways } = yield* asSliced<ReadResult<readonly GatewayService[]>>(linking);
+  return {
+    index: Math.max(catalogIndex, index, imported.index),
+    value: { instances: yield* asSliced(local), imported: yield* asSliced(imported.value), gateways },
+  };
 }
 
 interface ImportedRead<Args, T> {
@@ -144,21 +142,22 @@ interface ImportedRead<Args, T> {
   readonly peer: string;
   readonly method: string;
   readonly args: Args;
-  read(scope: Scope, args: Args): readonly T[];
+  read(scope: Scope, args: Args): SlicedWork<readonly T[]>;
 }
 
 /** Concatenates the rows imported from peers. Returns the same array while they are unchanged. */
 function importedRows<Args, T>(
   scope: Scope,
   { peer, method, args, read }: ImportedRead<Args, T>,
-): ReadResult<readonly T[]> {
+): ReadResult<MaybeSliced<readonly T[]>> {
   if (peer !== "") {
     const imported = scope.peer(peer);
-    return { index: imported.maxIndex(...catalogIndexes), value: imported.cached(method, args, read) };
+    const value = cachedWork(imported, [method, args], (recording) => read(recording, args));
+    return { index: imported.maxIndex(...catalogIndexes), value };
   }
   const peerings = listPeerings(scope);
-  const value = scope.cached("all peers", { method, args }, (recording) =>
-    listPeerings(recording).value.flatMap(({ Name }) => read(recording.peer(Name), args)),
+  const value = cachedWork(scope, ["all peers", { method, args }], (recording) =>
+    concatSliced(listPeerings(recording).value.map(({ Name }) => read(recording.peer(Name), args))),
   );
   const indexes = peerings.value.map(({ Name }) => scope.peer(Name).maxIndex(...catalogIndexes));
   return { index: Math.max(peerings.index, ...indexes), value };

@@ -20,7 +20,9 @@ test("the services of an API gateway follow its bound routes", async () => {
     proposeConfigEntry(consensus, { Datacenter: "dc1", Entry, Op: "upsert", Token: "" });
   const write = async (json: JsonObject): Promise<void> => {
     await put(normalizeEntry(entryFromJson(json)));
-    const { bound } = bindRoutes(readConfigEntries(store, ""), { problemOf: () => undefined, nowNs: 1n });
+    const { bound } = completeWork(
+      bindRoutes(readConfigEntries(store, ""), { problemOf: () => undefined, nowNs: 1n }),
+    );
     for (const one of bound) await put(one);
   };
   const route = (Name: string, Hostnames: readonly string[]): JsonObject => ({

@@ -1,6 +1,20 @@
 /** Leader controller that binds routes to API gateways and updates their status. */
+import { runSliced } from "../../lib/async/sliced-result.ts";
+import {
+  collectSliced,
+  completeWork,
+  concatSliced,
+  mapSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 import { namespacePart, splitQualified } from "../../domain/qualified-name.ts";
-import { readConfigEntries, entriesOf } from "../../state/mesh/config-entries.ts";
+import {
+  entriesOf,
+  configEntries,
+  countEntries,
+  readWrittenEntry,
+  walkEntriesOf,
+} from "../../state/mesh/config-entries.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { bindRoutes, fitsRoute, bindingKinds } from "../../mesh/api-gateway/bind.ts";
@@ -10,14 +24,12 @@ import { ChainError } from "../../mesh/chain/error.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import type { BoundAPIGateway } from "../../wire/structs/config/api-gateway.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
-import { qualifiedEntry, withSplitBindings } from "../../wire/structs/config/references.ts";
+import { withSplitBindings } from "../../wire/structs/config/references.ts";
 import { withHash } from "../../wire/structs/config/rules/entry-rules.ts";
-import { configKey } from "../../wire/structs/config/stored-entry.ts";
 import type { RootContext } from "../context.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
-import { byKey } from "./config/entry-plan.ts";
 
 export function gatewayBinding(context: RootContext, log: Log): LeaderRoutine {
   return leaderController(context, {
@@ -31,10 +43,35 @@ async function bind(
   scope: Scope,
   signal: AbortSignal,
 ): Promise<void> {
-  const written = bindingKinds.flatMap((kind) => readConfigEntries(scope, kind));
-  const entries = written.map(qualifiedEntry);
-  const stored = byKey(written);
-  const find = entriesOf(scope.unwatched("the lists above watch all entries"));
+  const covered = scope.coveredBy(configEntries.topic);
+  const nowNs = exactOfMs(clock.wallMs());
+  const isLong =
+    bindingKinds.reduce((sum, kind) => sum + countEntries(covered, kind), 0) > unslicedEntriesMax;
+  const steps = isLong
+    ? await runSliced(clock, plan(covered.frozen(), nowNs))
+    : completeWork(plan(covered, nowNs));
+  for (const step of steps) {
+    if (signal.aborted) return;
+    await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step });
+  }
+}
+
+/** Each route compiles the discovery chains of its services. */
+const unslicedEntriesMax = 32;
+
+interface Step {
+  readonly Entry: ConfigEntry;
+  readonly Op: string;
+}
+
+/** Returns the writes that bring statuses and bindings up to date. */
+function* plan(scope: Scope, nowNs: bigint): SlicedWork<readonly Step[]> {
+  const entries = yield* concatSliced<ConfigEntry>(
+    bindingKinds.map((kind) =>
+      collectSliced(walkEntriesOf(scope, kind), (entry) => entry, unslicedEntriesMax),
+    ),
+  );
+  const find = entriesOf(scope);
   const problemOf = (service: string, protocol: string): string | undefined => {
     try {
       const chain = compileChain(find, { service, datacenter: "dc1", trustDomain: "consul.domain" });
@@ -46,19 +83,15 @@ async function bind(
       throw error;
     }
   };
-  const { evaluated, bound, gone } = bindRoutes(entries, { problemOf, nowNs: exactOfMs(clock.wallMs()) });
-  const steps = [
-    ...evaluated.map(({ Kind, Name, Status }) => ({
-      Entry: withSplitBindings({ ...stored.get(configKey(Kind, Name)), Status } as ConfigEntry),
+  const { evaluated, bound, gone } = yield* bindRoutes(entries, { problemOf, nowNs });
+  return yield* concatSliced<Step>([
+    mapSliced(evaluated, ({ Kind: kind, Name: name, Status }) => ({
+      Entry: withSplitBindings({ ...readWrittenEntry(scope, { kind, name }), Status } as ConfigEntry),
       Op: "upsert-with-status-cas",
     })),
-    ...bound.map((one) => ({ Entry: withHash(storedBinding(one)), Op: "upsert-cas" })),
-    ...gone.map((one) => ({ Entry: storedBinding(one), Op: "delete-cas" })),
-  ];
-  for (const step of steps) {
-    if (signal.aborted) return;
-    await proposeConfigEntry(consensus, { Datacenter: settings.datacenter, Token: "", ...step });
-  }
+    collectSliced(bound, (one) => ({ Entry: withHash(storedBinding(one)), Op: "upsert-cas" }), 1),
+    collectSliced(gone, (one) => ({ Entry: storedBinding(one), Op: "delete-cas" }), 1),
+  ]);
 }
 
 /** Converts a qualified entry for storage. Like others, it names the default namespace if it refers to another. */

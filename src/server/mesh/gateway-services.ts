@@ -86,17 +86,12 @@ const isAny = ({ Service }: GatewayService): boolean => Service.Name === anyServ
 /** Row key: one per service and port. Terminating gateways have no ports. */
 const rowKey = (service: string, { Port }: GatewayService): string => `${Port}/${foldName(service)}`;
 
-/**
- * Returns all mappings, sorted by gateway and service. The index is that of the computation, so a blocking query with
- * it waits despite unrelated changes.
- */
-export function allGatewayServices(scope: Scope): Links {
-  return completeWork(collectGatewayServices(scope));
-}
-
 type Links = ReadResult<readonly GatewayService[]>;
 
-/** Like `allGatewayServices`, and may pause. Has recorded its dependencies when it returns. */
+/**
+ * Returns all mappings, sorted by gateway and service. The index is that of the computation, so a blocking query with
+ * it waits despite unrelated changes. Has recorded its dependencies when it returns.
+ */
 export function collectGatewayServices(scope: Scope): MaybeSliced<Links> {
   return cachedWork<Links>(scope.cluster, ["gateway-services"], (recording) => {
     const gateways = [
@@ -135,8 +130,8 @@ function viewForWildcards(scope: Scope, rows: readonly GatewayService[]): Scope 
 }
 
 /** Returns the mappings of the gateways in the scope's namespace. One without gateways depends on no other. */
-export function ownGatewayServices(scope: Scope): Links {
-  return completeWork(selectLinks(scope, () => true));
+export function ownGatewayServices(scope: Scope): MaybeSliced<Links> {
+  return selectLinks(scope, () => true);
 }
 
 function selectLinks(scope: Scope, isSelected: (row: GatewayService) => boolean): MaybeSliced<Links> {
@@ -273,7 +268,7 @@ interface Wanted {
   readonly service: string;
 }
 
-/** Returns the matching gateway instances with their checks. The index works as in `allGatewayServices`. */
+/** Returns the matching gateway instances with their checks. The index works as in `collectGatewayServices`. */
 export function gatewaysOfService(scope: Scope, wanted: Wanted): ReadResult<readonly CheckServiceNode[]> {
   return scope.cached("gateways of service", wanted, (recording, wanted) => {
     const gateways = gatewayNamesOf(recording, wanted);

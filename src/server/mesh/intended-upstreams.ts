@@ -1,7 +1,11 @@
 /** `Internal.IntentionUpstreams*`: the upstreams that intentions allow. Source: Consul's internal_endpoint.go. */
+import { visibleNames } from "./mesh-lists.ts";
+import { filterSliced, mapSliced } from "../../lib/async/sliced-work.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
+import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../acl/access.ts";
-import { qualify, splitQualified } from "../../domain/qualified-name.ts";
+import { qualify } from "../../domain/qualified-name.ts";
 import { configEntriesIndex } from "../../state/mesh/config-entries.ts";
 import { servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
 import { virtualIps } from "../../state/mesh/virtual-ips.ts";
@@ -12,12 +16,10 @@ import {
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import type { IndexedServiceList } from "../../wire/structs/mesh.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
+import { blockingRead } from "../blocking.ts";
 import { intendedServices } from "./config/intended-services.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { withStableIndex } from "../steady-read.ts";
-import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
 
 interface UpstreamQuery {
@@ -37,25 +39,22 @@ async function upstreams(
   const isAllowedByDefault = allowsUnmatched(server.settings, access);
   const requested = { side: "source", name, toDestinations, isAllowedByDefault } as const;
   // Cached for all instances of a service. The index is that of the computation, so they block until the next change.
-  const read = (scope: Scope): ReadResult<readonly string[]> =>
-    scope.cached("upstreams", requested, (scope, requested) => {
-      const unrecorded = scope.unwatched("only changed content wakes the reader");
-      return {
-        value: intendedServices(scope, requested).map((one) => one.name),
-        index: Math.max(
-          configEntriesIndex(unrecorded),
-          servicesIndexEverywhere(unrecorded),
-          virtualIps.lastIndex(unrecorded),
-        ),
-      };
+  const read: SlicedRead<readonly string[]> = (scope) =>
+    cachedWork(scope, ["upstreams", requested], function* (recording) {
+      const unrecorded = recording.unwatched("only changed content wakes the reader");
+      const index = Math.max(
+        configEntriesIndex(unrecorded),
+        servicesIndexEverywhere(unrecorded),
+        virtualIps.lastIndex(unrecorded),
+      );
+      return { index, value: yield* mapSliced(intendedServices(recording, requested), (one) => one.name) };
     });
-  const steady = withStableIndex(read, (names) =>
-    names.filter((one) => mayReadNamed(caller.authorizer, one)).join("\n"),
-  );
-  const { value, meta } = await blockingRead({ server, caller }, request, steady);
+  const stable = withStableRows(read, {
+    statesOf: (names) => filterSliced(names, (one) => mayReadNamed(caller.authorizer, one)),
+  });
+  const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
   const aclFilter = new AclFilter(caller);
-  const visible = aclFilter.rows(value, mayReadNamed);
-  return { Services: visible.map(splitQualified), ...aclFilter.markFiltered(meta) };
+  return { Services: await visibleNames(server, value, aclFilter), ...aclFilter.markFiltered(meta) };
 }
 
 const toServices = endpoint({

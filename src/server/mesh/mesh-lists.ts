@@ -1,22 +1,25 @@
 /** Service name lists for gateways, proxies and the web UI. Source: Consul's internal_endpoint.go. */
+import { runSliced } from "../../lib/async/sliced-result.ts";
+import { asSliced, flatMapSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { namespaceScopes } from "../../state/namespaces/table.ts";
+import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
+import { sortKeys } from "../../wire/schema/json-sliced.ts";
 import { splitQualified } from "../../domain/qualified-name.ts";
-import { listServices } from "../../state/catalog/reads.ts";
+import { collectServices } from "../../state/catalog/reads.ts";
 import { getPeering, listPeerings } from "../../state/peering/peerings.ts";
-import { namesEverywhere, servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
+import { servicesIndexEverywhere, collectNamesIn } from "../../state/mesh/qualified-reads.ts";
 import { importedWithVirtualIp } from "../../state/mesh/virtual-ips.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { sortedKeys } from "../../wire/schema/json-text.ts";
 import {
   catalogServiceList,
   internalExportedServices,
   internalExportedToPeer,
   internalPeeredUpstreams,
 } from "../../wire/rpc/mesh-methods.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadResult, slicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { exportedServices } from "../peering/exports/exported-services.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { withStableIndex } from "../steady-read.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
 
@@ -25,31 +28,44 @@ const allServices = endpoint({
   method: catalogServiceList,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
-      index: servicesIndexEverywhere(scope),
-      value: namesEverywhere(scope, (one) => sortedKeys(listServices(one, null))),
-    }));
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      slicedRead(server, servicesIndexEverywhere(scope), collectNamesIn(namespaceScopes(scope), sortedNames)),
+    );
     const aclFilter = new AclFilter(caller, request.PeerName);
-    return { Services: named(visible(aclFilter, value)), ...aclFilter.markFiltered(meta) };
+    return { Services: await visibleNames(server, value, aclFilter), ...aclFilter.markFiltered(meta) };
   },
 });
+
+function sortedNames(scope: Scope): SlicedWork<readonly string[]> {
+  const listing = collectServices(scope, null);
+  return (function* sort() {
+    return yield* sortKeys(Object.keys(yield* listing));
+  })();
+}
 
 const exportedToAll = endpoint({
   method: internalExportedServices,
   handle: async (server, request, caller) => {
-    const read = (scope: Scope): ReadResult<readonly ExportsToPeer[]> => {
+    function* read(scope: Scope): SlicedWork<ReadResult<readonly ExportsToPeer[]>> {
       const peerings = listPeerings(scope);
-      const lists = peerings.value.map(({ Name: peer }) => ({ peer, ...exportedNames(server, peer, scope) }));
-      const index = Math.max(peerings.index, ...lists.map((list) => list.index));
-      return { index, value: lists.map(({ peer, value: names }) => ({ peer, names })) };
-    };
-    const { value, meta } = await blockingRead(
-      { server, caller },
-      request,
-      withStableIndex(read, JSON.stringify),
-    );
+      const listings = peerings.value.map(({ Name }) => [Name, exportedNames(server, Name, scope)] as const);
+      let { index } = peerings;
+      const value: ExportsToPeer[] = [];
+      for (const [peer, listing] of listings) {
+        const found = yield* listing;
+        index = Math.max(index, found.index);
+        value.push({ peer, names: found.value });
+      }
+      return { index, value };
+    }
+    const stable = withStableRows(read, {
+      statesOf: (lists) => flatMapSliced(lists, ({ peer, names }) => [{ peer }, ...names]),
+    });
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
     const aclFilter = new AclFilter(caller);
-    const shown = value.map(({ peer, names }) => [peer, named(visible(aclFilter, names))] as const);
+    aclFilter.pinPermissions();
+    const shown: (readonly [string, Names])[] = [];
+    for (const { peer, names } of value) shown.push([peer, await visibleNames(server, names, aclFilter)]);
     return {
       Services: Object.fromEntries(shown.filter(([, names]) => names.length > 0)),
       ...aclFilter.markFiltered(meta),
@@ -67,36 +83,46 @@ const exportedToOne = endpoint({
   handle: async (server, request, caller) => {
     const { PeerName: peer } = request;
     if (peer === "") throw new RpcError("must provide PeerName");
-    const read = (scope: Scope): ReadResult<readonly string[] | null> => {
+    const read: SlicedRead<readonly string[] | null> = (scope) => {
       const { index, value: peering } = getPeering(scope, peer);
       return peering === undefined ? { index, value: null } : exportedNames(server, peer, scope);
     };
-    const { value, meta } = await blockingRead(
-      { server, caller },
-      request,
-      withStableIndex(read, JSON.stringify),
-    );
+    const stable = withStableRows(read, { statesOf: (names) => names ?? [null] });
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
     const aclFilter = new AclFilter(caller);
     // Mesh operators must see all exports.
-    const names = caller.authorizer.may("mesh:write") ? value : value && visible(aclFilter, value);
-    return { Services: names && named(names), ...aclFilter.markFiltered(meta) };
+    const applied = caller.authorizer.may("mesh:write") ? undefined : aclFilter;
+    return {
+      Services: value && (await visibleNames(server, value, applied)),
+      ...aclFilter.markFiltered(meta),
+    };
   },
 });
 
+/** Has recorded its dependencies when it returns. */
 function exportedNames(
   { settings: { datacenter } }: ServerContext,
   peer: string,
   scope: Scope,
-): ReadResult<readonly string[]> {
-  const { index, value } = exportedServices(scope, { peer, datacenter });
-  return { index, value: value.map(({ name }) => name) };
+): SlicedWork<ReadResult<readonly string[]>> {
+  const listing = exportedServices(scope, { peer, datacenter });
+  return (function* names() {
+    const { index, value } = yield* asSliced(listing);
+    return { index, value: yield* mapSliced(value, ({ name }) => name) };
+  })();
 }
 
-const visible = (aclFilter: AclFilter, names: readonly string[]): readonly string[] =>
-  aclFilter.rows(names, mayReadNamed);
+type Names = readonly ReturnType<typeof splitQualified>[];
 
-const named = (names: readonly string[]): readonly ReturnType<typeof splitQualified>[] =>
-  names.map(splitQualified);
+/** Splits the qualified names that the filter keeps; all without one. */
+export async function visibleNames(
+  server: ServerContext,
+  names: readonly string[],
+  aclFilter: AclFilter | undefined,
+): Promise<Names> {
+  const visible = (await aclFilter?.slicedRows(server, names, { may: mayReadNamed })) ?? names;
+  return runSliced(server.clock, mapSliced(visible, splitQualified));
+}
 
 /** Intentions do not cross clusters, so any mesh service may have these as upstreams. */
 const peeredUpstreams = endpoint({
@@ -104,12 +130,13 @@ const peeredUpstreams = endpoint({
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
       const { index, services } = importedWithVirtualIp(scope);
-      return { index, value: services };
+      const rows = mapSliced(services, ({ peer: Peer, name }) => ({
+        ServiceName: splitQualified(name),
+        Peer,
+      }));
+      return slicedRead(server, index, rows);
     });
-    return {
-      Services: value.map(({ peer: Peer, name }) => ({ ServiceName: splitQualified(name), Peer })),
-      ...meta,
-    };
+    return { Services: value, ...meta };
   },
 });
 

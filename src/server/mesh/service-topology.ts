@@ -18,7 +18,7 @@ import type { IntentionSide } from "../../wire/structs/intention.ts";
 import { ServiceTopology, type TopologySource } from "../../wire/structs/mesh.ts";
 import type { IntentionDecisionSummary } from "../../wire/structs/service-summary.ts";
 import { routingKinds } from "../../wire/structs/config/entry.ts";
-import { collectIntendedServices } from "./config/intended-services.ts";
+import { intendedServices } from "./config/intended-services.ts";
 import { collectMatches } from "./config/intention-reads.ts";
 import { collectInstancesNamed } from "./instances.ts";
 import { declaredDownstreams, declaredUpstreams } from "./mesh-links.ts";
@@ -99,9 +99,7 @@ function* neighbours(
   const about = { side, name: service } as const;
   const sources: Record<string, TopologySource> = Object.create(null) as Record<string, TopologySource>;
   yield* forEachSliced(declared, (name) => (sources[name] = "proxy-registration"));
-  const intended = withIntended
-    ? yield* collectIntendedServices(scope, { ...about, isAllowedByDefault })
-    : [];
+  const intended = withIntended ? yield* intendedServices(scope, { ...about, isAllowedByDefault }) : [];
   yield* forEachSliced(
     intended,
     ({ name, decision }) => (sources[name] ??= sourceOf(decision, isAllowedByDefault)),

@@ -1,8 +1,16 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
-import { asSliced, type SlicedWork, filterSliced } from "../../lib/async/sliced-work.ts";
+import {
+  asSliced,
+  type SlicedWork,
+  filterSliced,
+  concatSliced,
+  forEachSliced,
+  mapSliced,
+} from "../../lib/async/sliced-work.ts";
 import { isPeeringLive } from "../../domain/peering-state.ts";
-import { meshServices, namesOfKinds } from "../../state/catalog/reads.ts";
+import { collectMeshServices, collectNamesOfKinds } from "../../state/catalog/reads.ts";
 import { listPeerings } from "../../state/peering/peerings.ts";
 import { servicesIndexEverywhere } from "../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
@@ -39,19 +47,30 @@ function listEndpoint<Row>(
 }
 
 /** A service that the peer defines only by routing entries arrives as a proxy without instances of its own. */
-function importedServices(scope: Scope): ReadResult<readonly ImportedService[]> {
+function* importedServices(scope: Scope): SlicedWork<ReadResult<readonly ImportedService[]>> {
   const peerings = listPeerings(scope);
   let { index } = peerings;
-  const services = peerings.value.filter(isPeeringLive).flatMap(({ Name: SourcePeer }) => {
+  const parts = peerings.value.filter(isPeeringLive).flatMap(({ Name: SourcePeer }) => {
     const rows = scope.peer(SourcePeer);
     index = Math.max(index, servicesIndexEverywhere(rows));
-    return namespaceScopes(rows).flatMap((one) => {
-      const names = new Set([...namesOfKinds(one, [""]), ...meshServices(one)]);
-      return [...names].map((Service) => one.own<ImportedService>({ Service, SourcePeer }));
-    });
+    return namespaceScopes(rows).map((one) =>
+      mapSliced(
+        distinct(concatSliced([collectNamesOfKinds(one, [""]), collectMeshServices(one)])),
+        (Service) => one.own<ImportedService>({ Service, SourcePeer }),
+      ),
+    );
   });
-  const value = services.sort((a, b) => byBytes(a.Service, b.Service) || byBytes(a.SourcePeer, b.SourcePeer));
+  const value = yield* sortSliced(
+    yield* concatSliced(parts),
+    (a, b) => byBytes(a.Service, b.Service) || byBytes(a.SourcePeer, b.SourcePeer),
+  );
   return { index, value };
+}
+
+function* distinct(listing: SlicedWork<readonly string[]>): SlicedWork<readonly string[]> {
+  const names = new Set<string>();
+  yield* forEachSliced(yield* listing, (name) => names.add(name));
+  return [...names];
 }
 
 export const sharedServiceEndpoints: readonly AnyEndpoint[] = [

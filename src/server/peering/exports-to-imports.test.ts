@@ -1,6 +1,7 @@
 /** End-to-end test of one cluster exporting and another importing. */
 import { expect, test } from "bun:test";
 import fc from "fast-check";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
@@ -54,7 +55,9 @@ function exported({ store }: TestCluster): readonly string[] {
   const gateways = [...listInstances(store.recording(watch))].filter(
     ({ row }) => row.Kind === "mesh-gateway",
   );
-  const { value: services } = exportedServices(store.recording(watch), { peer: "east", datacenter: "dc1" });
+  const { value: services } = completeWork(
+    exportedServices(store.recording(watch), { peer: "east", datacenter: "dc1" }),
+  );
   return services
     .flatMap(({ name, chain }) => [
       ...checkServiceNodes(store.recording(watch), {

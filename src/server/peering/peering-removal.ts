@@ -4,12 +4,13 @@
  *
  * Source: Consul's runPeeringDeletions.
  */
+import { runSliced } from "../../lib/async/sliced-result.ts";
 import { peeringDelete, trustBundleDelete } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { listNodes } from "../../state/catalog/reads.ts";
+import { collectNodes } from "../../state/catalog/reads.ts";
 import { getPeeringById, getTrustBundle, listPeerings } from "../../state/peering/peerings.ts";
 import { PeeringNameRequest, type Peering } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -50,8 +51,7 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
     const present = getPeeringById(store, ID).value;
     return signal.aborted || present === undefined || isPeeringLive(present);
   };
-  const rows = store.peer(Name);
-  const nodes = listNodes(rows, null);
+  const nodes = await runSliced(clock, collectNodes(store.peer(Name), null));
   for (let at = 0; at < nodes.length && !isOver(); at += batchMax) {
     const Ops = nodes.slice(at, at + batchMax).map(({ Node: name, PeerName }) => {
       const gone = TxnNodeOp.make({ Verb: "delete", Node: Node.make({ Node: name, PeerName }) });

@@ -101,33 +101,29 @@ function* collectTags(
   return listed;
 }
 
-/** Lists the services that have an instance of one of the kinds. "" is an ordinary service. */
-export function namesOfKinds(scope: Scope, kinds: readonly string[]): readonly string[] {
-  return completeWork(collectNamesOfKinds(scope, kinds));
+/**
+ * Lists the services that have an instance of one of the kinds, as they are at the call. "" is an ordinary service.
+ */
+export function collectNamesOfKinds(scope: Scope, kinds: readonly string[]): SlicedWork<readonly string[]> {
+  const rows = services.walk(scope.coveredBy(catalogTopics.serviceNames));
+  return (function* collect() {
+    const names = new Set<string>();
+    yield* forEachSliced(rows, ({ row }) => kinds.includes(row.Kind) && names.add(row.Service));
+    return [...names];
+  })();
 }
 
-/** Like `namesOfKinds`, in steps. Work that pauses needs a frozen scope. */
-export function* collectNamesOfKinds(scope: Scope, kinds: readonly string[]): SlicedWork<readonly string[]> {
-  const names = new Set<string>();
-  const rows = services.scan(scope.coveredBy(catalogTopics.serviceNames)).values();
-  yield* forEachSliced(rows, ({ row }) => kinds.includes(row.Kind) && names.add(row.Service));
-  return [...names];
-}
-
-/** Lists the services that have a Connect proxy or a Connect-native instance. */
-export function meshServices(scope: Scope): readonly string[] {
-  return completeWork(collectMeshServices(scope));
-}
-
-/** Like `meshServices`, in steps. Work that pauses needs a frozen scope. */
-export function* collectMeshServices(scope: Scope): SlicedWork<readonly string[]> {
-  const names = new Map<string, string>();
-  const rows = services.scanIndex(scope.coveredBy(catalogTopics.meshServices), "byTarget").values();
-  yield* forEachSliced(rows, ({ row }) => {
-    const name = connectTarget(row) ?? "";
-    if (!names.has(foldName(name))) names.set(foldName(name), name);
-  });
-  return [...names.values()];
+/** Lists the services that have a Connect proxy or a Connect-native instance, as they are at the call. */
+export function collectMeshServices(scope: Scope): SlicedWork<readonly string[]> {
+  const rows = services.scanIndex(scope.coveredBy(catalogTopics.meshServices), "byTarget").walk("");
+  return (function* collect() {
+    const names = new Map<string, string>();
+    yield* forEachSliced(rows, ({ row }) => {
+      const name = connectTarget(row) ?? "";
+      if (!names.has(foldName(name))) names.set(foldName(name), name);
+    });
+    return [...names.values()];
+  })();
 }
 
 /** A service row with its node. */

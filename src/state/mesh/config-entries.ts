@@ -149,6 +149,15 @@ export function walkEntryRows(scope: Scope, kind: string): Iterable<StoredConfig
   return chained(rows, configEntries.walkGroup(covered, "byKind", kind));
 }
 
+/** Counts the entries of a kind in all namespaces. O(log n). Depends on all entries. */
+export function countEntries(scope: Scope, kind: ConfigKind): number {
+  const covered = scope.coveredBy(configEntries.topic);
+  return (
+    configEntries.scan(covered).countWithPrefix(configKey(kind, "")) +
+    configEntries.groupSize(covered, "byKind", kind)
+  );
+}
+
 function* chained<T>(...parts: readonly Iterable<T>[]): Iterable<T> {
   for (const part of parts) yield* part;
 }

@@ -22,14 +22,12 @@ export function namesEverywhere(scope: Scope, list: (scope: Scope) => Iterable<s
   );
 }
 
-/** Like `namesEverywhere`, in steps. Work that pauses needs a frozen scope. */
-export function* collectNamesIn(
+/** Like `namesEverywhere`, in steps. Calls `list` for all scopes at once. */
+export function collectNamesIn(
   scopes: readonly Scope[],
   list: (scope: Scope) => SlicedWork<readonly string[]>,
 ): SlicedWork<readonly string[]> {
-  return yield* concatSliced(
-    scopes.map((one) => mapSliced(list(one), (name) => qualify(one.namespace, name))),
-  );
+  return concatSliced(scopes.map((one) => mapSliced(list(one), (name) => qualify(one.namespace, name))));
 }
 
 /** Returns the query index of `namesEverywhere` over services. */

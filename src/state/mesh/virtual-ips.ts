@@ -184,13 +184,11 @@ export function namesWithVirtualIp(scope: Scope): SlicedWork<readonly string[]> 
 /** Lists the imported services that have a virtual IP, which are those reachable through the mesh. */
 export function importedWithVirtualIp(scope: Scope): {
   readonly index: number;
-  readonly services: readonly PeeredName[];
+  readonly services: SlicedWork<readonly PeeredName[]>;
 } {
-  const services = virtualIps
-    .all(scope)
-    .flatMap(({ Service: { Peer, ServiceName } }) =>
-      Peer === "" ? [] : [{ peer: Peer, name: joinName(ServiceName) }],
-    );
+  const services = flatMapSliced(virtualIps.walk(scope), ({ Service: { Peer, ServiceName } }) =>
+    Peer === "" ? [] : [{ peer: Peer, name: joinName(ServiceName) }],
+  );
   return { index: scope.maxIndex(importedIndex), services };
 }
 

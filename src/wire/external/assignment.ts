@@ -2,7 +2,7 @@
  * Assigns external checks to monitors by rendezvous hashing. Every agent derives the same result from the catalog and
  * the list of monitors, and a monitor that joins or leaves moves only its own share.
  */
-import { forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachSliced, mapSliced, type SlicedWork, filterSliced } from "../../lib/async/sliced-work.ts";
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { parseIp } from "../../lib/ip.ts";
 import { lowerName } from "../../domain/lower-name.ts";
@@ -57,7 +57,8 @@ export function* assignChecks(
     meta: NodeMeta ?? {},
     isAllowed: addressFilter(AllowedNetworks ?? []),
   }));
-  const candidates = (yield* candidatesOf(catalog)).filter(
+  const candidates = yield* filterSliced(
+    yield* candidatesOf(catalog),
     ({ check }) => namespace === "" || check.ServiceID !== "",
   );
   const setting =
@@ -82,23 +83,22 @@ export function* assignChecks(
 }
 
 function* candidatesOf({ nodes, checks }: ExternalCatalog): SlicedWork<Candidate[]> {
-  const nodesByName = new Map(nodes.map((node) => [lowerName(node.Node), node]));
+  const nodesByName = new Map<string, Node>();
+  yield* forEachSliced(nodes, (node) => nodesByName.set(lowerName(node.Node), node));
   const byKey = new Map<string, HealthCheck>();
   yield* forEachSliced(checks, (check) => byKey.set(checkKey(check), check));
   const find = (node: string, CheckID: string): HealthCheck | undefined =>
     byKey.get(checkKey({ Node: node, CheckID }));
-  const pings = nodes
-    .filter((node) => hasMeta(node, probedNodeMeta) && find(node.Node, gossipCheckId) === undefined)
-    .map((node) => ({
-      check:
-        find(node.Node, pingCheckId) ??
-        HealthCheck.make({ Node: node.Node, CheckID: pingCheckId, Name: "External Node Status" }),
-      node,
-      probe: { kind: "ping", target: node.Address } as const,
-      isLeased: false,
-    }));
-  const pinged = new Set(pings.map(({ check }) => check));
-  const candidates: Candidate[] = [...pings];
+  const pinged = new Set<HealthCheck>();
+  const candidates: Candidate[] = [];
+  yield* forEachSliced(nodes, (node) => {
+    if (!hasMeta(node, probedNodeMeta) || find(node.Node, gossipCheckId) !== undefined) return;
+    const check =
+      find(node.Node, pingCheckId) ??
+      HealthCheck.make({ Node: node.Node, CheckID: pingCheckId, Name: "External Node Status" });
+    pinged.add(check);
+    candidates.push({ check, node, probe: { kind: "ping", target: node.Address }, isLeased: false });
+  });
   yield* forEachSliced(byKey.values(), (check) => {
     if (pinged.has(check) || isLeaseCheck(check) || find(check.Node, gossipCheckId) !== undefined) return;
     const lease = find(check.Node, leaseCheckId(check.ServiceID));

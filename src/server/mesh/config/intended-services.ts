@@ -2,16 +2,11 @@
  * Derives a service's upstreams or downstreams from intentions and the default policy, for transparent proxies. Source:
  * Consul's intentionTopologyTxn.
  */
+import { cachedWork } from "../../../state/store/cached-work.ts";
 import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
 import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
-import {
-  asSliced,
-  completeWork,
-  concatSliced,
-  forEachSliced,
-  type SlicedWork,
-} from "../../../lib/async/sliced-work.ts";
+import { asSliced, concatSliced, forEachSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { destinationNames } from "../../../state/mesh/config-entries.ts";
 import { decider, type Decision } from "../../../mesh/intentions/decide.ts";
 import { collectNamesOfKinds } from "../../../state/catalog/reads.ts";
@@ -33,34 +28,19 @@ export interface IntendedOptions {
 
 /**
  * Returns the services on the other side with which connections are allowed, sorted by name. L7 permissions count as
- * allowed.
+ * allowed. Reads all that it needs from the scope in its first step.
  */
-export function intendedServices(
+export function* intendedServices(
   scope: Scope,
-  query: IntentionSubject & IntendedOptions,
-): readonly IntendedService[] {
-  const { side, toDestinations = false } = query;
-  // Cached, since the list is shared by all services.
-  const names = scope.cluster.cached("intention candidates", { side, toDestinations }, (recording, subject) =>
-    completeWork(candidates(recording, subject)),
-  );
-  return completeWork(allowedAmong(scope, names, query));
-}
-
-/** Like `intendedServices`, in steps. Work that pauses needs a frozen scope. */
-export function* collectIntendedServices(
-  scope: Scope,
-  query: IntentionSubject & IntendedOptions,
-): SlicedWork<readonly IntendedService[]> {
-  return yield* allowedAmong(scope, yield* candidates(scope.cluster, query), query);
-}
-
-function* allowedAmong(
-  scope: Scope,
-  names: readonly string[],
   { isAllowedByDefault, ...service }: IntentionSubject & IntendedOptions,
 ): SlicedWork<readonly IntendedService[]> {
+  const subject = { side: service.side, toDestinations: service.toDestinations ?? false };
+  // Cached, since the list is shared by all services.
+  const listing = cachedWork(scope.cluster, ["intention candidates", subject], (recording) =>
+    candidates(recording, subject),
+  );
   const about = yield* asSliced(collectMatches(scope, service));
+  const names = yield* asSliced(listing);
   const otherSide = service.side === "source" ? "destination" : "source";
   const decide = yield* decider(about, otherSide, { isAllowedByDefault, mayHavePermissions: true });
   const allowed: IntendedService[] = [];

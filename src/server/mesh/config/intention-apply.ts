@@ -1,4 +1,5 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
+import { runSliced } from "../../../lib/async/sliced-result.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
@@ -62,7 +63,7 @@ export const intentionApply = endpoint({
     if (request.Mutation !== null)
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
     const startMs = server.clock.monotonicMs();
-    const change = changeOf({ server, scope }, authorizer, { op: request.Op, given });
+    const change = await changeOf({ server, scope }, authorizer, { op: request.Op, given });
     requireMigratedIntentions(scope);
     await write({ server, scope }, authorizer, change);
     server.metrics.timer("intention.apply", server.clock.monotonicMs() - startMs);
@@ -77,7 +78,11 @@ interface Wanted {
 }
 
 /** Authorizes and validates the request, and converts it to a mutation. */
-function changeOf({ server, scope }: ScopedContext, authorizer: Authorizer, wanted: Wanted): Change {
+function changeOf(
+  { server, scope }: ScopedContext,
+  authorizer: Authorizer,
+  wanted: Wanted,
+): Change | Promise<Change> {
   const { op, given } = wanted;
   switch (op) {
     case "create":
@@ -87,7 +92,7 @@ function changeOf({ server, scope }: ScopedContext, authorizer: Authorizer, want
     case "upsert":
       return upsert(scope, authorizer, given);
     case "delete":
-      return removal(scope, authorizer, given);
+      return removal({ server, scope }, authorizer, given);
     default:
       throw new RpcError(`Invalid Intention operation: ${op}`);
   }
@@ -126,21 +131,25 @@ function creation(server: ServerContext, authorizer: Authorizer, given: Intentio
   return { op: "create", mutation: mutationOf(given, { Value }) };
 }
 
-/** Returns the intention with this ID. Throws if it is missing or not writable by the caller. */
-function present(
-  scope: Scope,
+/** Returns the intention with this ID. Rejects if it is missing or not writable by the caller. */
+async function present(
+  { server, scope }: ScopedContext,
   authorizer: Authorizer,
   operation: { readonly id: string; readonly verb: string },
-): Intention {
-  const found = intentionById(scope, operation.id);
+): Promise<Intention> {
+  const found = await runSliced(server.clock, intentionById(scope, operation.id));
   if (found === undefined)
     throw new RpcError(`Cannot ${operation.verb} non-existent intention: '${operation.id}'`);
   demandWrite(authorizer, found);
   return found;
 }
 
-function update({ server, scope }: ScopedContext, authorizer: Authorizer, given: Intention): Change {
-  const found = present(scope, authorizer, { id: given.ID, verb: "modify" });
+async function update(
+  { server, scope }: ScopedContext,
+  authorizer: Authorizer,
+  given: Intention,
+): Promise<Change> {
+  const found = await present({ server, scope }, authorizer, { id: given.ID, verb: "modify" });
   if (destinationOf(found) !== destinationOf(given))
     throw new RpcError("Cannot modify Destination partition/namespace/name for an intention once it exists.");
   const Value = legacySource(server, given, found.ID);
@@ -164,12 +173,12 @@ function upsert(scope: Scope, authorizer: Authorizer, given: Intention): Change 
   return { op: "upsert", mutation: mutationOf(given, { Value }) };
 }
 
-function removal(scope: Scope, authorizer: Authorizer, given: Intention): Change {
+async function removal(context: ScopedContext, authorizer: Authorizer, given: Intention): Promise<Change> {
   if (given.ID === "") {
     demandWrite(authorizer, given);
     return { op: "delete", mutation: mutationOf(given, {}) };
   }
-  const found = present(scope, authorizer, { id: given.ID, verb: "delete" });
+  const found = await present(context, authorizer, { id: given.ID, verb: "delete" });
   return { op: "delete", mutation: mutationOf(found, { ID: found.ID }) };
 }
 

@@ -5,6 +5,7 @@ import {
   configEntries,
   legacyIntentions,
 } from "../../../state/mesh/config-entries.ts";
+import { completeWork } from "../../../lib/async/sliced-work.ts";
 import { encodeCommand } from "../../../fsm/propose.ts";
 import { silentLog } from "../../../lib/log.ts";
 import { StateStore } from "../../../state/store/store.ts";
@@ -17,7 +18,7 @@ import { legacyIntentionReplication, migrateLegacyIntentions } from "./intention
 import { stateMachine } from "../../../fsm/state-machine.ts";
 import { txnCommand } from "../../../fsm/txn/commands.ts";
 import { TxnOp, TxnRequest } from "../../../wire/txn/structs.ts";
-import { allIntentions, matchIntentions } from "./intention-reads.ts";
+import { collectIntentions, collectMatches } from "./intention-reads.ts";
 import { requireMigratedIntentions } from "./legacy-intentions.ts";
 
 test("a follower applies the transactions with which an old secondary replicates intentions", async () => {
@@ -27,7 +28,7 @@ test("a follower applies the transactions with which an old secondary replicates
     const row = Intention.make({ ID: "1", SourceName: "web", DestinationName: "db", Action: "deny" });
     const Ops = [TxnOp.make({ Intention: IntentionRequest.make({ Op, Intention: row }) })];
     await consensus.propose(encodeCommand(txnCommand, TxnRequest.make({ Ops })));
-    return allIntentions(store).map(({ Action }) => Action);
+    return completeWork(collectIntentions(store)).map(({ Action }) => Action);
   };
   expect(await replicate("update")).toEqual(["deny"]);
   expect(await replicate("delete")).toEqual([]);
@@ -51,7 +52,9 @@ test("legacy intentions are migrated to config entries once", async () => {
     const request = IntentionRequest.make({ Op: "create", Intention: given });
     await consensus.propose(encodeCommand({ type: 12, codec: IntentionRequest }, request));
   }
-  expect(matchIntentions(store, { side: "destination", name: "db" }).map(({ ID }) => ID)).toEqual(["1", "2"]);
+  expect(
+    completeWork(collectMatches(store, { side: "destination", name: "db" })).map(({ ID }) => ID),
+  ).toEqual(["1", "2"]);
   expect(() => requireMigratedIntentions(store)).toThrow("read only");
   await migrateLegacyIntentions(context, silentLog);
   const db = readConfigEntry(store, { kind: "service-intentions", name: "db" });
@@ -89,7 +92,7 @@ function secondary(): Disposable & {
       await settled();
       await clock.pass(1000);
       await settled();
-      return allIntentions(store)
+      return completeWork(collectIntentions(store))
         .map(({ ID }) => ID)
         .sort()
         .join();

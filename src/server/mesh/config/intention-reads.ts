@@ -3,12 +3,13 @@ import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
 import {
   startWork,
   asSliced,
-  completeWork,
   forEachSliced,
   type MaybeSliced,
   type SlicedWork,
   filterSliced,
   flatMapSliced,
+  collectSliced,
+  concatSliced,
 } from "../../../lib/async/sliced-work.ts";
 import { cachedWork } from "../../../state/store/cached-work.ts";
 import { localName, patternsOf } from "../../../domain/qualified-name.ts";
@@ -22,7 +23,13 @@ import {
   walkEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
 import { byPrecedence } from "../../../mesh/intentions/decide.ts";
-import { anyService, destinationOf, intentionsOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
+import {
+  anyService,
+  destinationOf,
+  intentionsOf,
+  sourceName,
+  intentionOf,
+} from "../../../mesh/intentions/of-entry.ts";
 import { extinctionIndex, indexOfService, hasInstances } from "../../../state/catalog/tables.ts";
 import { locate, scopeOfName } from "../../../state/mesh/qualified-reads.ts";
 import { uuidProblem } from "../../../state/store/uuid-index.ts";
@@ -30,7 +37,7 @@ import { RpcError } from "../../../wire/rpc/method.ts";
 import type { Intention, IntentionSide } from "../../../wire/structs/intention.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
 import type { Scope } from "../../../state/store/scope.ts";
-import { hasLegacyIntentions, legacyEntries } from "./legacy-intentions.ts";
+import { hasLegacyIntentions, legacyEntries, legacyRowsPerYield } from "./legacy-intentions.ts";
 
 /** Returns `intentionsOf`, computed once for each stored entry. */
 function expander(scope: Scope): typeof intentionsOf {
@@ -38,36 +45,45 @@ function expander(scope: Scope): typeof intentionsOf {
 }
 
 /** Returns the legacy table's intentions, with the indexes of their rows. */
-function legacyRows(scope: Scope): Intention[] {
-  return legacyEntries(scope)
-    .flatMap(intentionsOf)
-    .map((one) => {
-      const { CreateIndex, ModifyIndex } = legacyIntentions.get(scope, one.ID)?.decode() ?? one;
+function* legacyRows(scope: Scope): SlicedWork<Intention[]> {
+  if (!hasLegacyIntentions(scope)) return [];
+  const rows = legacyIntentions.scan(scope).clone();
+  const pairs = yield* flatMapSliced(yield* legacyEntries(rows.values()), (entry) =>
+    (entry.Sources ?? []).map((source) => ({ entry, source })),
+  );
+  return yield* collectSliced(
+    pairs,
+    ({ entry, source }) => {
+      const one = intentionOf(entry, source);
+      const { CreateIndex, ModifyIndex } = rows.get(one.ID)?.decode() ?? one;
       return { ...one, CreateIndex, ModifyIndex };
-    });
+    },
+    legacyRowsPerYield,
+  );
 }
 
 function* unsortedIntentions(scope: Scope): SlicedWork<Intention[]> {
-  const legacy = legacyRows(scope);
-  return legacy.length > 0
-    ? legacy
-    : yield* flatMapSliced(walkEntriesOf(scope, "service-intentions"), expander(scope));
+  const entries = walkEntriesOf(scope, "service-intentions");
+  const legacy = yield* legacyRows(scope);
+  return legacy.length > 0 ? legacy : yield* flatMapSliced(entries, expander(scope));
 }
 
-/** Returns the intentions whose destination is exactly `name`. */
-export function intentionsTo(scope: Scope, name: string): readonly Intention[] {
+/** Returns the intentions whose destination is exactly `name`. Has read the scope when it returns. */
+export function intentionsTo(scope: Scope, name: string): MaybeSliced<readonly Intention[]> {
   if (hasLegacyIntentions(scope))
-    return allIntentions(scope).filter((one) => foldName(destinationOf(one)) === foldName(name));
+    return startWork(intentionsWhere(scope, (one) => foldName(destinationOf(one)) === foldName(name)));
   const entry = readConfigEntry(scope, { kind: "service-intentions", name });
   return entry === undefined ? [] : expander(scope)(entry);
 }
 
-/** Returns all intentions by precedence. */
-export function allIntentions(scope: Scope): readonly Intention[] {
-  return completeWork(collectIntentions(scope));
+function* intentionsWhere(
+  scope: Scope,
+  keeps: (one: Intention) => boolean,
+): SlicedWork<readonly Intention[]> {
+  return yield* filterSliced(yield* asSliced(collectIntentions(scope)), keeps);
 }
 
-/** Like `allIntentions`, and may pause. */
+/** Returns all intentions by precedence. */
 export function collectIntentions(scope: Scope): MaybeSliced<readonly Intention[]> {
   return cachedWork(scope.cluster, ["intentions"], function* (recording) {
     return yield* sortSliced(yield* unsortedIntentions(recording), byPrecedence);
@@ -109,10 +125,10 @@ function intentionsBySource(scope: Scope): MaybeSliced<ReadonlyMap<string, reado
 }
 
 /** Looks up a legacy intention by ID. Throws `RpcError` for a malformed ID. */
-export function intentionById(scope: Scope, id: string): Intention | undefined {
+export function* intentionById(scope: Scope, id: string): SlicedWork<Intention | undefined> {
   const problem = uuidProblem(id);
   if (problem !== undefined) throw new RpcError(`failed config entry lookup: ${problem}`);
-  return allIntentions(scope).find(({ ID }) => ID.toLowerCase() === id.toLowerCase());
+  return (yield* intentionsWhere(scope, ({ ID }) => ID.toLowerCase() === id.toLowerCase()))[0];
 }
 
 /** A service as the source or destination of intentions. */
@@ -125,21 +141,14 @@ export interface IntentionSubject {
 
 /**
  * Returns the intentions that match a service, by precedence; `*` matches only wildcard intentions. For a destination,
- * it depends on its own intentions; for a source, on all.
+ * it depends on its own intentions; for a source, on all. Has read all that it needs from the scope when it returns.
  */
-export function matchIntentions(scope: Scope, subject: IntentionSubject): readonly Intention[] {
-  return completeWork(collectMatches(scope, subject));
-}
-
-/** Like `matchIntentions`, and may pause. Has read all that it needs from the scope when it returns. */
 export function collectMatches(
   scope: Scope,
   { side, name, toDestinations = false }: IntentionSubject,
 ): MaybeSliced<readonly Intention[]> {
   if (side === "destination") {
-    return patternsOf(name)
-      .flatMap((one) => intentionsTo(scope, one))
-      .sort(byPrecedence);
+    return startWork(sortedUnion(patternsOf(name).map((one) => asSliced(intentionsTo(scope, one)))));
   }
   // A destination with an instance counts as a service, and its index is part of `matchIndex`.
   const outside = new Set(
@@ -158,7 +167,11 @@ export function collectMatches(
   return startWork(select());
 }
 
-/** Returns the query index of `matchIntentions`. */
+function* sortedUnion(parts: readonly SlicedWork<readonly Intention[]>[]): SlicedWork<readonly Intention[]> {
+  return yield* sortSliced(yield* concatSliced(parts), byPrecedence);
+}
+
+/** Returns the query index of `collectMatches`. */
 export function matchIndex(scope: Scope, side: IntentionSide): number {
   const destinations = side === "source" ? [...externalDestinations(scope)] : [];
   const ofInstances = destinations.map((name) =>

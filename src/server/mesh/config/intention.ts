@@ -10,6 +10,7 @@ import {
   type SlicedWork,
   filterSliced,
   flatMapSliced,
+  type MaybeSliced,
 } from "../../../lib/async/sliced-work.ts";
 import { runSliced } from "../../../lib/async/sliced-result.ts";
 import * as codes from "../../../domain/errors/codes.ts";
@@ -41,7 +42,6 @@ import {
   intentionById,
   intentionsTo,
   matchIndex,
-  matchIntentions,
   ownIntentions,
   withNamespaces,
 } from "./intention-reads.ts";
@@ -104,12 +104,15 @@ async function readVisible(
 }
 
 /** Throws `RpcError` for an invalid query. */
-function find({ IntentionID: id, Exact }: IntentionQueryRequest, scope: Scope): Intention | undefined {
+function find(
+  { IntentionID: id, Exact }: IntentionQueryRequest,
+  scope: Scope,
+): MaybeSliced<Intention | undefined> {
   if (Exact !== null && id === "") return findExact(scope, Exact);
   return id === "" ? undefined : intentionById(scope, id);
 }
 
-function findExact(scope: Scope, given: IntentionQueryExact): Intention | undefined {
+function* findExact(scope: Scope, given: IntentionQueryExact): SlicedWork<Intention | undefined> {
   const exact = withNamespaces(given, scope);
   const { SourceName, SourcePeer, DestinationName } = exact;
   const names = { SourceName, DestinationName };
@@ -117,7 +120,7 @@ function findExact(scope: Scope, given: IntentionQueryExact): Intention | undefi
     name === "" ? [`${field} is missing`] : [],
   );
   for (const problem of asMultiError(missing)) throw new RpcError(problem);
-  const stored = intentionsTo(scope, destinationOf(exact));
+  const stored = yield* asSliced(intentionsTo(scope, destinationOf(exact)));
   return stored.find((one) => sourceName(one) === sourceName(exact) && one.SourcePeer === SourcePeer);
 }
 
@@ -125,7 +128,8 @@ const get = endpoint({
   method: methods.intentionGet,
   handle: async (server, request, caller) => {
     requireMesh(server);
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    function* read(scope: Scope): SlicedWork<ReadResult<Intention>> {
+      const index = configEntriesIndex(scope);
       const named = request.Exact && Intention.make(withNamespaces(request.Exact, scope));
       // Another namespace must not learn which intentions exist.
       if (
@@ -134,15 +138,16 @@ const get = endpoint({
         !mayRead(caller.authorizer, named)
       )
         throw new PermissionDeniedError();
-      const found = find(request, scope);
+      const found = yield* asSliced(find(request, scope));
       if (
         found === undefined ||
         (found.DestinationNS !== "*" && isStranger(caller.authorizer, foldNamespace(found.DestinationNS)))
       )
         throw new RpcError(codes.intentionNotFound.text);
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
-      return { index: configEntriesIndex(scope), value: found };
-    });
+      return { index, value: found };
+    }
+    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
     return { Intentions: [value], DataOrigin: "", ...meta };
   },
 });
@@ -237,18 +242,21 @@ const aboutGateway = endpoint({
         tenantGatewayIndex(scope, gateway.Name),
         configEntriesIndex(scope),
       ];
-      const isLong = isSliced(linking) || linking.value.length >= stepsPerYield;
+      const isLong = isSliced(linking) || linking.value.length >= stepsPerYield || hasLegacyIntentions(scope);
       const view = isLong ? scope.coveredBy(configEntries.topic, legacyIntentions.topic).frozen() : scope;
       function* collect(): SlicedWork<ReadResult<readonly Intention[]>> {
         const { value: services, index } = yield* asSliced(linking);
-        const about = yield* flatMapSliced(services, ({ Service }) =>
-          matchIntentions(view, { side: "destination", name: joinName(Service) }),
-        );
         // Deduplicates wildcard intentions, which match every service.
         const byNames = new Map<string, Intention>();
-        yield* forEachSliced(about, (one) =>
-          byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
-        );
+        for (const { Service } of services) {
+          const about = yield* asSliced(
+            collectMatches(view, { side: "destination", name: joinName(Service) }),
+          );
+          yield* forEachSliced(about, (one) =>
+            byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
+          );
+          yield;
+        }
         return { value: [...byNames.values()], index: tenantIndex ?? Math.max(index, entriesIndex) };
       }
       return isLong ? yield* collect() : completeWork(collect());

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../../lib/async/sliced-work.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { proxyOf, TestCluster } from "../testing/kit.ts";
@@ -19,10 +20,12 @@ const exporting = (services: Readonly<Record<string, readonly string[]>>): JsonO
 
 /** Describes each exported service with its protocol and TCP targets. */
 function exportsTo({ store }: TestCluster, peer: string, watch = new WatchSet()): readonly string[] {
-  return exportedServices(store.recording(watch), { peer, datacenter }).value.map(({ name, chain }) => {
-    const targets = (chain?.tcpTargets ?? []).map(({ Service }) => Service);
-    return chain === undefined ? name : [name, chain.protocol, ...targets].join(" ");
-  });
+  return completeWork(exportedServices(store.recording(watch), { peer, datacenter })).value.map(
+    ({ name, chain }) => {
+      const targets = (chain?.tcpTargets ?? []).map(({ Service }) => Service);
+      return chain === undefined ? name : [name, chain.protocol, ...targets].join(" ");
+    },
+  );
 }
 
 test("a peer gets the services that the entry exports to it", async () => {

@@ -4,6 +4,7 @@
  * Names are qualified and case-insensitive. Source: Consul's exportedServicesForPeerTxn, peersForServiceTxn and
  * TrustBundleListByService.
  */
+import { cachedWork } from "../../../state/store/cached-work.ts";
 import { sortSliced } from "../../../lib/collections/sort-sliced.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { catalogTopics } from "../../../state/catalog/tables.ts";
@@ -15,6 +16,9 @@ import {
   mapSliced,
   type MaybeSliced,
   type SlicedWork,
+  asSliced,
+  collectSliced,
+  concatSliced,
 } from "../../../lib/async/sliced-work.ts";
 import { anyNamespace, withNamespace } from "../../../domain/namespaces.ts";
 import {
@@ -29,24 +33,19 @@ import {
   configEntriesIndex,
   entriesOf,
   readConfigEntry,
-  readEntriesOf,
   configEntries,
   walkEntriesOf,
 } from "../../../state/mesh/config-entries.ts";
 import { isPeeringLive } from "../../../domain/peering-state.ts";
 import { isL7Protocol, protocolOf } from "../../../mesh/chain/entries.ts";
-import { collectNamesOfKinds, meshServices } from "../../../state/catalog/reads.ts";
+import { collectNamesOfKinds, collectMeshServices } from "../../../state/catalog/reads.ts";
 import {
   getPeering,
   getTrustBundle,
   listPeerings,
   listTrustBundles,
 } from "../../../state/peering/peerings.ts";
-import {
-  namesEverywhere,
-  servicesIndexEverywhere,
-  collectNamesIn,
-} from "../../../state/mesh/qualified-reads.ts";
+import { servicesIndexEverywhere, collectNamesIn } from "../../../state/mesh/qualified-reads.ts";
 import { namespaceScopes } from "../../../state/namespaces/table.ts";
 import type { Peering, PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
@@ -57,7 +56,7 @@ import type { DiscoveryTarget } from "../../../wire/structs/discovery-chain.ts";
 import { routingKinds } from "../../../wire/structs/config/entry.ts";
 import type { ReadResult } from "../../blocking.ts";
 import { discoveryChain } from "../../mesh/discovery-chains.ts";
-import { allGatewayServices } from "../../mesh/gateway-services.ts";
+import { collectGatewayServices } from "../../mesh/gateway-services.ts";
 import { leadingTo } from "../../mesh/mesh-links.ts";
 import { readCaConfig } from "../../../state/mesh/ca.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
@@ -92,20 +91,23 @@ function entryIn(scope: Scope): NonNullable<ExportedServices["Services"]> {
 export function exportedServices(
   scope: Scope,
   { peer, datacenter }: { readonly peer: string; readonly datacenter: string },
-): ReadResult<readonly ExportedService[]> {
-  return scope.cached("exported services", { peer, datacenter }, (recording, { peer, datacenter }) => {
-    const hasMesh = readCaConfig(recording) !== undefined;
-    const inMesh = hasMesh ? meshNames(recording) : new Set();
+): MaybeSliced<ReadResult<readonly ExportedService[]>> {
+  return cachedWork(scope, ["exported services", { peer, datacenter }], function* (recording) {
+    const index = Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope));
+    const meshListing = readCaConfig(recording) === undefined ? new Set<string>() : meshNames(recording);
+    const names = yield* sortSliced([...(yield* exportedNames(recording, peer))], (a, b) => (a < b ? -1 : 1));
+    const inMesh = yield* asSliced<ReadonlySet<string>>(meshListing);
+    // Not frozen, which would compile all chains again. An entry that changes meanwhile also outdates this result.
     const chains = recording.unwatched("meshNames watches all config entries");
-    const value = [...completeWork(exportedNames(recording, peer))]
-      .toSorted((a, b) => (a < b ? -1 : 1))
-      .map((name) => {
-        const isInMesh = inMesh.has(foldName(name));
-        return { name, chain: isInMesh ? chainOf(chains, { name, datacenter }) : undefined };
-      });
-    return { index: Math.max(configEntriesIndex(scope), servicesIndexEverywhere(scope)), value };
+    const withChain = (name: string): ExportedService => ({
+      name,
+      chain: inMesh.has(foldName(name)) ? chainOf(chains, { name, datacenter }) : undefined,
+    });
+    return { index, value: yield* collectSliced(names, withChain, chainsPerYield) };
   });
 }
+
+const chainsPerYield = 8;
 
 /** Returns each exported service with its consumers, both sorted. A consumer's peering need not exist yet. */
 export function exportsByService(scope: Scope): MaybeSliced<Exports> {
@@ -141,42 +143,51 @@ function* collectExports(scope: Scope): SlicedWork<readonly ResolvedExportedServ
   );
 }
 
+/** Reads all that it needs from the scope in its first step. */
 function* exportedNames(scope: Scope, peer: string): SlicedWork<Iterable<string>> {
-  const listed = entryIn(scope).filter(({ Consumers }) =>
-    (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)),
-  );
+  const listings = entryIn(scope)
+    .filter(({ Consumers }) => (Consumers ?? []).some(({ Peer }) => isSame(Peer, peer)))
+    .map(({ Name }) => (isWildcardName(Name) ? allNames(scope, Name) : asSliced([Name])));
   const names = new Map<string, string>();
-  for (const { Name } of listed)
-    yield* forEachSliced(isWildcardName(Name) ? yield* allNames(scope, Name) : [Name], (name) => {
-      // A name of the default namespace must not pose as another's.
-      if (parseResourceName(resourceName(name)) === name) getOrCreate(names, foldName(name), () => name);
-    });
+  yield* forEachSliced(yield* concatSliced(listings), (name) => {
+    // A name of the default namespace must not pose as another's.
+    if (parseResourceName(resourceName(name)) === name) getOrCreate(names, foldName(name), () => name);
+  });
   names.delete(serversName);
   return names.values();
 }
 
-function* allNames(scope: Scope, wildcard: QualifiedName): SlicedWork<readonly string[]> {
+function allNames(scope: Scope, wildcard: QualifiedName): SlicedWork<readonly string[]> {
   const namespace = namespacePart(wildcard);
   const scopes = namespace === anyNamespace ? namespaceScopes(scope) : [scope.in(namespace)];
-  const names = [...(yield* collectNamesIn(scopes, (one) => collectNamesOfKinds(one, [""])))];
-  for (const kind of routingKinds)
-    yield* forEachSliced(
-      walkEntriesOf(scope, kind),
-      ({ Name }) => patternsOf(Name).includes(wildcard) && names.push(Name),
-    );
-  return names;
+  return concatSliced([
+    collectNamesIn(scopes, (one) => collectNamesOfKinds(one, [""])),
+    routedNames(scope, (name) => patternsOf(name).includes(wildcard)),
+  ]);
+}
+
+/** Lists the matching names of the present routers, splitters and resolvers. */
+function routedNames(scope: Scope, matches: (name: QualifiedName) => boolean): SlicedWork<readonly string[]> {
+  return concatSliced(
+    routingKinds.map((kind) =>
+      collectSliced(walkEntriesOf(scope, kind), ({ Name }) => (matches(Name) ? Name : undefined)),
+    ),
+  );
 }
 
 /** Returns the lowercase names reachable through the mesh: by proxy, routing entry or terminating gateway. */
-function meshNames(scope: Scope): ReadonlySet<string> {
-  return scope.cached("mesh names", null, (recording) => {
-    const byEntries = routingKinds.flatMap((kind) => readEntriesOf(recording, kind).map(({ Name }) => Name));
-    const behindGateways = allGatewayServices(recording)
-      .value.filter(({ GatewayKind }) => GatewayKind === "terminating-gateway")
-      .map(({ Service }) => joinName(Service));
-    return new Set(
-      [...namesEverywhere(recording, meshServices), ...byEntries, ...behindGateways].map(foldName),
+function meshNames(scope: Scope): MaybeSliced<ReadonlySet<string>> {
+  return cachedWork(scope, ["mesh names"], function* (recording) {
+    const linking = collectGatewayServices(recording);
+    const proxied = collectNamesIn(namespaceScopes(recording), collectMeshServices);
+    const names = new Set<string>();
+    yield* forEachSliced(yield* concatSliced([proxied, routedNames(recording, () => true)]), (name) =>
+      names.add(foldName(name)),
     );
+    yield* forEachSliced((yield* asSliced(linking)).value, ({ GatewayKind, Service }) => {
+      if (GatewayKind === "terminating-gateway") names.add(foldName(joinName(Service)));
+    });
+    return names;
   });
 }
 

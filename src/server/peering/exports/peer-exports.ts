@@ -4,6 +4,7 @@
  * Each exported service yields two resources: its plain instances, and its synthetic proxies under the sidecar name.
  * Both are sent even if empty, since the peer may hold stale data.
  */
+import { afterWork, type MaybeSliced } from "../../../lib/async/sliced-work.ts";
 import { type QualifiedName, namespacePart } from "../../../domain/qualified-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
@@ -51,7 +52,7 @@ export function openPeerExports(server: Exporter): PeerExports {
   const lists = new SentListNotifier();
   return {
     async *follow(peering, url, signal): AsyncGenerator<PeerResource, void> {
-      const list = (scope: Scope): Sources => sourcesOf({ server, peering }, url, scope);
+      const list = (scope: Scope): MaybeSliced<Sources> => sourcesOf({ server, peering }, url, scope);
       const plain = { store, clock, list };
       const onForgotten = (forget: Forget): Disposable => lists.listen(peering.ID, forget);
       const options = url === resourceUrl.service ? { ...plain, gone: noInstances, onForgotten } : plain;
@@ -102,19 +103,21 @@ interface Export {
 }
 
 /** Returns the resources of a type under Consul's IDs; none for an unknown type. */
-function sourcesOf({ server, peering }: Export, url: string, scope: Scope): Sources {
+function sourcesOf({ server, peering }: Export, url: string, scope: Scope): MaybeSliced<Sources> {
   const { settings } = server;
   const one = (id: string, read: (scope: Scope) => Uint8Array): Sources =>
     new Map([[id, { read: (scope) => unlessRefused(() => read(scope)) }]]);
-  const exportsIn = (scope: Scope): readonly ExportedService[] =>
-    exportedServices(scope, { peer: peering.Name, datacenter: settings.datacenter }).value;
+  const wanted = { peer: peering.Name, datacenter: settings.datacenter };
   switch (url) {
     case resourceUrl.serviceList:
-      return one("exported-service-list", (scope) =>
-        listMessage.encode({ Services: exportsIn(scope).map(({ name }) => resourceName(name)) }),
-      );
+      return afterWork(exportedServices(scope, wanted), ({ value }) => {
+        const message = listMessage.encode({ Services: value.map(({ name }) => resourceName(name)) });
+        return new Map([["exported-service-list", { given: value, read: () => message }]]);
+      });
     case resourceUrl.service:
-      return servicesOf({ server, peering }, exportsIn(scope));
+      return afterWork(exportedServices(scope, wanted), ({ value }) =>
+        servicesOf({ server, peering }, value),
+      );
     case resourceUrl.trustBundle:
       return one("roots", (scope) => {
         const { trustDomain: TrustDomain, rootPems: RootPEMs } = ownTrust(scope, settings.datacenter);

@@ -4,6 +4,8 @@
  * Each resource has its own watch, so a change costs only the affected reads. Changes are coalesced while the consumer
  * is not reading.
  */
+import { runSliced } from "../../../lib/async/sliced-result.ts";
+import { asSliced, startWork, type MaybeSliced } from "../../../lib/async/sliced-work.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { pause, waitForWake } from "../../../lib/async/pause.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
@@ -22,8 +24,8 @@ export interface Source {
 export interface ResourceWatchOptions {
   readonly store: Scope;
   readonly clock: Clock;
-  /** Lists the resources by ID. */
-  list(scope: Scope): ReadonlyMap<string, Source>;
+  /** Lists the resources by ID. Records its dependencies before its first yield. */
+  list(scope: Scope): MaybeSliced<ReadonlyMap<string, Source>>;
   /** The message to send for a removed resource, if any. */
   readonly gone?: Uint8Array;
   /** Registers `forget`, to be called when the receiver has dropped resources. */
@@ -44,9 +46,11 @@ export async function* watchResources(
   using follower = new ResourceWatcher(options);
   let roundStartMs = options.clock.monotonicMs();
   while (!signal.aborted) {
+    if (follower.isListDue) await follower.list();
+    if (signal.aborted) return;
     const id = follower.nextDue();
     if (id === undefined) {
-      await follower.change(signal);
+      if (!follower.isListDue) await follower.change(signal);
       roundStartMs = options.clock.monotonicMs();
       continue;
     }
@@ -97,8 +101,11 @@ class ResourceWatcher implements Disposable {
     }, signal);
   }
 
+  get isListDue(): boolean {
+    return this.#isListDue;
+  }
+
   nextDue(): string | undefined {
-    if (this.#isListDue) this.#list();
     for (const id of this.#due) return id;
     return undefined;
   }
@@ -133,15 +140,17 @@ class ResourceWatcher implements Disposable {
     this.#wake();
   }
 
-  #list(): void {
+  /** Lists the resources again, and marks the changed ones as due. */
+  async list(): Promise<void> {
     this.#isListDue = false;
     const before = this.#sources;
     const watch = new WatchSet();
-    this.#sources = this.#options.list(this.#options.store.recording(watch));
+    const listing = startWork(this.#options.list(this.#options.store.recording(watch)));
     this.#listWatching = this.#options.store.watches.watch(watch, () => {
       this.#isListDue = true;
       this.#wake();
     });
+    this.#sources = await runSliced(this.#options.clock, asSliced(listing));
     for (const [id, { given }] of this.#sources) {
       const known = before.get(id);
       if (known === undefined || !isSameValue(known.given, given)) this.#due.add(id);

@@ -1,0 +1,189 @@
+/** Scenarios of the service mesh, of cluster peering and of external checks. */
+import { peeringState } from "../../src/domain/peering-state.ts";
+import { registerCommand } from "../../src/fsm/catalog/catalog-commands.ts";
+import { proposeCa } from "../../src/fsm/mesh/ca-commands.ts";
+import { proposeConfigEntry, proposeIntention } from "../../src/fsm/mesh/config-commands.ts";
+import { peeringWrite } from "../../src/fsm/peering/peering-commands.ts";
+import { propose } from "../../src/fsm/propose.ts";
+import { silentLog } from "../../src/lib/log.ts";
+import { migrateLegacyIntentions } from "../../src/server/mesh/config/intention-format.ts";
+import { gatewayBinding } from "../../src/server/mesh/gateway-binding.ts";
+import { peeringWork } from "../../src/server/peering/peering-work.ts";
+import { proxyOf } from "../../src/server/peering/testing/kit.ts";
+import { StreamTracker } from "../../src/server/peering/tracker.ts";
+import { countEntries } from "../../src/state/mesh/config-entries.ts";
+import { getPeering } from "../../src/state/peering/peerings.ts";
+import { NodeService } from "../../src/wire/definitions/service.ts";
+import { Peering, PeeringWriteRequest } from "../../src/wire/peering/structs.ts";
+import * as methods from "../../src/wire/rpc/mesh-methods.ts";
+import type { JsonObject } from "../../src/wire/schema/codec.ts";
+import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
+import { entryFromJson } from "../../src/wire/structs/config/from-json.ts";
+import { CaConfiguration } from "../../src/wire/structs/connect-ca.ts";
+import { Intention } from "../../src/wire/structs/intention.ts";
+import type { Group, Scenario } from "./scenario.ts";
+import type { World } from "./world.ts";
+
+const requests = (...names: string[]): Scenario[] => names.map((name) => ({ name }));
+const refuse = (): Promise<never> => Promise.reject(new Error("this test has no network"));
+
+function times({ size }: World, run: (id: string) => Promise<unknown>): Promise<unknown> {
+  return Promise.all(Array.from({ length: size }, (_, at) => run(String(at).padStart(6, "0"))));
+}
+
+function register({ context }: World, request: Partial<RegisterRequest>): Promise<unknown> {
+  return propose(
+    context.consensus,
+    registerCommand,
+    RegisterRequest.make({ Address: "10.0.0.1", ...request }),
+  );
+}
+
+/** Registers services that each have a node and a proxy. */
+function registerMesh(world: World, PeerName: string): Promise<unknown> {
+  return times(world, async (id) => {
+    const serve = (ID: string, more: Partial<NodeService> = {}): Promise<unknown> =>
+      register(world, {
+        Node: `n${id}`,
+        NodeMeta: { "external-probe": "true" },
+        PeerName,
+        Service: NodeService.make({ ID, Service: ID, Port: 80, PeerName, ...more }),
+      });
+    await serve(`s${id}`);
+    await serve(`s${id}-sidecar-proxy`, proxyOf(`s${id}`));
+  });
+}
+
+function writeEntry({ context }: World, json: JsonObject): Promise<unknown> {
+  const request = { Datacenter: "dc1", Entry: entryFromJson(json), Op: "upsert", Token: "" };
+  return proposeConfigEntry(context.consensus, request);
+}
+
+/** Enables peering, and writes a peering whose peer never connects. */
+async function addPeer({ context }: World): Promise<void> {
+  const tracker = new StreamTracker(() => context.clock.wallMs());
+  Object.assign(context, {
+    peering: { streams: tracker, dialer: { exchangeSecret: refuse }, grpcTlsPort: 0 },
+  });
+  peeringWork(context, { log: silentLog, lines: { open: refuse }, tracker }).start();
+  const row = Peering.make({ ID: "id-of-other", Name: "other", State: peeringState.active });
+  await propose(context.consensus, peeringWrite, PeeringWriteRequest.make({ Peering: row }));
+}
+
+const imports: readonly Scenario[] = [
+  {
+    name: "GET imported-services",
+    prepare: async (world) => {
+      await addPeer(world);
+      await registerMesh(world, "other");
+    },
+  },
+  ...requests("GET peerings", "GET peering/other"),
+  ...requests("GET internal/ui/nodes?peer=other", "GET internal/ui/services?peer=other"),
+  ...requests("GET internal/ui/nodes?stale", "GET internal/ui/services?stale"),
+  { name: "Internal.PeeredUpstreams", run: (world) => world.call(methods.internalPeeredUpstreams) },
+  {
+    name: "DELETE peering/other",
+    run: async (world) => {
+      await world.send("DELETE peering/other");
+      await world.until(() => getPeering(world.store, "other").value === undefined);
+    },
+  },
+];
+
+const localMesh: readonly Scenario[] = [
+  {
+    name: "GET internal/ui/exported-services?peer=other",
+    prepare: async (world) => {
+      await addPeer(world);
+      const Config = CaConfiguration.make({ ClusterID: "11111111-2222-4333-8444-555555555555" });
+      await proposeCa(world.context.consensus, { Op: "set-config", Config });
+      await registerMesh(world, "");
+      const Services = [{ Name: "*", Consumers: [{ Peer: "other" }] }];
+      await writeEntry(world, { Kind: "exported-services", Name: "default", Services });
+    },
+  },
+  {
+    name: "Internal.ExportedPeeredServices",
+    prepare: (world) =>
+      register(world, { Node: "new", Service: NodeService.make({ ID: "a", Service: "a" }) }),
+    run: (world) => world.call(methods.internalExportedServices),
+  },
+  { name: "Catalog.ServiceList", run: (world) => world.call(methods.catalogServiceList) },
+  {
+    name: "Internal.IntentionUpstreams",
+    prepare: (world) =>
+      times(world, (id) =>
+        world.send("PUT config", {
+          Kind: "service-intentions",
+          Name: `s${id}`,
+          Sources: [{ Name: "web", Action: "allow" }],
+        }),
+      ),
+    run: (world) => world.call(methods.internalIntentionUpstreams, { ServiceName: "web" }),
+  },
+  { name: "GET operator/external-checks" },
+];
+
+/** The bindings of one gateway are one config entry, which is written without a break. */
+const routesPerGateway = 10;
+
+const routes: readonly Scenario[] = [
+  {
+    name: "the binding of routes to API gateways",
+    prepare: async (world) => {
+      await world.send("PUT config", {
+        Kind: "proxy-defaults",
+        Name: "global",
+        Config: { protocol: "http" },
+      });
+      const Listeners = [{ Name: "http", Port: 80, Protocol: "http" }];
+      for (let at = 0; at < world.size / routesPerGateway; at += 1)
+        await world.send("PUT config", { Kind: "api-gateway", Name: `g${at}`, Listeners });
+      await times(world, (id) =>
+        world.send("PUT config", {
+          Kind: "http-route",
+          Name: `r${id}`,
+          Parents: [{ Name: `g${Math.floor(Number(id) / routesPerGateway)}` }],
+          Rules: [{ Services: [{ Name: `s${id}` }] }],
+        }),
+      );
+    },
+    run: async (world) => {
+      gatewayBinding(world.context, silentLog).start();
+      await world.until(
+        () => countEntries(world.store, "bound-api-gateway") === world.size / routesPerGateway,
+      );
+    },
+  },
+];
+
+const legacyId = (id: string): string => `cccccccc-0000-4000-8000-000000${id}`;
+
+/** Replaces one legacy intention, which outdates all retained results. */
+function writeLegacy({ context }: World, id = "000000"): Promise<unknown> {
+  const names = { SourceName: "web", DestinationName: `s${id}` };
+  const row = Intention.make({ ID: legacyId(id), ...names, SourceType: "consul", Action: "allow" });
+  return proposeIntention(context.consensus, { Op: "create", Intention: row });
+}
+
+const legacy: readonly Scenario[] = [
+  { name: "GET connect/intentions?stale", prepare: (world) => times(world, (id) => writeLegacy(world, id)) },
+  ...[
+    "GET connect/intentions/match?by=source&name=web",
+    "GET connect/intentions/match?by=destination&name=s000001",
+    "GET connect/intentions/check?source=web&destination=s000001",
+    `GET connect/intentions/${legacyId("000001")}`,
+  ].map((name) => ({ name, prepare: (world: World) => writeLegacy(world) })),
+  {
+    name: "the migration of legacy intentions",
+    run: ({ context }) => migrateLegacyIntentions(context, silentLog),
+  },
+];
+
+export const meshGroups: Readonly<Record<string, Group>> = {
+  imports: { size: 600, batchSteps: 1_400, scenarios: imports },
+  localMesh: { size: 600, batchSteps: 1_400, scenarios: localMesh },
+  routes: { size: 200, scenarios: routes },
+  legacy: { size: 200, scenarios: legacy },
+};

@@ -1,0 +1,18 @@
+import type { World } from "./world.ts";
+
+export interface Scenario {
+  /** A request below `/v1/`, or the name of a routine. A remark may follow after a comma. */
+  readonly name: string;
+  /** Not measured. */
+  readonly prepare?: (world: World) => Promise<unknown>;
+  /** Defaults to sending the request of `name`. */
+  readonly run?: (world: World) => Promise<unknown>;
+}
+
+export interface Group {
+  /** The smaller number of rows. */
+  readonly size: number;
+  /** Steps of a turn that fixed batches explain. Below the larger size, so that a step per row exceeds it. */
+  readonly batchSteps?: number;
+  readonly scenarios: readonly Scenario[];
+}
