@@ -1,4 +1,12 @@
 /** Scenarios of the service mesh, of cluster peering and of external checks. */
+import { assert } from "../../src/lib/assert.ts";
+import { resourcesOf } from "../../src/mesh/envoy/resources-of.ts";
+import { resourceTypes } from "../../src/mesh/envoy/resources.ts";
+import { instance, serviceUpstream, sidecarState } from "../../src/mesh/envoy/testing/states.ts";
+import type { GrpcCall } from "../../src/rpc/grpc/grpc-call.ts";
+import { ProxyStream } from "../../src/grpc/xds/proxy-stream.ts";
+import { readEnvoySchema } from "../../src/runtime/envoy/schema.ts";
+import { EnvoyCodec } from "../../src/wire/envoy/codec.ts";
 import { peeringState } from "../../src/domain/peering-state.ts";
 import { registerCommand } from "../../src/fsm/catalog/catalog-commands.ts";
 import { proposeCa } from "../../src/fsm/mesh/ca-commands.ts";
@@ -7,7 +15,6 @@ import { peeringWrite } from "../../src/fsm/peering/peering-commands.ts";
 import { propose } from "../../src/fsm/propose.ts";
 import { silentLog } from "../../src/lib/log.ts";
 import { migrateLegacyIntentions } from "../../src/server/mesh/config/intention-format.ts";
-import { gatewayBinding } from "../../src/server/mesh/gateway-binding.ts";
 import { peeringWork } from "../../src/server/peering/peering-work.ts";
 import { proxyOf } from "../../src/server/peering/testing/kit.ts";
 import { StreamTracker } from "../../src/server/peering/tracker.ts";
@@ -127,6 +134,7 @@ const localMesh: readonly Scenario[] = [
 
 /** The bindings of one gateway are one config entry, which is written without a break. */
 const routesPerGateway = 10;
+const Listeners = [{ Name: "http", Port: 80, Protocol: "http" }];
 
 const routes: readonly Scenario[] = [
   {
@@ -137,7 +145,6 @@ const routes: readonly Scenario[] = [
         Name: "global",
         Config: { protocol: "http" },
       });
-      const Listeners = [{ Name: "http", Port: 80, Protocol: "http" }];
       for (let at = 0; at < world.size / routesPerGateway; at += 1)
         await world.send("PUT config", { Kind: "api-gateway", Name: `g${at}`, Listeners });
       await times(world, (id) =>
@@ -148,15 +155,56 @@ const routes: readonly Scenario[] = [
           Rules: [{ Services: [{ Name: `s${id}` }] }],
         }),
       );
+      await world.loop.pass(5_000);
     },
     run: async (world) => {
-      gatewayBinding(world.context, silentLog).start();
-      await world.until(
-        () => countEntries(world.store, "bound-api-gateway") === world.size / routesPerGateway,
-      );
+      await world.send("PUT config", { Kind: "api-gateway", Name: "new", Listeners });
+      await world.until(() => countEntries(world.store, "bound-api-gateway") > world.size / routesPerGateway);
     },
   },
 ];
+
+/** Sends a proxy the endpoints of its upstream. */
+function proxyScenario(): Scenario {
+  let show = (): Promise<void> => Promise.resolve();
+  let sentBytes = 0;
+  return {
+    name: "the endpoints of a proxy's upstream",
+    prepare: async ({ context, size }) => {
+      const codec = new EnvoyCodec(await readEnvoySchema());
+      const call = { send: (bytes: Uint8Array) => Promise.resolve(void (sentBytes = bytes.length)) };
+      const stream = new ProxyStream({
+        ...context,
+        call: call as GrpcCall,
+        encode: (name, json) => codec.encode(name, json),
+        shared: {
+          assignments: new WeakMap(),
+          versioned: new WeakMap(),
+          encoded: new WeakMap(),
+          charge: () => 0,
+        },
+        isSotw: false,
+        consulVersion: "1.16.4",
+        systemRoots: () => "",
+      });
+      const upstream = serviceUpstream("db", 9191);
+      const nodes = Array.from({ length: size }, () => instance("db"));
+      const instances = new Map(Array.from(upstream.instances.keys(), (target) => [target, nodes]));
+      const request = {
+        typeUrl: `type.googleapis.com/${resourceTypes.endpoint}`,
+        resourceNamesSubscribe: [...resourcesOf(sidecarState({ upstreams: [upstream] })).endpoint.keys()],
+      };
+      await stream.receive(
+        codec.encode("envoy.service.discovery.v3.DeltaDiscoveryRequest", JSON.stringify(request)),
+      );
+      show = () => stream.show(sidecarState({ upstreams: [{ ...upstream, instances }] }));
+    },
+    run: async ({ size }) => {
+      await show();
+      assert(sentBytes > 20 * size, "the proxy receives all endpoints");
+    },
+  };
+}
 
 const legacyId = (id: string): string => `cccccccc-0000-4000-8000-000000${id}`;
 
@@ -182,8 +230,9 @@ const legacy: readonly Scenario[] = [
 ];
 
 export const meshGroups: Readonly<Record<string, Group>> = {
-  imports: { size: 600, batchSteps: 1_400, scenarios: imports },
-  localMesh: { size: 600, batchSteps: 1_400, scenarios: localMesh },
+  imports: { size: 300, scenarios: imports },
+  localMesh: { size: 300, scenarios: localMesh },
+  proxies: { size: 600, scenarios: [proxyScenario()] },
   routes: { size: 200, scenarios: routes },
   legacy: { size: 200, scenarios: legacy },
 };

@@ -1,4 +1,6 @@
 /** One proxy's xDS stream: turns requests and proxy state updates into responses. */
+import { runSliced } from "../../lib/async/sliced-result.ts";
+import { isSliced, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, decodeProblem } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -16,8 +18,8 @@ import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { readDelta, readSotw, writeDelta, writeSotw } from "./messages.ts";
 import type { DiscoveryRequest, ProxyNode } from "./messages.ts";
 import { nackReason } from "./nack.ts";
-import { type EncodeMessage, versioned, type SharedResources } from "./resources.ts";
-import { type Resources, Session } from "./session.ts";
+import { type EncodeMessage, versioned, type SharedResources, type Versioned } from "./resources.ts";
+import { Session } from "./session.ts";
 import type { Resource } from "./subscription.ts";
 
 export interface StreamDeps {
@@ -44,6 +46,8 @@ export class ProxyStream {
   #receiver: Receiver | undefined;
   #isSending = false;
   #isClosed = false;
+  /** Lets a build that has paused see that a later one replaces it. */
+  #buildCount = 0;
   /** Size of the last build, which the memo and the session hold. */
   #bytes = 0;
   /** The last state, without the JWT providers that Envoy has refused since. */
@@ -75,7 +79,8 @@ export class ProxyStream {
   /** Sends the resources that changed in this state. */
   async show(state: ProxyState): Promise<void> {
     this.#cancelRetry();
-    this.#update(state);
+    const updating = this.#update(state);
+    if (updating !== undefined) await updating;
     await this.#send();
   }
 
@@ -98,10 +103,18 @@ export class ProxyStream {
     this.#retry = undefined;
   }
 
-  #update(state: ProxyState): void {
+  /** Returns a promise if the update pauses. The session keeps its resources until then. */
+  #update(state: ProxyState): Promise<void> | undefined {
     this.#shown = state;
-    const resources = this.#resources(state);
-    if (resources !== undefined) this.#session.update(resources);
+    const outcome = this.#resources(state);
+    if (outcome === undefined) return undefined;
+    const build = (this.#buildCount += 1);
+    const apply = ({ resources, bytes }: Versioned): undefined => {
+      if (build !== this.#buildCount) return;
+      this.#resize(bytes);
+      this.#session.update(resources);
+    };
+    return isSliced(outcome) ? runSliced(this.#deps.clock, outcome).then(apply) : apply(outcome);
   }
 
   /**
@@ -115,14 +128,16 @@ export class ProxyStream {
     if (refused.length === 0) return;
     for (const { Name } of refused)
       this.#logOnce("error", `Envoy cannot load the JWT provider ${Name}, so its tokens are rejected`);
-    this.#update({ ...state, jwtProviders: state.jwtProviders.filter((one) => !refused.includes(one)) });
+    this.#update({ ...state, jwtProviders: state.jwtProviders.filter((one) => !refused.includes(one)) })
+      ?.then(() => this.#send())
+      .catch((error: unknown) => this.#logOnce("warn", messageOf(error)));
     this.#retry ??= this.#deps.clock.after(providerRetryMs, () => {
       this.show(state).catch((error: unknown) => this.#logOnce("warn", messageOf(error)));
     });
   }
 
   /** Returns `undefined` if an extension error blocks the update; the proxy then keeps its configuration. */
-  #resources(state: ProxyState): Resources | undefined {
+  #resources(state: ProxyState): MaybeSliced<Versioned> | undefined {
     const { encode, consulVersion, systemRoots, shared } = this.#deps;
     this.#receiver ??= {
       envoyVersion: this.#node?.version,
@@ -134,9 +149,7 @@ export class ProxyStream {
       assignments: shared.assignments,
     };
     try {
-      const { resources, bytes } = versioned(resourcesOf(state, this.#receiver), shared);
-      this.#resize(bytes);
-      return resources;
+      return versioned(resourcesOf(state, this.#receiver), { shared, encode });
     } catch (error) {
       if (!(error instanceof ExtensionError)) throw error;
       this.#logOnce("error", error.message);

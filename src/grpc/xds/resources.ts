@@ -1,8 +1,25 @@
 /** Versions xDS resources by content hash. */
-import { createHash } from "node:crypto";
+import { createHash, type Hash } from "node:crypto";
+import { SharedWork } from "../../lib/async/shared-work.ts";
+import {
+  afterWork,
+  allSliced,
+  completeWork,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
+import { protoMessage } from "../../wire/protobuf/message.ts";
+import { protoBytes } from "../../wire/protobuf/fields.ts";
+import { decodeProblem } from "../../lib/errors.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import type { SharedAssignments } from "../../mesh/envoy/endpoints.ts";
-import type { EnvoyResources, ProtoJson, ResourceKind } from "../../mesh/envoy/resources.ts";
+import { type SharedAssignments, LongAssignment } from "../../mesh/envoy/endpoints.ts";
+import {
+  type EnvoyResources,
+  type ProtoJson,
+  type ResourceKind,
+  resourceTypes,
+} from "../../mesh/envoy/resources.ts";
 import type { Resources } from "./session.ts";
 import type { Resource } from "./subscription.ts";
 
@@ -13,7 +30,7 @@ export type EncodeMessage = (name: string, json: string) => Uint8Array;
 export interface SharedResources {
   readonly assignments: SharedAssignments;
   /** A resource of many proxies is one object, so it is hashed once. */
-  readonly versioned: WeakMap<object, SizedResource>;
+  readonly versioned: WeakMap<object, SizedResource | SharedWork<SizedResource>>;
   /** Encoded endpoint resources, which many proxies receive at the same time. */
   readonly encoded: WeakMap<Resource, Uint8Array>;
   /** Reports a change in the size of a stream's resources to the agent's budget. */
@@ -25,17 +42,41 @@ interface SizedResource extends Resource {
   readonly bytes: number;
 }
 
-/** Attaches a version to each resource, and sums their sizes. A shared resource counts for each stream. */
-export function versioned(
-  made: EnvoyResources,
-  shared: SharedResources,
-): { readonly resources: Resources; readonly bytes: number } {
+export interface Versioned {
+  readonly resources: Resources;
+  readonly bytes: number;
+}
+
+/**
+ * Attaches a version to each resource, and sums their sizes. A shared resource counts for each stream. Pauses only for
+ * long load assignments, which it also encodes.
+ */
+export function versioned(made: EnvoyResources, deps: VersionDeps): MaybeSliced<Versioned> {
+  const { shared } = deps;
+  const pending: SlicedWork<unknown>[] = [];
+  for (const value of made.endpoint.values()) {
+    if (!(value instanceof LongAssignment)) continue;
+    const known = getOrCreate(shared.versioned, value, () => new SharedWork(prepareLong(value, deps)));
+    if (known instanceof SharedWork && known.now === undefined) pending.push(known.remaining());
+  }
+  return pending.length === 0
+    ? withVersions(made, shared)
+    : afterWork(allSliced(pending), () => withVersions(made, shared));
+}
+
+interface VersionDeps {
+  readonly shared: SharedResources;
+  readonly encode: EncodeMessage;
+}
+
+function withVersions(made: EnvoyResources, shared: SharedResources): Versioned {
   let bytes = 0;
   const resource = (value: ProtoJson): Resource => {
-    const sized =
+    const known =
       typeof value === "object" && value !== null
         ? getOrCreate(shared.versioned, value, () => hashed(value))
         : hashed(value);
+    const sized = known instanceof SharedWork ? completeWork(known.join()) : known;
     bytes += sized.bytes;
     return sized;
   };
@@ -53,11 +94,55 @@ export function versioned(
 
 function hashed(value: ProtoJson): SizedResource {
   const text = JSON.stringify(value);
-  // 128 bits are enough to avoid collisions; proxies store and send a version for each resource.
-  const version = createHash("sha256").update(text).digest("hex").slice(0, 32);
+  return resourceOf(value, createHash("sha256").update(text), text.length);
+}
+
+const localityType = "envoy.config.endpoint.v3.LocalityLbEndpoints";
+/** The field `endpoints` of a `ClusterLoadAssignment`, with one encoded locality. */
+const Localities = protoMessage({ locality: [2, protoBytes] });
+
+/**
+ * Hashes and encodes a load assignment in pieces, to the same version and bytes as in one. Protobuf concatenates the
+ * repeated fields of concatenated messages.
+ */
+function* prepareLong(
+  assignment: LongAssignment,
+  { shared, encode }: VersionDeps,
+): SlicedWork<SizedResource> {
+  const { clusterName } = assignment;
+  const all = yield* LongAssignment.lbEndpointsOf(assignment);
+  const hash = createHash("sha256");
+  let length = 0;
+  const write = (text: string): void => {
+    hash.update(text);
+    length += text.length;
+  };
+  const pieces: Uint8Array[] = [];
+  write(`{"clusterName":${JSON.stringify(clusterName)},"endpoints":[{"lbEndpoints":[`);
+  for (let at = 0; at < all.length; at += stepsPerYield) {
+    const items = JSON.stringify(all.slice(at, at + stepsPerYield)).slice(1, -1);
+    write(at === 0 ? items : `,${items}`);
+    decodeProblem(() => pieces.push(encode(localityType, `{"lbEndpoints":[${items}]}`)));
+    yield;
+  }
+  write("]}]}");
+  const resource = resourceOf(assignment, hash, length);
+  // Without bytes, the stream encodes the resource itself, and logs why that fails.
+  if (pieces.length > 0 && pieces.length === Math.ceil(all.length / stepsPerYield)) {
+    const head = encode(resourceTypes.endpoint, JSON.stringify({ clusterName }));
+    shared.encoded.set(
+      resource,
+      Buffer.concat([head, Localities.encode({ locality: Buffer.concat(pieces) })]),
+    );
+  }
+  return resource;
+}
+
+function resourceOf(value: ProtoJson, hash: Hash, bytes: number): SizedResource {
   return {
-    version,
-    bytes: text.length,
+    // 128 bits are enough to avoid collisions; proxies store and send a version for each resource.
+    version: hash.digest("hex").slice(0, 32),
+    bytes,
     // Not cached: it is read once or twice, and would dominate the memory of an idle stream.
     get json() {
       return JSON.stringify(value);

@@ -1,4 +1,7 @@
 /** Builds load assignments (EDS): endpoint addresses, health and weights. */
+import { chunkRows } from "../../lib/async/time-slicer.ts";
+import { SharedWork } from "../../lib/async/shared-work.ts";
+import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { parseIp } from "../../lib/ip.ts";
 import { isPort } from "../../wire/definitions/port-rules.ts";
@@ -34,30 +37,64 @@ export function loadAssignment(cluster: string, instances: Instances, from: View
   return getOrCreate(known, key, () => assignmentOf(cluster, instances, from));
 }
 
-function assignmentOf(cluster: string, { nodes, onlyPassing, health }: Instances, from: Viewer): Message {
-  const lbEndpoints: Message[] = [];
-  for (const node of nodes) {
-    const { address, port } = addressFrom(node, from.here.datacenter);
-    // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
-    if (parseIp(address) === undefined) {
-      from.warn(
-        `an instance of ${cluster} is omitted, because ${JSON.stringify(address)} is not an IP address`,
-      );
-      continue;
-    }
-    // So would one invalid port, which a service behind a terminating gateway may have.
-    if (!isPort(port)) {
-      from.warn(`an instance of ${cluster} is omitted, because ${port} is not a port`);
-      continue;
-    }
-    const nodeHealth = healthOf(node, onlyPassing);
-    lbEndpoints.push({
-      endpoint: { address: socketAddress(address, port) },
-      healthStatus: health ?? nodeHealth.health,
-      loadBalancingWeight: nodeHealth.weight,
-    });
+/** The load assignment of a large service. Its endpoints are built in steps, or at once when they are first read. */
+export class LongAssignment {
+  readonly [member: string]: Message[string];
+  readonly clusterName: string;
+  readonly endpoints: readonly Message[];
+  readonly #work: SharedWork<readonly Message[]>;
+
+  constructor(cluster: string, work: SlicedWork<readonly Message[]>) {
+    const shared = (this.#work = new SharedWork(work));
+    this.clusterName = cluster;
+    this.endpoints = [
+      {
+        get lbEndpoints() {
+          return completeWork(shared.join());
+        },
+      },
+    ];
   }
-  return { clusterName: cluster, endpoints: [{ lbEndpoints }] };
+
+  static lbEndpointsOf(assignment: LongAssignment): SlicedWork<readonly Message[]> {
+    return assignment.#work.remaining();
+  }
+}
+
+function assignmentOf(cluster: string, instances: Instances, from: Viewer): Message {
+  const work = collectSliced(instances.nodes, (node) => lbEndpointOf(node, { cluster, instances, from }));
+  return instances.nodes.length > chunkRows
+    ? new LongAssignment(cluster, work)
+    : { clusterName: cluster, endpoints: [{ lbEndpoints: completeWork(work) }] };
+}
+
+function lbEndpointOf(
+  node: CheckServiceNode,
+  {
+    cluster,
+    instances,
+    from,
+  }: { readonly cluster: string; readonly instances: Instances; readonly from: Viewer },
+): Message | undefined {
+  const { address, port } = addressFrom(node, from.here.datacenter);
+  // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
+  if (parseIp(address) === undefined) {
+    from.warn(
+      `an instance of ${cluster} is omitted, because ${JSON.stringify(address)} is not an IP address`,
+    );
+    return undefined;
+  }
+  // So would one invalid port, which a service behind a terminating gateway may have.
+  if (!isPort(port)) {
+    from.warn(`an instance of ${cluster} is omitted, because ${port} is not a port`);
+    return undefined;
+  }
+  const { health, weight } = healthOf(node, instances.onlyPassing);
+  return {
+    endpoint: { address: socketAddress(address, port) },
+    healthStatus: instances.health ?? health,
+    loadBalancingWeight: weight,
+  };
 }
 
 /** Also checks the peer, since its datacenter may have the same name as ours. */
