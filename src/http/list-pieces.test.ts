@@ -4,6 +4,13 @@ import { constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { Retention } from "../lib/retention/retention.ts";
 import type { WriteJson } from "../wire/schema/json-writer.ts";
 import { ListPieces } from "./list-pieces.ts";
+import { monotonicMs } from "../lib/clock.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { wholeResponse } from "./list-response.ts";
+import { cursorOf } from "./paging.ts";
+import { Renderings } from "./rendering.ts";
+import { slicedJsonResponse } from "./respond.ts";
+import type { HttpResponse, RoutedRequest } from "./types.ts";
 
 type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
 
@@ -106,4 +113,61 @@ test.each([
   expect((isGzip ? gunzipSync(body) : body).toString()).toBe(
     isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value),
   );
+});
+
+test.each([false, true])("a large row is compressed in parts, with pauses; pretty: %s", async (isPretty) => {
+  const rows = [{ n: 1 }, { n: 2, tags: Array.from({ length: 500 }, (_, at) => `tag ${at}`) }, { n: 3 }];
+  const sincePause = { bytes: 0, bytesMax: 0 };
+  const pause = (): undefined => void (sincePause.bytes = 0);
+  const parts = new ListPieces(new Retention(), pause, {
+    lengthMax: 80,
+    lengthMin: 20,
+    listBytesMax: 1e6,
+  }).render<Row>({
+    key: "k",
+    rows,
+    write: (writer, row) => writer.raw(JSON.stringify(row)),
+    isPretty,
+    cursorOf: ({ n }) => String(n),
+    deflate: (bytes) => {
+      sincePause.bytesMax = Math.max(sincePause.bytesMax, (sincePause.bytes += bytes.length));
+      return deflate(bytes);
+    },
+  });
+  const body = gunzipSync(Buffer.concat(await Array.fromAsync(parts))).toString();
+  expect(body).toBe(isPretty ? `${JSON.stringify(rows, null, 4)}\n` : JSON.stringify(rows));
+  expect(sincePause.bytesMax).toBe(80);
+});
+
+const largeRows = [Object.fromEntries(Array.from({ length: 40_000 }, (_, at) => [`service ${at}`, ["é"]]))];
+
+const responders: Record<string, (request: RoutedRequest) => HttpResponse | Promise<HttpResponse>> = {
+  "a long text": (request) => slicedJsonResponse(request, JSON.stringify(largeRows)),
+  "a list with one large row": (request) =>
+    wholeResponse(request, request.context, {
+      shared: largeRows,
+      variant: "",
+      headers: {},
+      write: (writer, row) => writer.raw(JSON.stringify(row)),
+      cursorOf: () => cursorOf(),
+    }),
+};
+
+test.each(Object.entries(responders))("%s is indented over several turns", async (_, respond) => {
+  const manual = new ManualClock();
+  const counts = { readings: 0, turns: 0 };
+  const renderings = new Renderings(new Retention(), {
+    clock: {
+      wallMs: () => manual.wallMs(),
+      monotonicMs: () => monotonicMs((counts.readings += 5)),
+      after: (_delayMs, run) => {
+        counts.turns += 1;
+        setImmediate(run);
+        return { [Symbol.dispose]: () => undefined };
+      },
+    },
+  });
+  const { body } = await respond({ isPretty: true, context: { renderings } } as unknown as RoutedRequest);
+  expect(counts.turns).toBeGreaterThan(3);
+  expect(Buffer.from(body as Uint8Array).toString()).toBe(`${JSON.stringify(largeRows, null, 4)}\n`);
 });

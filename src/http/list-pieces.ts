@@ -4,11 +4,14 @@
  * A piece is found by the cursor of its first row, so a change costs only the piece that it falls into. Compressed
  * pieces are independent DEFLATE blocks of one gzip stream. Other requests run between two pieces.
  */
+import { afterWork, isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { combineCrc32 } from "../lib/bytes/crc32.ts";
+import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { crc32 } from "../lib/bytes/native-crc32.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
-import { indenting, JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
+import { indentSliced } from "../wire/schema/indent-sliced.ts";
+import { JsonWriter, type WriteJson } from "../wire/schema/json-writer.ts";
 
 const utf8 = new TextEncoder();
 
@@ -44,14 +47,17 @@ export interface PiecedList<T> {
   readonly deflate: ((bytes: Uint8Array) => Uint8Array) | undefined;
 }
 
-interface Piece {
-  readonly rows: readonly unknown[];
-  readonly opensList: boolean;
+interface EncodedText {
   /** The JSON of each row after its bracket or comma, as it is sent. */
   readonly bytes: Uint8Array;
   /** Size and CRC-32 before compression. */
   readonly plainSize: number;
   readonly crc: number;
+}
+
+interface Piece extends EncodedText {
+  readonly rows: readonly unknown[];
+  readonly opensList: boolean;
 }
 
 type Pieces = Map<string, Piece>;
@@ -94,7 +100,8 @@ export class ListPieces {
       for (let at = 0; at < rows.length;) {
         await this.#pause();
         const cursor = list.cursorOf(rows[at] as T);
-        const piece = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
+        const found = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
+        const piece = isSliced(found) ? await this.#finish(found) : found;
         if (key !== undefined && piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
           known.set(cursor, piece);
           used.set(cursor, piece);
@@ -109,7 +116,7 @@ export class ListPieces {
   }
 
   /** Renders the rows from `start` up to the next reusable piece. */
-  #renderPiece<T>(list: PiecedList<T>, known: Pieces, start: number): Piece {
+  #renderPiece<T>(list: PiecedList<T>, known: Pieces, start: number): MaybeSliced<Piece> {
     const { rows, write, isPretty, cursorOf, deflate } = list;
     let end = start;
     const writePiece = (writer: JsonWriter): void => {
@@ -121,15 +128,53 @@ export class ListPieces {
         if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
       } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
     };
-    const writeAsSent = isPretty ? indenting(writePiece, start === 0 ? 0 : depthOf(list)) : writePiece;
-    return JsonWriter.render(writeAsSent, undefined, (plain) => ({
+    const depth = start === 0 ? 0 : depthOf(list);
+    const pieceOf = (encoded: EncodedText): Piece => ({
       rows: rows.slice(start, end),
       opensList: start === 0,
-      bytes: deflate?.(plain) ?? plain.slice(),
-      plainSize: plain.length,
-      crc: deflate === undefined ? 0 : crc32(plain),
-    }));
+      ...encoded,
+    });
+    const encodePiece = (plain: Uint8Array): Piece => pieceOf(encodeText(plain, deflate));
+    const indent: WriteJson<Uint8Array> = (writer, compact) => void writer.indented(compact, depth);
+    return JsonWriter.render(writePiece, undefined, (compact) => {
+      const partBytes = this.#limits.lengthMax;
+      if (compact.length > 2 * partBytes && (isPretty || deflate !== undefined))
+        return afterWork(encodeLongText(compact.slice(), list, { depth, partBytes }), pieceOf);
+      return isPretty ? JsonWriter.render(indent, compact, encodePiece) : encodePiece(compact);
+    });
   }
+
+  async #finish<T>(work: SlicedWork<T>): Promise<T> {
+    for (;;) {
+      const step = work.next();
+      if (step.done === true) return step.value;
+      await this.#pause();
+    }
+  }
+}
+
+function encodeText(plain: Uint8Array, deflate: PiecedList<never>["deflate"]): EncodedText {
+  return {
+    bytes: deflate?.(plain) ?? plain.slice(),
+    plainSize: plain.length,
+    crc: deflate === undefined ? 0 : crc32(plain),
+  };
+}
+
+/** Indents and compresses a piece with one large row, such as a node with its services, in parts. */
+function* encodeLongText(
+  compact: Uint8Array,
+  { isPretty, deflate }: Pick<PiecedList<never>, "isPretty" | "deflate">,
+  { depth, partBytes }: { readonly depth: number; readonly partBytes: number },
+): SlicedWork<EncodedText> {
+  const plain = isPretty ? joinBytes(yield* indentSliced(compact, depth, partBytes)) : compact;
+  if (deflate === undefined) return { bytes: plain, plainSize: plain.length, crc: 0 };
+  const blocks: Uint8Array[] = [];
+  for (let at = 0; at < plain.length; at += partBytes) {
+    yield;
+    blocks.push(deflate(plain.subarray(at, at + partBytes)));
+  }
+  return { bytes: joinBytes(blocks), plainSize: plain.length, crc: crc32(plain) };
 }
 
 /** Returns the nesting depth of the rows. */

@@ -3,10 +3,12 @@ import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import type { PiecedList } from "./list-pieces.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
-import { JsonWriter, pretty, type WriteJson } from "../wire/schema/json-writer.ts";
+import { indentedAtOnceBytesMax } from "../wire/schema/indent-sliced.ts";
+import { JsonWriter, writePretty, type WriteJson } from "../wire/schema/json-writer.ts";
 import type { Compressor } from "./rendering.ts";
 import { inCursorOrder, pageOf, parsePaging } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
+import { prettySliced } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 
 /** Lists of at least this length are rendered in pieces. */
@@ -71,22 +73,31 @@ export function wholeResponse<T>(
   const shown = isLong ? renderings.retention.derive(shared, `${list.variant} rows`, rows) : [];
   if (shown.length >= piecedRowsMin)
     return piecedResponse(request, { renderings }, { ...list, variant, headers, rows: () => shown });
-  const write = request.isPretty ? pretty(writeList) : writeList;
   const gzip =
     renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
-  const { body, isGzip } = renderings.retention.derive(
-    shared,
-    gzip === undefined ? variant : `${variant} gzip`,
-    () => JsonWriter.render(write, rows(), (plain) => encodeBody(plain, gzip)),
+  const encode = (plain: Uint8Array): EncodedBody => encodeBody(plain, gzip);
+  const encodePretty = (compact: Uint8Array): EncodedBody | Promise<EncodedBody> =>
+    compact.length > indentedAtOnceBytesMax
+      ? renderings.runSliced(prettySliced(compact.slice())).then(encode)
+      : JsonWriter.render(writePretty, compact, encode);
+  const encoded = renderings.retention.derive(shared, gzip === undefined ? variant : `${variant} gzip`, () =>
+    JsonWriter.render(writeList, rows(), request.isPretty ? encodePretty : encode),
   );
-  return { status: 200, headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers, body };
+  const respond = ({ body, isGzip }: EncodedBody): HttpResponse => ({
+    status: 200,
+    headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers,
+    body,
+  });
+  return encoded instanceof Promise ? encoded.then(respond) : respond(encoded);
+}
+
+interface EncodedBody {
+  readonly body: Uint8Array;
+  readonly isGzip: boolean;
 }
 
 /** Keeps only the bytes that are sent: plain JSON is some twenty times as large as its gzip. */
-function encodeBody(
-  plain: Uint8Array,
-  gzip: Compressor | undefined,
-): { readonly body: Uint8Array; readonly isGzip: boolean } {
+function encodeBody(plain: Uint8Array, gzip: Compressor | undefined): EncodedBody {
   const compressed = gzip?.compressAtOnce(plain);
   return { body: compressed ?? plain.slice(), isGzip: compressed !== undefined };
 }
@@ -142,14 +153,7 @@ async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   return joinBytes(all);
 }
 
-/** Renders a JSON array that no other reader shares. Other requests run while it renders a long one. */
-export function jsonList<T>(
-  { renderings }: Pick<HttpContext, "renderings">,
-  rows: readonly T[],
-  json: (row: T) => string,
-): Promise<string> {
-  function* render(): SlicedWork<string> {
-    return `[${(yield* mapSliced(rows, json)).join(",")}]`;
-  }
-  return renderings.runSliced(render());
+/** Renders a JSON array that no other reader shares. */
+export function* jsonList<T>(rows: readonly T[], json: (row: T) => string): SlicedWork<string> {
+  return `[${(yield* mapSliced(rows, json)).join(",")}]`;
 }

@@ -5,7 +5,8 @@
  * every row that existed throughout exactly once.
  */
 import { firstIndexWhere } from "../lib/collections/binary-search.ts";
-import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { sortSliced } from "../lib/collections/sort-sliced.ts";
+import { collectSliced, mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { bytesOf, utf8ByteString, type ByteString } from "../lib/bytes/byte-string.ts";
 import { decodePath, HttpError, type RoutedRequest } from "./types.ts";
 
@@ -48,9 +49,9 @@ export function* inCursorOrder<T>(
   const cursors = yield* mapSliced(rows, cursorOf);
   const compare = (a: number, b: number): number =>
     cursors[a] === cursors[b] ? a - b : (cursors[a] as string) < (cursors[b] as string) ? -1 : 1;
-  if (cursors.every((_, at) => at === 0 || compare(at - 1, at) < 0)) return rows;
-  yield;
-  return [...rows.keys()].sort(compare).map((at) => rows[at] as T);
+  const isDescending = (at: number): true | undefined => (at > 0 && compare(at - 1, at) > 0) || undefined;
+  if ((yield* collectSliced(rows.keys(), isDescending)).length === 0) return rows;
+  return yield* mapSliced(sortSliced([...rows.keys()], compare), (at) => rows[at] as T);
 }
 
 /** Cuts a page from the result of `inCursorOrder`. O(log n + page size). */

@@ -1,5 +1,12 @@
 /** Renders each shared result once, under the agent's retention budget. */
-import { type SlicedWork, completeWork } from "../lib/async/sliced-work.ts";
+import {
+  type MaybeSliced,
+  type SlicedWork,
+  afterWork,
+  completeWork,
+  isSliced,
+  startWork,
+} from "../lib/async/sliced-work.ts";
 import { SlicedResult } from "../lib/async/sliced-result.ts";
 import { slicerOf } from "../lib/async/time-slicer.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -61,13 +68,24 @@ export class Renderings {
   }
 
   /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */
-  bytesOf(shared: object, variant: string, render: () => string): Uint8Array {
-    return this.retention.derive(shared, variant, () => utf8.encode(render()));
+  bytesOf(
+    shared: object,
+    variant: string,
+    render: () => SlicedWork<string>,
+  ): Uint8Array | Promise<Uint8Array> {
+    return this.retention.derive(shared, variant, () =>
+      this.finish(afterWork(startWork(render()), (text: string) => utf8.encode(text))),
+    );
   }
 
   /** Runs long work in slices, once for each `shared` value and `variant`. */
   resultOf<T>(shared: object, variant: unknown, work: () => SlicedWork<T>): Promise<T> {
     return this.retention.derive(shared, variant, () => this.runSliced(work()));
+  }
+
+  /** Returns a result that is available, or runs its work in slices. */
+  finish<T>(outcome: MaybeSliced<T>): T | Promise<T> {
+    return isSliced(outcome) ? this.runSliced(outcome) : outcome;
   }
 
   runSliced<T>(work: SlicedWork<T>): Promise<T> {

@@ -7,6 +7,7 @@ import { foldNamespace } from "../domain/namespaces.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespaces.ts";
+import type { Codec } from "../wire/schema/codec.ts";
 import { DefaultNamer } from "../wire/schema/namespaced.ts";
 import { tokenOf } from "./read-params.ts";
 import type { Route, RoutedRequest, HttpContext, HttpCache } from "./types.ts";
@@ -26,12 +27,15 @@ export interface Recording {
 
 type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
 
+type NameDefault = <T>(codec: Pick<Codec<unknown>, "form">, reply: T) => T | Promise<T>;
+
 export class RequestContexts {
   readonly #shared: HttpContext;
-  readonly #namer: DefaultNamer;
+  readonly #name: NameDefault;
 
   constructor(shared: HttpContext, retention: Retention) {
-    this.#namer = new DefaultNamer(retention);
+    const namer = new DefaultNamer(retention);
+    this.#name = (codec, reply) => shared.renderings.finish(namer.name(codec, reply));
     this.#shared = shared;
   }
 
@@ -39,7 +43,7 @@ export class RequestContexts {
     const shared = this.#shared;
     const recorded = recording === undefined ? shared : recordingSources(shared, recording);
     const sources = mayLeaveDefault(request, route)
-      ? addressedSources(recorded, request, this.#namer)
+      ? addressedSources(recorded, request, this.#name)
       : recorded;
     return sources === shared
       ? shared
@@ -57,7 +61,7 @@ function mayLeaveDefault(request: RoutedRequest, { pattern }: Route): boolean {
 function addressedSources(
   { rpc, cache, metrics }: Sources,
   request: RoutedRequest,
-  namer: DefaultNamer,
+  name: NameDefault,
 ): Sources {
   const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
     namespace ??
@@ -68,14 +72,14 @@ function addressedSources(
     rpc: {
       call: (method, args, signal) => {
         const calling = rpc.call(calls.address(method, namespaceOf(method)), args, signal);
-        return namesDefault(request) ? calling.then((reply) => namer.name(method.reply, reply)) : calling;
+        return namesDefault(request) ? calling.then((reply) => name(method.reply, reply)) : calling;
       },
     },
     cache: cache && {
       get: async (type, args, signal) => {
         const found = await cache.get(cacheTypeIn(type, namespaceOf(type.method)), args, signal);
         return namesDefault(request)
-          ? { ...found, reply: namer.name(type.method.reply, found.reply) }
+          ? { ...found, reply: await name(type.method.reply, found.reply) }
           : found;
       },
     },

@@ -1,8 +1,11 @@
 /** Helpers that handlers share: JSON in and out, and the meta headers of reads. */
+import { isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { decodeTextFile } from "../lib/text/text-file.ts";
 import { isJsonArray, type Codec, type JsonValue } from "../wire/schema/codec.ts";
-import { jsonText, pretty } from "../wire/schema/json-writer.ts";
+import { indentedAtOnceBytesMax, indentSliced } from "../wire/schema/indent-sliced.ts";
+import { jsonText, JsonWriter, writePretty } from "../wire/schema/json-writer.ts";
 import { parseFirstJson } from "../wire/schema/parse-json.ts";
 import { readHeaders, type ReadMeta } from "./read-headers.ts";
 import type { HttpBody, HttpResponse, RoutedRequest } from "./types.ts";
@@ -15,6 +18,7 @@ export function metaHeaders(meta: ReadMeta & { readonly ConsistencyLevel: string
   };
 }
 
+const utf8 = new TextEncoder();
 const jsonHeaders = Object.freeze({ "Content-Type": "application/json" });
 
 /** Builds a response from rendered JSON, indented if requested. */
@@ -29,6 +33,24 @@ export function jsonResponse(
     headers: headers === undefined ? jsonHeaders : { "Content-Type": "application/json", ...headers },
     body,
   };
+}
+
+/** Like `jsonResponse`, for a text that may be long. Renders and indents it in slices. */
+export async function slicedJsonResponse(
+  request: RoutedRequest,
+  rendering: MaybeSliced<string>,
+  headers?: Readonly<Record<string, string>>,
+): Promise<HttpResponse> {
+  const { renderings } = request.context;
+  const json = isSliced(rendering) ? await renderings.runSliced(rendering) : rendering;
+  if (!request.isPretty || json.length <= indentedAtOnceBytesMax) return jsonResponse(request, json, headers);
+  const body = await renderings.runSliced(prettySliced(utf8.encode(json)));
+  return { status: 200, headers: { ...jsonHeaders, ...headers }, body };
+}
+
+/** Like `indentJson`, in steps. */
+export function* prettySliced(json: Uint8Array): SlicedWork<Uint8Array> {
+  return joinBytes([...(yield* indentSliced(json)), utf8.encode("\n")]);
 }
 
 export function plainResponse(
@@ -61,10 +83,11 @@ export function redirectTo(path: string, search: string): HttpResponse {
 
 /** Indents JSON by four spaces and appends a newline. Numbers and strings are unchanged. */
 export function indentJson(json: string): string {
-  return jsonText(
-    pretty((writer, text) => writer.raw(text)),
-    json,
-  );
+  return JsonWriter.render(writeRaw, json, (compact) => jsonText(writePretty, compact));
+}
+
+function writeRaw(writer: JsonWriter, json: string): void {
+  writer.raw(json);
 }
 
 /** Parses a JSON body. Integers beyond 53 bits stay exact. Throws `DecodeError` with Go's messages. */

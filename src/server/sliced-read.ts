@@ -1,6 +1,7 @@
 /** Runs reads that may pause as blocking queries. Each records all its dependencies before its first yield. */
 import { startWork } from "../lib/async/sliced-work.ts";
 import {
+  afterWork,
   asSliced,
   isSliced,
   stepsPerYield,
@@ -21,6 +22,15 @@ export function inSlices<T>({ clock }: { readonly clock: Clock }, read: SlicedRe
     const outcome = startWork(read(scope));
     return isSliced(outcome) ? new SlicedResult(clock, outcome).with((found) => found) : outcome;
   };
+}
+
+/** Returns the result of a read with its value, or the work that completes a pending one. */
+export function withValue<T, Pending extends T = T>({
+  index,
+  value,
+}: ReadResult<T | SlicedResult<Pending>>): MaybeSliced<ReadResult<T>> {
+  if (!(value instanceof SlicedResult)) return { index, value };
+  return afterWork(value.join(), (found: Pending) => ({ index, value: found }));
 }
 
 export interface Stability<T> {

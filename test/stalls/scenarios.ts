@@ -55,6 +55,31 @@ function stream(topic: string): Scenario {
   return { name, run };
 }
 
+/** Reads the events of one check's change, from a stream that resumes before it. */
+function streamedChange(topic: string, registration: { Node: string; Check: object }): Scenario {
+  const made = { id: "" };
+  const readToId = async (world: World, query: string): Promise<string> => {
+    const ending = new AbortController();
+    const { body } = await world.open(`GET stream?topic=${topic}${query}`, "", ending.signal);
+    let text = "";
+    for await (const part of body as AsyncIterable<Uint8Array | string>)
+      if (/^id:/mu.test((text += Buffer.from(part).toString()))) break;
+    ending.abort();
+    return text;
+  };
+  return {
+    name: `GET stream?topic=${topic}, a change on the node ${registration.Node}`,
+    prepare: async (world) => {
+      made.id = /^id: (.*)/mu.exec(await readToId(world, ""))?.[1] ?? "";
+      await world.send("PUT catalog/register", { ...registration, SkipNodeUpdate: true });
+    },
+    run: async (world) => {
+      const text = await readToId(world, `&index=${made.id}`);
+      if (!/"op":"put".*"snapshot":false/u.test(text)) throw new Error(`no change in ${text.slice(0, 300)}`);
+    },
+  };
+}
+
 const countKeys = ({ store }: World, prefix: string): number => kvs.scan(store).countWithPrefix(prefix);
 const session = { Node: "server", NodeChecks: [], LockDelay: "0s" };
 
@@ -63,6 +88,7 @@ const keyReads: readonly Scenario[] = [
   ...requests("GET kv/a/?keys", "GET kv/?keys&separator=/", "GET kv/a/?recurse&limit=100&reverse"),
   ...requests("GET kv/a/?keys&match=nothing", "GET kv/a/?keys&summary", "GET locks/?recurse"),
   withBody("PUT txn, get-tree", [{ KV: { Verb: "get-tree", Key: "a/" } }]),
+  { name: "GET kv/a/?recurse&limit=10" },
   stream("kv:a/"),
   stream("folder:a/"),
   ...requests(
@@ -238,11 +264,18 @@ const catalog: readonly Scenario[] = [
   {
     name: "GET coordinate/nodes",
     prepare: ({ context, size }) => {
-      const Coord = CoordinatePoint.make({ Vec: range(8), Error: 1, Height: 1 });
-      const rows = range(size).map((at) => Coordinate.make({ Node: `n${padded(at)}`, Coord }));
+      const rows = range(size).map((at) => {
+        const Coord = CoordinatePoint.make({ Vec: range(8), Error: 1, Height: 1 + ((7 * at) % size) });
+        return Coordinate.make({ Node: `n${padded(at)}`, Coord });
+      });
       return proposeCoordinates(context.consensus, rows);
     },
   },
+  ...requests("GET catalog/nodes?near=n000001", "GET catalog/service/web?near=n000001"),
+  ...requests("GET health/service/web?near=n000001", "GET health/state/any?near=n000001"),
+  ...requests("GET query/web/execute?near=n000001", "GET health/state/any?limit=10"),
+  streamedChange("services", { Node: "n000001", Check: { CheckID: "c", Name: "c", ServiceID: "web" } }),
+  streamedChange("services", { Node: "big", Check: { CheckID: "up", Name: "c" } }),
   withBody("PUT config, a gateway for all services", {
     Kind: "terminating-gateway",
     Name: "gate",
@@ -272,6 +305,24 @@ const catalog: readonly Scenario[] = [
     Check: { CheckID: "node", Name: "c" },
   }),
   withBody("PUT catalog/deregister", { Node: "big" }),
+  {
+    name: "GET health/service/proxy?merge-central-config",
+    prepare: (world) => {
+      const proxy = {
+        Service: "proxy",
+        Kind: "connect-proxy",
+        Port: 1,
+        Proxy: { DestinationServiceName: "db" },
+      };
+      return transact(world, (ID) => ({
+        Service: { Verb: "set", Node: "n000001", Service: { ...proxy, ID } },
+      }));
+    },
+  },
+  ...requests(
+    "GET catalog/service/proxy?merge-central-config",
+    "GET catalog/node-services/n000001?merge-central-config",
+  ),
 ];
 
 function lists(): readonly Scenario[] {

@@ -14,7 +14,7 @@ import { callCached, callServer, metaFilters, requiredPathName, peerOf, sourceOf
 import { parseDeregistration, parseRegistration } from "../agent/registration-fields.ts";
 import { cursorOf, parsePaging } from "../paging.ts";
 import { readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, metaHeaders } from "../respond.ts";
+import { jsonResponse, metaHeaders, slicedJsonResponse } from "../respond.ts";
 import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
@@ -115,7 +115,7 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const found = reply.NodeServices;
   const headers = metaHeaders(reply);
   if (found === null) return jsonResponse(request, "null", headers);
-  return jsonResponse(request, await context.renderings.runSliced(nodeJson(found)), headers);
+  return slicedJsonResponse(request, nodeJson(found), headers);
 }
 
 function* nodeJson({ Node, Services: byId }: NodeServices): SlicedWork<string> {
@@ -133,10 +133,8 @@ async function nodeServices(request: RoutedRequest, context: HttpContext): Promi
   const { Node: owner, Services: rows } = reply.NodeServices;
   // With a filter, an empty result is a list instead of null.
   const isNone = rows === null || (rows.length === 0 && args.Filter === "");
-  const json = await context.renderings.runSliced(
-    serviceListJson({ Node: owner, Services: isNone ? null : rows }),
-  );
-  return jsonResponse(request, json, metaHeaders(reply));
+  const json = serviceListJson({ Node: owner, Services: isNone ? null : rows });
+  return slicedJsonResponse(request, json, metaHeaders(reply));
 }
 
 function* serviceListJson({ Node, Services: rows }: NodeServiceList): SlicedWork<string> {

@@ -4,12 +4,13 @@ import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts"
 import { quoteGo } from "../../lib/go/quote.ts";
 import { kvsRange, rangeRefusals } from "../../wire/rpc/range-methods.ts";
 import { list } from "../../wire/schema/collections.ts";
+import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { DirEntry, KeyRangeRequest } from "../../wire/kv/structs.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, plainResponse } from "../respond.ts";
+import { plainResponse, slicedJsonResponse } from "../respond.ts";
 import {
   HttpError,
   type HttpContext,
@@ -43,14 +44,15 @@ export async function readRange(
     "X-Proconsul-At": String(page.Index),
     ...(page.Next === "" ? {} : { "X-Proconsul-Next": escapeCursor(page.Next) }),
   };
-  if (args.Rows === "names") return jsonResponse(request, keysJson.json(page.Keys ?? []), headers);
+  if (args.Rows === "names")
+    return slicedJsonResponse(request, jsonSliced(keysJson, page.Keys ?? []), headers);
   const entries = page.Entries ?? [];
   if (args.Rows === "key") {
     const [entry] = entries;
     if (entry === undefined) return plainResponse(404, "", headers);
     if (request.query.has("raw")) return rawValueResponse(entry.Value, headers);
   }
-  return jsonResponse(request, entriesJson.json(entries), headers);
+  return slicedJsonResponse(request, jsonSliced(entriesJson, entries), headers);
 }
 
 /** Throws `HttpError` 400. */

@@ -21,7 +21,7 @@ import { Addressed, namesDefault, selectNamespace, takeWildcard } from "../names
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { parseBody, pathSuffix } from "../request-fields.ts";
-import { jsonResponse, renderJson } from "../respond.ts";
+import { jsonResponse, renderJson, slicedJsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
@@ -49,8 +49,8 @@ async function read(received: RoutedRequest): Promise<HttpResponse> {
     namesDefault(request) ? { ...entry, Namespace: namespaceText(entry.Namespace) } : entry;
   if (name === undefined) {
     const reply = await callServer(request, context, { method: methods.configEntryList, args });
-    const json = await jsonList(context, reply.Entries ?? [], (entry) => AnyConfigEntry.json(shown(entry)));
-    return jsonResponse(request, json, readHeaders(reply));
+    const json = jsonList(reply.Entries ?? [], (entry) => AnyConfigEntry.json(shown(entry)));
+    return slicedJsonResponse(request, json, readHeaders(reply));
   }
   const reply = await callServer(request, context, { method: methods.configEntryGet, args });
   if (reply.Entry !== null)

@@ -1,6 +1,6 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
 import { jsonSliced } from "../../wire/schema/json-sliced.ts";
-import { asSliced } from "../../lib/async/sliced-work.ts";
+
 import { withStatus } from "../errors/status.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Agent } from "../../agent/agent.ts";
@@ -20,7 +20,7 @@ import { callCached, callServer, requiredPathName } from "../catalog/discovery.t
 import { type IntentionParty, parseIntentionParty, singleParam } from "./intention-names.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
+import { jsonResponse, metaHeaders, parseJson, renderJson, slicedJsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
@@ -144,8 +144,7 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
   const args = IntentionQueryRequest.make({ ...params, Match });
   const { reply, cacheHeaders } = await callCached(request, context, { type: intentionMatchCache, args });
   const found = Object.fromEntries(names.map((name, at) => [name, reply.Matches?.[at] ?? null]));
-  const json = await context.renderings.runSliced(asSliced(jsonSliced(Matches, found)));
-  return jsonResponse(request, json, { ...metaHeaders(reply), ...cacheHeaders });
+  return slicedJsonResponse(request, jsonSliced(Matches, found), { ...metaHeaders(reply), ...cacheHeaders });
 }
 
 function parseGateway(request: RoutedRequest): Partial<IntentionQueryRequest> {

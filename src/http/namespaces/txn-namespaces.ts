@@ -36,7 +36,10 @@ async function callNamed<Q extends TxnOperations, R>(
   const named = names.filter((name) => name !== "");
   request.auditNamespaces(named);
   try {
-    return new DefaultNamer().name(across.reply, await request.context.rpc.call(across, args, signal));
+    const { rpc, renderings } = request.context;
+    return await renderings.finish(
+      new DefaultNamer().name(across.reply, await rpc.call(across, args, signal)),
+    );
   } catch (error) {
     if (hasCode(error, codes.crossNamespaceUnsupported))
       throw new HttpError(codes.crossNamespaceUnsupported.status, originalText(error));

@@ -1,4 +1,5 @@
 /** One stream subscriber: long-polls a server for changes and watches user events. */
+import { collectSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { UserEvent } from "../../agent/events.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -198,7 +199,7 @@ export class StreamSubscriber {
   }
 
   /** Renders a server's reply and advances the position. */
-  *#renderReply(reply: StreamReply): Generator<string | Uint8Array> {
+  async *#renderReply(reply: StreamReply): AsyncGenerator<string | Uint8Array> {
     const events = reply.Events ?? [];
     // Older servers send no epoch, and do not check it.
     if (reply.Snapshot || this.#epoch === "") this.#epoch = reply.Epoch;
@@ -212,7 +213,7 @@ export class StreamSubscriber {
     this.#index = events.at(-1)?.Index ?? this.#index;
     const suffix = this.#suffix();
     // Subscribers at the same position share the rendered bytes.
-    yield this.#deps.renderings.bytesOf(events, suffix, () => renderChanges(events, suffix));
+    yield await this.#deps.renderings.bytesOf(events, suffix, () => renderChanges(events, suffix));
     this.#index = Math.max(this.#index, reply.Index);
   }
 
@@ -266,14 +267,13 @@ export class StreamSubscriber {
 }
 
 /** The last event of each commit carries the id. */
-function renderChanges(events: readonly StreamEvent[], suffix: string): string {
-  return events
-    .map(({ Index, Op, Data }, at) =>
-      events[at + 1]?.Index === Index
-        ? renderEvent({ event: Op, data: Data })
-        : renderEvent({ event: Op, data: Data, id: `${Index}${suffix}` }),
-    )
-    .join("");
+function* renderChanges(events: readonly StreamEvent[], suffix: string): SlicedWork<string> {
+  const parts = yield* collectSliced(events.entries(), ([at, { Index, Op, Data }]) =>
+    events[at + 1]?.Index === Index
+      ? renderEvent({ event: Op, data: Data })
+      : renderEvent({ event: Op, data: Data, id: `${Index}${suffix}` }),
+  );
+  return parts.join("");
 }
 
 /** Renders the event that ends a stream. */

@@ -49,7 +49,7 @@ import {
 import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
 import { cursorOf } from "../paging.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, plainResponse } from "../respond.ts";
+import { plainResponse, slicedJsonResponse } from "../respond.ts";
 import { listResponse, jsonList } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
@@ -148,8 +148,7 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const reply = await read(request, context, { method: internalNodeInfo, args });
   const [found] = reply.Dump ?? [];
   if (found === undefined) return plainResponse(404, "");
-  const json = await context.renderings.runSliced(asSliced(jsonSliced(NodeInfo, withLists(found))));
-  return jsonResponse(request, json, readHeaders(reply));
+  return slicedJsonResponse(request, jsonSliced(NodeInfo, withLists(found)), readHeaders(reply));
 }
 
 /** Clients expect empty lists instead of null. */
@@ -188,12 +187,10 @@ async function exportedServices(request: RoutedRequest, context: HttpContext): P
   const args = ServiceDumpRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalExportedToPeer, args });
   const { Datacenter } = args;
-  const json = await context.renderings.runSliced(
-    listJson(reply.Services ?? [], (writer, named) =>
-      ServiceSummary.writeJson(writer, ServiceSummary.make({ ...named, Datacenter })),
-    ),
+  const json = listJson(reply.Services ?? [], (writer, named) =>
+    ServiceSummary.writeJson(writer, ServiceSummary.make({ ...named, Datacenter })),
   );
-  return jsonResponse(request, json, readHeaders(reply));
+  return slicedJsonResponse(request, json, readHeaders(reply));
 }
 
 async function gatewayServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -208,17 +205,14 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
       [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
     );
   const rows = await context.renderings.runSliced(linkedServices(reply.Dump ?? [], hostsOf));
-  const json = await jsonList(context, rows, (row) => LinkedServiceSummary.json(row));
-  return jsonResponse(request, json, readHeaders(reply));
+  const json = jsonList(rows, (row) => LinkedServiceSummary.json(row));
+  return slicedJsonResponse(request, json, readHeaders(reply));
 }
 
 async function overview(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = DCSpecificRequest.make(readParams(request, context));
   const reply = await context.rpc.call(internalCatalogOverview, args, request.signal);
-  return jsonResponse(
-    request,
-    await context.renderings.runSliced(asSliced(jsonSliced(CatalogSummary, reply))),
-  );
+  return slicedJsonResponse(request, jsonSliced(CatalogSummary, reply));
 }
 
 const shownKinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
@@ -244,10 +238,7 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
     ),
     FilteredByACLs: reply.FilteredByACLs,
   };
-  const json = await context.renderings.runSliced(
-    asSliced(jsonSliced(ServiceTopologyHttpResponse, response)),
-  );
-  return jsonResponse(request, json, readHeaders(reply));
+  return slicedJsonResponse(request, jsonSliced(ServiceTopologyHttpResponse, response), readHeaders(reply));
 }
 
 /** Lists services with instances by name, then services that exist only as routing configuration. */

@@ -1,5 +1,5 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
-import { inSlices, withStableRows } from "../sliced-read.ts";
+import { inSlices, withStableRows, withValue } from "../sliced-read.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -30,8 +30,8 @@ import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
-import { withCentralConfig } from "../mesh/central-config.ts";
+import { blockingRead, type Read, type ReadResult } from "../blocking.ts";
+import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { rowFilter } from "../endpoints/filter.ts";
 import { sortByDistance, sourceOf } from "./near.ts";
@@ -76,8 +76,8 @@ const nodes = endpoint({
       filter,
       unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null).result(),
     });
-    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
-    const Nodes = sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (node) => node.Node });
+    const order = { source: sourceOf(request), nodeOf: (node: Node) => node.Node };
+    const Nodes = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
     return { Nodes, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -161,15 +161,11 @@ const serviceNodes = endpoint({
     const { clock } = server;
     const found = (scope: Scope): ReadResult<PendingNodes> =>
       request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(clock, scope, request);
-    // The config entries to depend on follow from the instances, so a merge cannot pause.
-    const complete = (scope: Scope): ReadResult<FoundNodes> => {
-      const { index, value } = found(scope);
-      return { index, value: value instanceof SlicedResult ? completeWork(value.remaining()) : value };
-    };
-    const read: typeof found = request.MergeCentralConfig
-      ? withCentralConfig(true, complete, ({ instances }, merge) =>
-          completeWork(foundNodes(instances.map(({ node, row }) => ({ node, row: merge(row) })))),
-        )
+    const read: Read<PendingNodes> = request.MergeCentralConfig
+      ? withCentralConfig(server, (scope) => withValue(found(scope)), {
+          put: mergedNodes,
+          statesOf: ({ instances }) => instances,
+        })
       : found;
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
@@ -183,11 +179,9 @@ const serviceNodes = endpoint({
       filter,
       unselected: unfiltered && (() => rowsOf(nodesOfService(clock, caller.scope, unfiltered).value)),
     });
-    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
-    return {
-      ServiceNodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf: (row) => row.Node }),
-      ...aclFilter.markFiltered(meta),
-    };
+    const order = { source: sourceOf(request), nodeOf: (row: ServiceNode) => row.Node };
+    const ServiceNodes = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
+    return { ServiceNodes, ...aclFilter.markFiltered(meta) };
   },
 });
 
@@ -204,6 +198,10 @@ function rowsOf(found: PendingNodes): FoundNodes["rows"] | Promise<FoundNodes["r
 
 function* foundNodes(instances: readonly Instance[]): SlicedWork<FoundNodes> {
   return { instances, rows: yield* mapSliced(instances, toServiceNode) };
+}
+
+function* mergedNodes({ instances }: FoundNodes, merge: MergeService): SlicedWork<FoundNodes> {
+  return yield* foundNodes(yield* mapSliced(instances, ({ node, row }) => ({ node, row: merge(row) })));
 }
 
 function nodesOfService(

@@ -10,11 +10,12 @@ import {
   type IndexedHealthChecks,
   type ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
-import { blockingRead, type ReadOptions, type ReadResult } from "../blocking.ts";
+import { blockingRead, type Read, type ReadOptions, type ReadResult } from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
+import { withValue } from "../sliced-read.ts";
 import { stableAcrossNamespaces } from "../steady-read.ts";
 import { instanceQuery, withoutSelectors } from "./catalog.ts";
-import { withCentralConfig } from "../mesh/central-config.ts";
+import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "../endpoints/filter.ts";
 import { gatewaysOfService } from "../mesh/gateway-services.ts";
@@ -31,7 +32,7 @@ import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { serviceHealth, startOnInstances, type Joined, type Selection } from "./service-health.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { completeWork } from "../../lib/async/sliced-work.ts";
+import { mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
 
 const checksOfState = endpoint({
@@ -104,8 +105,7 @@ const serviceNodes = endpoint({
       filter,
       unselected,
     });
-    const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
-    const nodeOf = ({ Node: node }: CheckServiceNode): string => node?.Node ?? "";
+    const order = { source: sourceOf(request), nodeOf: (one: CheckServiceNode) => one.Node?.Node ?? "" };
     const { rule } = value instanceof SlicedResult ? await value.done() : value;
     const floor =
       rule === undefined || visible.length === 0
@@ -114,7 +114,7 @@ const serviceNodes = endpoint({
             startOnInstances(server.clock, visible.length, applyFloor(visible, rule)),
           );
     return {
-      Nodes: sortByDistance(caller.scope.cluster, visible, { ...order, nodeOf }),
+      Nodes: await sortByDistance({ server, scope: caller.scope.cluster }, visible, order),
       HealthFloor: floor === undefined ? null : (floor.now?.value ?? (await floor.done())),
       ...aclFilter.markFiltered(meta),
     };
@@ -128,38 +128,31 @@ function nodesOf(found: Found): Selection["nodes"] | Promise<Selection["nodes"]>
   return found instanceof SlicedResult ? found.with(({ nodes }) => nodes) : found.nodes;
 }
 
-function instancesRead(
-  clock: Clock,
-  request: ServiceSpecificRequest,
-  { authorizer }: Caller,
-): (scope: Scope) => ReadResult<Found> {
+function instancesRead(clock: Clock, request: ServiceSpecificRequest, { authorizer }: Caller): Read<Found> {
   if (request.ServiceName === "") throw new RpcError("Must provide service name");
   // Proxies have their own names, so check the requested service explicitly.
   const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
   if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
     throw new PermissionDeniedError();
-  if (!request.Ingress && !request.MergeCentralConfig)
-    return (scope) => healthOfService(clock, scope, request);
-  const read = (scope: Scope): ReadResult<Selection> => {
-    if (!request.Ingress) {
-      // The config entries to depend on follow from the instances, so a merge cannot pause.
-      const { index, value } = healthOfService(clock, scope, request);
-      return { index, value: value instanceof SlicedResult ? completeWork(value.remaining()) : value };
-    }
+  const read = request.Ingress
+    ? stableAcrossNamespaces((scope) => ingressGateways(scope, request))
+    : (scope: Scope): ReadResult<Found> => healthOfService(clock, scope, request);
+  if (!request.MergeCentralConfig) return read;
+  return withCentralConfig({ clock }, (scope) => withValue<Selection, Joined>(read(scope)), {
+    put: mergedNodes,
+    statesOf: ({ nodes, rule }) => [rule, ...nodes],
+  });
+}
 
-    const wanted = { kind: "ingress-gateway", service: qualify(scope.namespace, request.ServiceName) };
-    const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
-    return { index, value: { nodes } };
-  };
-  const isWanted = request.MergeCentralConfig;
-  return withCentralConfig(
-    isWanted,
-    request.Ingress ? stableAcrossNamespaces(read) : read,
-    ({ nodes, rule }, merge) => ({
-      nodes: nodes.map((node) => ({ ...node, Service: node.Service && merge(node.Service) })),
-      rule,
-    }),
-  );
+function ingressGateways(scope: Scope, { ServiceName }: ServiceSpecificRequest): ReadResult<Selection> {
+  const wanted = { kind: "ingress-gateway", service: qualify(scope.namespace, ServiceName) };
+  const { index, value: nodes } = gatewaysOfService(scope.cluster, wanted);
+  return { index, value: { nodes } };
+}
+
+function* mergedNodes({ nodes, rule }: Selection, merge: MergeService): SlicedWork<Selection> {
+  const merged = yield* mapSliced(nodes, (one) => ({ ...one, Service: one.Service && merge(one.Service) }));
+  return { nodes: merged, rule };
 }
 
 /** Ingress gateways are always local, as in Consul. */
@@ -210,11 +203,8 @@ async function readChecks(
     filter,
     unselected,
   });
-  const order = { source: sourceOf(request), datacenter: server.settings.datacenter };
-  const HealthChecks = sortByDistance(caller.scope.cluster, visible, {
-    ...order,
-    nodeOf: (check) => check.Node,
-  });
+  const order = { source: sourceOf(request), nodeOf: (check: HealthCheck) => check.Node };
+  const HealthChecks = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
   return { HealthChecks, ...aclFilter.markFiltered(meta) };
 }
 

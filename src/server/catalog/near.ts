@@ -1,9 +1,13 @@
 /** Sorts results by network distance. Source: Consul's RTT sort. */
 import { distanceSeconds } from "../../domain/round-trip.ts";
+import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { flatMapSliced, forEachSliced, isSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import { nodeCoordinates } from "../../state/catalog/coordinates.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { coordinates, nodeCoordinates } from "../../state/catalog/coordinates.ts";
+import { freezingRead } from "../../state/store/freezing-read.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
-import type { Scope } from "../../state/store/scope.ts";
+import type { ScopedContext } from "../context.ts";
 
 /** The node that distances are measured from. An empty node disables sorting. */
 export interface NearSource {
@@ -29,30 +33,30 @@ const noSource: NearSource = { Datacenter: "", Node: "" };
  * unknown.
  */
 export function sortByDistance<T>(
-  scope: Scope,
+  { server, scope }: ScopedContext,
   rows: readonly T[],
-  {
-    source,
-    datacenter,
-    nodeOf,
-  }: {
-    readonly source: NearSource;
-    readonly datacenter: string;
-    readonly nodeOf: (row: T) => string;
-  },
-): readonly T[] {
-  if (source.Node === "" || (source.Datacenter !== "" && source.Datacenter !== datacenter)) return rows;
-  const from = nodeCoordinates(scope, source.Node);
+  { source, nodeOf }: { readonly source: NearSource; readonly nodeOf: (row: T) => string },
+): readonly T[] | Promise<readonly T[]> {
+  const { Node, Datacenter } = source;
+  if (Node === "" || (Datacenter !== "" && Datacenter !== server.settings.datacenter)) return rows;
+  const from = nodeCoordinates(scope, Node);
   if (from.length === 0) return rows;
   // Rows outnumber their nodes, so each node is measured once and only the distances are sorted.
   const distances = new Map<string, number>();
+  const sorted = freezingRead(scope, [coordinates.topic], (view) =>
+    sortedBy(rows, (row) => {
+      const node = nodeOf(row);
+      return getOrCreate(distances, node, () => distanceBetween(from, nodeCoordinates(view(), node)));
+    }),
+  );
+  return isSliced(sorted) ? new SlicedResult(server.clock, sorted).result() : sorted;
+}
+
+function* sortedBy<T>(rows: readonly T[], distanceOf: (row: T) => number): SlicedWork<readonly T[]> {
   const byDistance = new Map<number, T[]>();
-  for (const row of rows) {
-    const node = nodeOf(row);
-    const distance = getOrCreate(distances, node, () => distanceBetween(from, nodeCoordinates(scope, node)));
-    getOrCreate(byDistance, distance, () => []).push(row);
-  }
-  return [...byDistance].sort(([a], [b]) => a - b).flatMap(([, group]) => group);
+  yield* forEachSliced(rows, (row) => getOrCreate(byDistance, distanceOf(row), () => []).push(row));
+  const ascending = yield* sortSliced([...byDistance.keys()], (a, b) => a - b);
+  return yield* flatMapSliced(ascending, (distance) => byDistance.get(distance) ?? []);
 }
 
 /** Returns the distance in the first shared segment, or infinity if there is none. */

@@ -3,6 +3,7 @@
  */
 import type { RowFilter } from "../../acl/visible.ts";
 import { nodeServices } from "../../state/catalog/reads.ts";
+import { emptyRecord } from "../../wire/schema/collections.ts";
 import { sortKeys } from "../../wire/schema/json-sliced.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
@@ -10,7 +11,7 @@ import type { NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta, type ReadResult, slicedRead, type Read } from "../blocking.ts";
-import { withCentralConfig } from "../mesh/central-config.ts";
+import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "../endpoints/filter.ts";
@@ -18,7 +19,7 @@ import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
 import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
-import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { collectSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { runSliced } from "../../lib/async/sliced-result.ts";
 
 const servicesOfNode = endpoint({
@@ -102,20 +103,19 @@ function servicesRead(server: ServerContext, request: NodeRequest): Read<NodeSer
   const indexOf = (scope: Scope): number => scope.maxIndex(nodesIndex, servicesIndex);
   if (!request.MergeCentralConfig)
     return (scope) => slicedRead(server, indexOf(scope), nodeServices(scope, request.Node));
-  // The config entries to depend on follow from the services, so a merge cannot pause.
-  const read = (scope: Scope): ReadResult<NodeServices | null> => ({
-    index: indexOf(scope),
-    value: completeWork(nodeServices(scope, request.Node)),
+  function* read(scope: Scope): SlicedWork<ReadResult<NodeServices | null>> {
+    return { index: indexOf(scope), value: yield* nodeServices(scope, request.Node) };
+  }
+  return withCentralConfig(server, read, {
+    put: mergedServices,
+    statesOf: (found) => [found?.Node, ...Object.values(found?.Services ?? {})],
   });
-  return withCentralConfig(true, read, mergedServices);
 }
 
-function mergedServices(
-  found: NodeServices | null,
-  merge: (service: NodeService) => NodeService,
-): NodeServices | null {
-  const rows = Object.entries(found?.Services ?? {}).map(([id, row]) => [id, merge(row)] as const);
-  return found && { ...found, Services: Object.fromEntries(rows) };
+function* mergedServices(found: NodeServices | null, merge: MergeService): SlicedWork<NodeServices | null> {
+  const Services = emptyRecord<NodeService>();
+  yield* forEachSliced(Object.values(found?.Services ?? {}), (row) => (Services[row.ID] = merge(row)));
+  return found && { ...found, Services };
 }
 
 function* servicesIn({ Services: byId }: NodeServices): SlicedWork<NodeService[]> {

@@ -1,11 +1,13 @@
 /** Merges central configuration into proxy instances (`?merge-central-config`). */
-import { configEntriesIndex, entriesOf } from "../../state/mesh/config-entries.ts";
+import { configEntries, configEntriesIndex, entriesOf } from "../../state/mesh/config-entries.ts";
 import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts";
 import { resolveServiceConfig } from "../../mesh/service-config/resolve.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import type { ReadResult } from "../blocking.ts";
-import { withStableIndex } from "../steady-read.ts";
-import type { Scope } from "../../state/store/scope.ts";
+import { asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { freezingRead } from "../../state/store/freezing-read.ts";
+import type { Read } from "../blocking.ts";
+import { inSlices, withStableRows, type SlicedRead, type Stability } from "../sliced-read.ts";
 
 /** The service kinds that central configuration applies to. */
 const proxyKinds: ReadonlySet<string> = new Set([
@@ -16,23 +18,28 @@ const proxyKinds: ReadonlySet<string> = new Set([
   "api-gateway",
 ]);
 
-type MergeService = (service: NodeService) => NodeService;
+export type MergeService = (service: NodeService) => NodeService;
 
-/** Wraps a read so that `put` merges central configuration into its result, if requested. */
+interface Merging<T> extends Pick<Stability<T>, "statesOf"> {
+  /** Returns the result with each of its services merged. */
+  readonly put: (found: T, merge: MergeService) => SlicedWork<T>;
+}
+
+/** Wraps a read so that central configuration is merged into its result. A long one depends on all config entries. */
 export function withCentralConfig<T>(
-  isWanted: boolean,
-  read: (scope: Scope) => ReadResult<T>,
-  put: (found: T, merge: MergeService) => T,
-): (scope: Scope) => ReadResult<T> {
-  if (!isWanted) return read;
-  const merged = (scope: Scope): ReadResult<T> => {
-    const { index, value } = read(scope);
-    const find = entriesOf(scope);
-    const merge: MergeService = (service) =>
-      proxyKinds.has(service.Kind)
-        ? mergeServiceConfig(service, resolveServiceConfig(find, queryFor(service)))
-        : service;
-    return { index: Math.max(index, configEntriesIndex(scope)), value: put(value, merge) };
-  };
-  return withStableIndex(merged);
+  server: { readonly clock: Clock },
+  read: SlicedRead<T>,
+  { put, statesOf }: Merging<T>,
+): Read<T> {
+  const merged: SlicedRead<T> = (scope) =>
+    freezingRead(scope, [configEntries.topic], function* (view) {
+      const entriesIndex = configEntriesIndex(scope);
+      const { index, value } = yield* asSliced(read(scope));
+      const merge: MergeService = (service) =>
+        proxyKinds.has(service.Kind)
+          ? mergeServiceConfig(service, resolveServiceConfig(entriesOf(view()), queryFor(service)))
+          : service;
+      return { index: Math.max(index, entriesIndex), value: yield* put(value, merge) };
+    });
+  return inSlices(server, withStableRows(merged, { statesOf }));
 }

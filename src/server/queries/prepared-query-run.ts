@@ -1,7 +1,8 @@
 /** Runs a prepared query in this datacenter. Source: Consul's prepared_query_endpoint.go. */
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { shuffled } from "../../lib/collections/shuffled.ts";
-import { listNodes, metaMatcher } from "../../state/catalog/reads.ts";
+import { metaMatcher } from "../../state/catalog/reads.ts";
+import { nodes as nodeTable } from "../../state/catalog/tables.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type {
   PreparedQuery,
@@ -16,7 +17,8 @@ import { sortByDistance, sourceOf, type NearSource } from "../catalog/near.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { applyFloor, isHealthy, selectUsable } from "../../wire/summaries/healthy.ts";
 import { serviceHealth, startOnInstances, type Selection } from "../catalog/service-health.ts";
-import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { collectSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 
 /** A query's instances and response metadata. */
@@ -62,12 +64,12 @@ export async function runNearest(
 ): Promise<QueryResult> {
   const { server, scope } = context;
   const { datacenter } = server.settings;
-  const source = sourceOf({
-    PeerName: query.Service.Peer,
-    Source: nearSource({ server, scope }, query, request),
-  });
-  const { Nodes, HealthFloor } = await instances(context, query, request);
-  const sorted = sortByDistance(scope, Nodes, { source, datacenter, nodeOf: nodeNameOf });
+  const [Source, { Nodes, HealthFloor }] = await Promise.all([
+    nearSource({ server, scope }, query, request),
+    instances(context, query, request),
+  ]);
+  const source = sourceOf({ PeerName: query.Service.Peer, Source });
+  const sorted = await sortByDistance(context, Nodes, { source, nodeOf: nodeNameOf });
   const ordered = source.Datacenter === datacenter ? ownFirst(sorted, source.Node) : sorted;
   return resultOf(context, query, { Nodes: limited(ordered, request), HealthFloor });
 }
@@ -149,7 +151,7 @@ function nearSource(
   { server, scope }: ScopedContext,
   query: PreparedQuery,
   { Source, Agent }: PreparedQueryExecuteRequest,
-): NearSource {
+): NearSource | Promise<NearSource> {
   const Datacenter = Source.Datacenter === "" ? Agent.Datacenter : Source.Datacenter;
   const node = Source.Node === "" ? query.Service.Near : Source.Node;
   if (node === "_agent") return { Datacenter, Node: Agent.Node };
@@ -158,8 +160,10 @@ function nearSource(
     server.log.warn("a query that sorts by distance from the source IP was run without a source IP");
     return { Datacenter, Node: "" };
   }
-  const near = listNodes(scope, null).find(({ Address }) => Address === Source.Ip);
-  return { Datacenter, Node: near?.Node ?? "" };
+  const named = collectSliced(nodeTable.walk(scope), ({ Node, Address }) =>
+    Address === Source.Ip ? Node : undefined,
+  );
+  return new SlicedResult(server.clock, named).with(([Node = ""]) => ({ Datacenter, Node }));
 }
 
 function nodeNameOf({ Node: node }: CheckServiceNode): string {

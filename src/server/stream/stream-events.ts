@@ -2,13 +2,17 @@
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { SharedWork } from "../../lib/async/shared-work.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import {
+  afterWork,
+  asSliced,
   concatSliced,
   type SlicedWork,
-  completeWork,
   forEachSliced,
   isSliced,
+  mapSliced,
+  startWork,
   stepsPerYield,
   type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
@@ -20,6 +24,7 @@ import {
   respelledNodes,
   topicRows,
   type Topic,
+  type TopicEvent,
   type TopicRow,
 } from "../../state/events/change-events.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
@@ -58,31 +63,34 @@ interface SharedResult {
 /** The results of one version of the state. Callers choose topics and positions, so they count against the budget. */
 class SharedResults {
   readonly #entries: RetainedMap<string, SharedResult>;
-  readonly #building = new Map<string, Promise<SharedResult>>();
+  readonly #building = new Map<string, SharedWork<SharedResult>>();
   #isOutdated = false;
 
   constructor(retention: Retention) {
     this.#entries = retention.map();
   }
 
-  get(key: string): SharedResult | undefined {
-    return this.#entries.get(key);
+  get(key: string): MaybeSliced<SharedResult> | undefined {
+    return this.#entries.get(key) ?? this.#building.get(key)?.join();
   }
 
-  add(key: string, all: readonly SharedEvent[]): SharedResult {
-    const result = { all, renderedUnits: 0 };
-    this.#retain(key, result);
-    return result;
+  /** Starts the work, and adds its result. Concurrent callers share long work. */
+  add(key: string, work: SlicedWork<readonly SharedEvent[]>): MaybeSliced<SharedResult> {
+    const outcome = startWork(this.#build(key, work));
+    if (!isSliced(outcome)) return outcome;
+    const building = new SharedWork(outcome);
+    this.#building.set(key, building);
+    return building.join();
   }
 
-  /** Adds the result of long work, which concurrent callers share. */
-  build(key: string, start: () => SlicedResult<SharedEvent[]>): Promise<SharedResult> {
-    return getOrCreate(this.#building, key, () =>
-      start()
-        .done()
-        .then((all) => this.add(key, all))
-        .finally(() => this.#building.delete(key)),
-    );
+  *#build(key: string, work: SlicedWork<readonly SharedEvent[]>): SlicedWork<SharedResult> {
+    try {
+      const result = { all: yield* work, renderedUnits: 0 };
+      this.#retain(key, result);
+      return result;
+    } finally {
+      this.#building.delete(key);
+    }
   }
 
   /** Records that a caller has rendered this many characters of a result's events. */
@@ -156,9 +164,8 @@ export async function snapshotEvents(
   const shared = cache.current(scope);
   const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> =>
     sharedEvents(topicRows(scope, topic), text);
-  const { all } =
-    shared.get(key) ??
-    (await shared.build(key, () => new SlicedResult(clock, concatSliced(topics.map(eventsOf)))));
+  const found = shared.get(key) ?? shared.add(key, concatSliced(topics.map(eventsOf)));
+  const { all } = isSliced(found) ? await runSliced(clock, found) : found;
   const events: StreamEvent[] = [];
   let units = 0;
   let pauseAtUnits = unitsInOneGo;
@@ -216,8 +223,12 @@ export interface Resumption extends Subscription {
 /**
  * Returns the readable changes in log order, and in topic order within a commit. Returns `undefined` if some were
  * evicted or may not be replayed. Callers who may read all changes get the same array, so that handlers render it once.
+ * Work that pauses returns the changes up to the call.
  */
-export function changeEvents(scope: Scope, resumption: Resumption): readonly StreamEvent[] | undefined {
+export function changeEvents(
+  scope: Scope,
+  resumption: Resumption,
+): MaybeSliced<readonly StreamEvent[]> | undefined {
   const { topics, authorizer, from, cache } = resumption;
   if (from >= scope.changes.lastIndex) return [];
   const commits = scope.commitsSince(from);
@@ -228,13 +239,31 @@ export function changeEvents(scope: Scope, resumption: Resumption): readonly Str
   const touched = withoutUnchangedKeys(topics, commits);
   const result = changesResult(scope, commits, { ...resumption, topics: touched });
   if (result === undefined) return undefined;
-  if (authorizer.isUnlimited && result.snapshotEvents !== undefined) return result.snapshotEvents;
-  const events = result.all.flatMap((one) => completeWork(one.seenBy(authorizer)) ?? []);
-  const units = events.reduce((sum, { Data }) => sum + Data.length, 0);
-  cache.current(scope).recordRendered(`${from} ${keyOf(scope, touched)}`, units);
-  return result.all.every((one, at) => one.isSnapshotEvent(events[at]))
-    ? (result.snapshotEvents ??= events)
-    : events;
+  if (authorizer.isUnlimited && !isSliced(result) && result.snapshotEvents !== undefined)
+    return result.snapshotEvents;
+  const shared = cache.current(scope);
+  const key = `${from} ${keyOf(scope, touched)}`;
+  return startWork(visibleEvents(result, authorizer, (units) => shared.recordRendered(key, units)));
+}
+
+function* visibleEvents(
+  found: MaybeSliced<SharedResult>,
+  authorizer: Authorizer,
+  recordRendered: (units: number) => void,
+): SlicedWork<readonly StreamEvent[]> {
+  const result = isSliced(found) ? yield* found : found;
+  const events: StreamEvent[] = [];
+  let [count, units, isWhole] = [0, 0, true];
+  for (const one of result.all) {
+    const seen = one.seenBy(authorizer);
+    const event = isSliced(seen) ? yield* seen : seen;
+    if (event !== undefined) events.push(event);
+    units += event?.Data.length ?? 0;
+    isWhole &&= one.isSnapshotEvent(event);
+    if ((count += 1) % stepsPerYield === 0) yield;
+  }
+  recordRendered(units);
+  return isWhole ? (result.snapshotEvents ??= events) : events;
 }
 
 /** A client may follow hundreds of keys, of which few change at a time. */
@@ -254,7 +283,7 @@ function changesResult(
   scope: Scope,
   commits: readonly Commit[],
   { topics, from, cache }: Resumption,
-): SharedResult | undefined {
+): MaybeSliced<SharedResult> | undefined {
   const shared = cache.current(scope);
   const keyFrom = (some: readonly NamedTopic[]): string => `${from} ${keyOf(scope, some)}`;
   const known = shared.get(keyFrom(topics));
@@ -267,14 +296,20 @@ function changesResult(
     missing.map(({ topic }) => topic),
   );
   if (found === undefined) return undefined;
-  for (const [at, named] of missing.entries()) {
-    const about = { text: named.text, isSnapshot: false };
-    const events = (found[at] ?? []).map((event) => new SharedEvent(event, about));
-    results.set(named, shared.add(keyFrom([named]), events.sort(byIndex)));
-  }
-  const parts = [...results.values()];
-  if (parts.length === 1) return parts[0];
-  return shared.add(keyFrom(topics), parts.flatMap((part) => part?.all ?? []).sort(byIndex));
+  for (const [at, named] of missing.entries())
+    results.set(named, shared.add(keyFrom([named]), sharedChanges(found[at] ?? [], named)));
+  const parts = [...results.values()].filter((part) => part !== undefined);
+  return parts.length === 1 ? parts[0] : shared.add(keyFrom(topics), mergedChanges(parts));
+}
+
+function* sharedChanges(found: MaybeSliced<TopicEvent[]>, { text }: NamedTopic): SlicedWork<SharedEvent[]> {
+  const about = { text, isSnapshot: false };
+  return yield* sortSliced(yield* mapSliced(found, (event) => new SharedEvent(event, about)), byIndex);
+}
+
+function* mergedChanges(parts: readonly MaybeSliced<SharedResult>[]): SlicedWork<SharedEvent[]> {
+  const lists = parts.map((part) => asSliced(afterWork(part, ({ all }: SharedResult) => all)));
+  return yield* sortSliced(yield* concatSliced(lists), byIndex);
 }
 
 function byIndex(a: SharedEvent, b: SharedEvent): number {

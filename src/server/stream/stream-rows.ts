@@ -21,6 +21,7 @@ import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, mayReadTransition, visibleNode } from "../catalog/visible-rows.ts";
 import { ActivityEvent } from "../../wire/structs/activity/reads.ts";
 import { mayReadActivity } from "../activity/visibility.ts";
+import { SharedWork } from "../../lib/async/shared-work.ts";
 import {
   afterWork,
   asSliced,
@@ -40,6 +41,8 @@ export class SharedEvent {
   readonly #source: TopicEvent;
   readonly #about: About;
   #snapshotEvent: StreamEvent | undefined;
+  /** Present while a long summary is being rendered, which concurrent callers share. */
+  #rendering: SharedWork<StreamEvent> | undefined;
 
   constructor(source: TopicEvent, about: About) {
     this.#source = source;
@@ -65,14 +68,19 @@ export class SharedEvent {
 
   #render(visible: TopicRow | undefined): MaybeSliced<StreamEvent | undefined> {
     const { index, changed } = this.#source;
-    if (visible === changed)
-      return (
-        this.#snapshotEvent ??
-        afterWork(render(this.#source, this.#about), (event: StreamEvent) => (this.#snapshotEvent ??= event))
-      );
+    if (visible === changed) return this.#snapshotEvent ?? this.#renderWhole();
     // Snapshots omit deleted rows.
     if (visible === undefined || (this.#about.isSnapshot && visible.row === undefined)) return undefined;
     return render({ index, changed: visible }, this.#about);
+  }
+
+  #renderWhole(): MaybeSliced<StreamEvent> {
+    if (this.#rendering !== undefined) return this.#rendering.join();
+    const rendered = afterWork(render(this.#source, this.#about), (event: StreamEvent) => {
+      this.#rendering = undefined;
+      return (this.#snapshotEvent = event);
+    });
+    return isSliced(rendered) ? (this.#rendering = new SharedWork(rendered)).join() : rendered;
   }
 
   /** Reports whether `event` is the unfiltered rendering. */

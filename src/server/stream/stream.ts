@@ -6,6 +6,8 @@
  * one cluster's history, seen with one set of permissions.
  */
 import type { Authorizer } from "../../acl/authorizer.ts";
+import { runSliced } from "../../lib/async/sliced-result.ts";
+import { isSliced } from "../../lib/async/sliced-work.ts";
 import { fnv64, hexOf64 } from "../../lib/bytes/fnv64.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { isSkippedIndex } from "../../state/cluster/skipped-indexes.ts";
@@ -64,16 +66,23 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     const Epoch = epochOf(context, authorizer);
     knownEpoch ||= Epoch;
     if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
-    const Events = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
-    if (Events === undefined || scope.changes.epoch !== restores || isSkippedIndex(scope, from))
+    const changes = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
+    if (changes === undefined || scope.changes.epoch !== restores || isSkippedIndex(scope, from))
       return { ...(await snapshot(context, request, subscription)), IsLate: true };
+    const { lastIndex } = scope.changes;
+    const Events = isSliced(changes) ? await runSliced(clock, changes) : changes;
     const leftMs = deadlineMs - clock.monotonicMs();
     if (Events.length > 0 || leftMs <= 0 || caller.signal?.aborted === true) {
       // A caller whose index is ahead receives this server's index.
-      const meta = readMeta(server, request, Math.max(1, scope.changes.lastIndex));
+      const meta = readMeta(server, request, Math.max(1, lastIndex));
       return { Events, Snapshot: false, IsLate: false, Epoch, ...meta };
     }
-    from = Math.max(from, scope.changes.lastIndex);
+    from = Math.max(from, lastIndex);
+    if (isSliced(changes)) {
+      // No watch has covered the pause, in which rows and permissions may have changed.
+      await caller.refresh?.();
+      continue;
+    }
     const watch = new WatchSet();
     for (const { topic } of subscription.topics) watchTopic(caller.scope.recording(watch), topic);
     const interrupt = (end: () => void): Disposable => onOutdated(context, request, end);

@@ -15,7 +15,7 @@ import { nodes, services, checks, collectNodeChecks, catalogTopics, getNode, wal
 import type { Scope } from "../store/scope.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
-const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks] as const;
+export const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopics.nodeChecks] as const;
 
 type ServiceKind = { readonly kind: string | undefined };
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { completeWork } from "../../lib/async/sliced-work.ts";
+import { completeWork, isSliced, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import * as fc from "fast-check";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
@@ -30,7 +30,7 @@ function topicEvents(store: StateStore, commits: readonly Commit[], topic: Topic
   const others = services.map((service): Topic => ({ kind: "health", service }));
   const [events] = eventsOfTopics(store, commits, [topic, ...others]) ?? [];
   if (events === undefined) throw new Error("too large to replay");
-  return events;
+  return completeWork(events);
 }
 
 const names = ["Alpha", "beta"];
@@ -279,9 +279,12 @@ describe("subscribers of a topic", () => {
       const check = HealthCheck.make({ Node: "n", CheckID: "c", Status, Output: "x".repeat(4_000) });
       commit((rows, at) => ensureCheck(rows, at, check));
     }
-    const replay = (from: number): number | undefined =>
-      eventsOfTopics(store, store.changes.since(from) ?? [], [{ kind: "health", service: "web" }])?.[0]
-        ?.length;
+    const replay = (from: number): number | undefined => {
+      const found = eventsOfTopics(store, store.changes.since(from) ?? [], [
+        { kind: "health", service: "web" },
+      ]);
+      return completeWork(found?.[0])?.length;
+    };
     expect([replay(start), replay(index - 10), replay(index - 1)]).toEqual([undefined, 1_000, 100]);
   });
 
@@ -370,3 +373,29 @@ describe("the change log", () => {
     ]);
   });
 });
+
+test.each(["services", "nodes"] as const)(
+  "long summaries of %s pause, and show the state at the call",
+  (kind) => {
+    const store = new StateStore();
+    const eventsAfter = (count: number): MaybeSliced<TopicEvent[]> => {
+      const index = store.changes.lastIndex + 1;
+      ensureNode(store, index, Node.make({ Node: "a" }));
+      for (let at = 0; at < count; at += 1) {
+        ensureService(store, index, "a", NodeService.make({ ID: `s${at}`, Service: "web" }));
+        ensureCheck(store, index, HealthCheck.make({ Node: "a", CheckID: `c${at}`, ServiceID: `s${at}` }));
+      }
+      store.commit();
+      return eventsNow();
+    };
+    const eventsNow = (): MaybeSliced<TopicEvent[]> =>
+      eventsOfTopics(store, store.changes.since(0) ?? [], [{ kind }])?.[0] ?? [];
+    expect(eventsAfter(3)).toHaveLength(1);
+    const expected = completeWork(eventsAfter(400));
+    const paused = eventsNow();
+    deleteNode(store, 3, "a");
+    store.commit();
+    expect([isSliced(paused), expected[0]?.changed.row === undefined]).toEqual([true, false]);
+    expect(completeWork(paused)).toEqual(expected);
+  },
+);

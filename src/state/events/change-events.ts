@@ -10,6 +10,7 @@ import {
   concatSliced,
   forEachSliced,
   mapSliced,
+  type MaybeSliced,
   type SlicedWork,
 } from "../../lib/async/sliced-work.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
@@ -130,7 +131,7 @@ export function eventsOfTopics(
   scope: Scope,
   commits: readonly Commit[],
   topics: readonly Topic[],
-): readonly TopicEvent[][] | undefined {
+): readonly MaybeSliced<TopicEvent[]>[] | undefined {
   const names = new Set(topics.flatMap((topic) => (topic.kind === "health" ? foldName(topic.service) : [])));
   const health = healthEvents(scope, names.size === 0 ? [] : commits, names);
   if (health === undefined) return undefined;
@@ -145,7 +146,7 @@ function topicEvents(
   scope: Scope,
   commits: readonly Commit[],
   topic: Exclude<Topic, { kind: "health" }>,
-): TopicEvent[] {
+): MaybeSliced<TopicEvent[]> {
   if (topic.kind === "services") return serviceStateEvents(scope, commits);
   if (topic.kind === "nodes") return nodeStateEvents(scope, commits);
   if (topic.kind === "folder") return folderEvents(scope, commits, topic.prefix);
@@ -155,7 +156,7 @@ function topicEvents(
     const recent = transitionsSince(scope, topic, commits[0]?.index ?? Infinity);
     return recent.map((row) => ({ index: row.Index, changed: transitionRow(topic, row) }));
   }
-  const nameOf = nodeNames(scope, commits);
+  const nameOf = nodeNames(() => scope, commits);
   const events: TopicEvent[] = [];
   for (const { index, changes } of commits) {
     for (const change of changes) {

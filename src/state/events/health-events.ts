@@ -30,7 +30,7 @@ export function healthEvents(
   names: ReadonlySet<string>,
 ): ReadonlyMap<string, TopicEvent[]> | undefined {
   const past = new PastTables(scope, commits, names);
-  const nameOf = nodeNames(scope, commits);
+  const nameOf = nodeNames(() => scope, commits);
   const events = new Map([...names].map((service): [string, TopicEvent[]] => [service, []]));
   for (const { index, changes } of commits) {
     if (past.joinedBytes > joinedBytesMax) return undefined;

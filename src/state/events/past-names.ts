@@ -6,12 +6,12 @@ import { nodes } from "../catalog/tables.ts";
 export type NameOf = (lowerCaseNode: string) => string;
 
 /** Also resolves nodes that the commits removed. */
-export function nodeNames(scope: Scope, commits: readonly Commit[]): NameOf {
+export function nodeNames(view: () => Scope, commits: readonly Commit[]): NameOf {
   const removed = new Map<string, string>();
   for (const { changes } of commits) {
     for (const { table, key, before } of changes) {
       if (table === "nodes" && before !== undefined) removed.set(key, before.Node);
     }
   }
-  return (node) => nodes.get(scope, node)?.Node ?? removed.get(node) ?? node;
+  return (node) => nodes.get(view(), node)?.Node ?? removed.get(node) ?? node;
 }

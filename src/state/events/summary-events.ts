@@ -4,22 +4,29 @@
  * Each summary is built once from the current state and carries the index of the last commit that touched it. So a
  * hundred changes between two polls cost as much as one.
  */
-import { forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  forEachSliced,
+  mapSliced,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import {
   checksOfService,
-  connectRows,
   getNode,
   getService,
-  instancesOf,
   nodeOfRowKey,
-  servicesOfNode,
+  services,
+  type ServiceRow,
 } from "../catalog/tables.ts";
 import type { Commit, RowChange } from "../store/change-log.ts";
 import type { TopicEvent, TopicRow } from "./change-topics.ts";
-import { nodeDump, dumpNodes, dumpServices } from "../catalog/dumps.ts";
+import { allTopics, dumpNode, dumpNodes, dumpServices } from "../catalog/dumps.ts";
 import { nodeNames } from "./past-names.ts";
+import { foldName } from "../store/fold-name.ts";
+import { freezingRead } from "../store/freezing-read.ts";
 import type { Scope } from "../store/scope.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
@@ -46,25 +53,50 @@ function* groupByService(instances: SlicedWork<CheckServiceNode[]>): SlicedWork<
   return yield* mapSliced(names, (key): TopicRow => ({ kind: "service-state", key, row: byName.get(key) }));
 }
 
-/** Returns the service summaries that the commits may have changed. */
-export function serviceStateEvents(scope: Scope, commits: readonly Commit[]): TopicEvent[] {
+/** Returns the service summaries that the commits may have changed, as they are at the call. */
+export function serviceStateEvents(scope: Scope, commits: readonly Commit[]): MaybeSliced<TopicEvent[]> {
+  return freezingRead(scope, allTopics, function* (view) {
+    const events: TopicEvent[] = [];
+    let count = 0;
+    for (const [key, index] of yield* touchedNames(view, commits)) {
+      const row = yield* instancesAndProxies(view, key);
+      events.push({
+        index,
+        changed: { kind: "service-state", key, row: row.length === 0 ? undefined : row },
+      });
+      if ((count += 1 + row.length) < stepsPerYield) continue;
+      count = 0;
+      yield;
+    }
+    return events;
+  });
+}
+
+/** Maps the names of services to the last commit that touched them. */
+function* touchedNames(view: () => Scope, commits: readonly Commit[]): SlicedWork<Map<string, number>> {
   const touched = new Map<string, number>();
-  const touch = (rows: readonly NodeService[], index: number): void => {
-    for (const name of rows.flatMap(namesOf)) touched.set(name, Math.max(index, touched.get(name) ?? 0));
+  const touch = (row: NodeService, index: number): void => {
+    for (const name of namesOf(row)) touched.set(name, Math.max(index, touched.get(name) ?? 0));
   };
   const nodes = new Map<string, number>();
-  for (const { index, changes } of commits) {
-    for (const change of changes) {
-      const rows = touchedServices(scope, change);
-      if (rows === "node") nodes.set(nodeOf(change), index);
-      else touch(rows, index);
-    }
-  }
-  for (const [node, index] of nodes) touch(servicesOfNode(scope, node), index);
-  return [...touched].map(([key, index]) => {
-    const row = instancesAndProxies(scope, key);
-    return { index, changed: { kind: "service-state", key, row: row.length === 0 ? undefined : row } };
+  yield* forEachSliced(changesOf(commits), ({ index, change }) => {
+    const rows = touchedServices(view(), change);
+    if (rows === "node") nodes.set(nodeOf(change), index);
+    else for (const row of rows) touch(row, index);
   });
+  let count = 0;
+  for (const [node, index] of nodes) {
+    for (const { row } of services.walkOwned(view(), foldName(node))) {
+      touch(row, index);
+      if ((count += 1) % stepsPerYield === 0) yield;
+    }
+    if ((count += 1) % stepsPerYield === 0) yield;
+  }
+  return touched;
+}
+
+function* changesOf(commits: readonly Commit[]): Iterable<{ index: number; change: RowChange }> {
+  for (const { index, changes } of commits) for (const change of changes) yield { index, change };
 }
 
 /** Returns the service rows that a change affects; "node" for all of its node. Deleted rows have their own change. */
@@ -99,15 +131,22 @@ function isSameState(before: HealthCheck | undefined, after: HealthCheck | undef
 }
 
 /** Returns the instances with exactly this name, and their proxies. */
-function instancesAndProxies(scope: Scope, name: string): readonly CheckServiceNode[] {
-  const instances = instancesOf(scope, name).filter(({ row }) => row.Service === name);
-  const proxies = connectRows(scope, name).filter(({ row }) => namesOf(row).includes(name));
-  return [...new Set([...instances, ...proxies])].flatMap(({ node: nodeName, row }) => {
+function* instancesAndProxies(view: () => Scope, name: string): SlicedWork<readonly CheckServiceNode[]> {
+  const found: CheckServiceNode[] = [];
+  const add = ({ node: nodeName, row }: ServiceRow): void => {
+    const scope = view();
     const node = getNode(scope, nodeName);
-    if (node === undefined) return [];
+    if (node === undefined) return;
     const serviceChecks = [...new Set(["", row.ID])].flatMap((id) => checksOfService(scope, node.Node, id));
-    return { Node: node, Service: row, Checks: serviceChecks };
+    found.push({ Node: node, Service: row, Checks: serviceChecks });
+  };
+  yield* forEachSliced(services.walkGroup(view(), "byName", foldName(name)), (one) => {
+    if (one.row.Service === name) add(one);
   });
+  yield* forEachSliced(services.walkGroup(view(), "byTarget", foldName(name)), (one) => {
+    if (one.row.Service !== name && namesOf(one.row).includes(name)) add(one);
+  });
+  return found;
 }
 
 /** Returns every node with its services and checks. */
@@ -115,16 +154,24 @@ export function nodeStateRows(scope: Scope): SlicedWork<TopicRow[]> {
   return mapSliced(dumpNodes(scope), (row) => ({ kind: "node-state", key: row.Node, row }));
 }
 
-/** Returns the node summaries that the commits may have changed. */
-export function nodeStateEvents(scope: Scope, commits: readonly Commit[]): TopicEvent[] {
-  const touched = new Map<string, number>();
-  for (const { index, changes } of commits) {
-    for (const change of changes) if (touchesNode(change)) touched.set(nodeOf(change), index);
-  }
-  const nameOf = nodeNames(scope, commits);
-  return [...touched].map(([node, index]) => {
-    const [row] = nodeDump(scope, node);
-    return { index, changed: { kind: "node-state", key: nameOf(node), row } };
+/** Returns the node summaries that the commits may have changed, as they are at the call. */
+export function nodeStateEvents(scope: Scope, commits: readonly Commit[]): MaybeSliced<TopicEvent[]> {
+  return freezingRead(scope, allTopics, function* (view) {
+    const touched = new Map<string, number>();
+    yield* forEachSliced(changesOf(commits), ({ index, change }) => {
+      if (touchesNode(change)) touched.set(nodeOf(change), index);
+    });
+    const nameOf = nodeNames(view, commits);
+    const events: TopicEvent[] = [];
+    let count = 0;
+    for (const [node, index] of touched) {
+      const [row] = yield* dumpNode(view(), node);
+      events.push({ index, changed: { kind: "node-state", key: nameOf(node), row } });
+      if ((count += 1 + (row?.Services?.length ?? 0) + (row?.Checks?.length ?? 0)) < stepsPerYield) continue;
+      count = 0;
+      yield;
+    }
+    return events;
   });
 }
 

@@ -1,8 +1,10 @@
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { list, map } from "./collections.ts";
+import { indentSliced } from "./indent-sliced.ts";
 import { quoteJson } from "./json-text.ts";
-import { jsonLiteral, jsonText, pretty } from "./json-writer.ts";
+import { jsonLiteral, jsonText, writePretty } from "./json-writer.ts";
 import { str } from "./scalars.ts";
 
 const unit = fc.constantFrom(
@@ -57,13 +59,21 @@ test("a rendering leaves nothing in an enclosing or a later one, even if it fail
   ).toBe('[{"a":"","b":"x"},{"a":"","b":"y"}]');
 });
 
-test("pretty text is indented as by `JSON.stringify`", () => {
-  const write = pretty<unknown>((writer, value) => writer.raw(JSON.stringify(value)));
+test("pretty text is indented as by `JSON.stringify`, at once and in parts", () => {
   const punctuated = fc.string({ unit: fc.oneof(unit, fc.constantFrom("[", "]", "{", "}", ",", ":")) });
   const values = fc.array(fc.oneof(fc.jsonValue(), text, fc.dictionary(punctuated, punctuated)));
   fc.assert(
-    fc.property(values, (value) => {
-      expect(jsonText(write, value)).toBe(`${JSON.stringify(value, null, 4)}\n`);
+    fc.property(values, fc.integer({ min: 1, max: 20 }), (value, partBytes) => {
+      const [compact, indented] = [Buffer.from(JSON.stringify(value)), JSON.stringify(value, null, 4)];
+      expect(jsonText(writePretty, compact)).toBe(`${indented}\n`);
+      expect(Buffer.concat(completeWork(indentSliced(compact, 0, partBytes))).toString()).toBe(indented);
     }),
   );
+});
+
+test("a long text is indented in parts, and never cut inside a string", () => {
+  const value = Array.from({ length: 50 }, () => ({ "a,": ["b,", ',"c', "},{"], "d,": "," }));
+  const parts = completeWork(indentSliced(Buffer.from(JSON.stringify(value)), 0, 1));
+  expect(parts.length).toBeGreaterThan(value.length);
+  expect(Buffer.concat(parts).toString()).toBe(JSON.stringify(value, null, 4));
 });

@@ -118,8 +118,11 @@ export class JsonWriter {
     this.punctuation("]");
   }
 
-  /** Appends compact JSON, indented by four spaces. It may be a part of a text that begins `startDepth` levels deep. */
-  indented(json: Uint8Array, startDepth = 0): void {
+  /**
+   * Appends compact JSON, indented by four spaces. It may be a part of a text that begins `startDepth` levels deep.
+   * Returns the depth at its end.
+   */
+  indented(json: Uint8Array, startDepth = 0): number {
     let depth = startDepth;
     for (let at = 0; at < json.length; at += 1) {
       const byte = json[at] as number;
@@ -130,6 +133,7 @@ export class JsonWriter {
       else if (byte === comma) this.#newLine(depth);
       else if (isOpening(byte) && !isClosing(json[at + 1])) this.#newLine((depth += 1));
     }
+    return depth;
   }
 
   /** Copies a string up to its closing quote, and returns the position of that quote. */
@@ -186,16 +190,8 @@ export function jsonText<T>(write: WriteJson<T>, value: T): string {
   return JsonWriter.render(write, value, decode);
 }
 
-/** Writes a value as `write` does, but indented. See `JsonWriter.indented`. */
-export function indenting<T>(write: WriteJson<T>, startDepth = 0): WriteJson<T> {
-  return (writer, value) =>
-    JsonWriter.render(write, value, (compact) => writer.indented(compact, startDepth));
-}
-
-/** Writes a whole text for `?pretty`: indented, and with a final newline. */
-export function pretty<T>(write: WriteJson<T>): WriteJson<T> {
-  return (writer, value) => {
-    indenting(write)(writer, value);
-    writer.raw("\n");
-  };
+/** Writes a whole compact text for `?pretty`: indented, and with a final newline. */
+export function writePretty(writer: JsonWriter, compact: Uint8Array): void {
+  writer.indented(compact);
+  writer.raw("\n");
 }

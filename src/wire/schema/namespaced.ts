@@ -1,5 +1,14 @@
 /** Structs of the rows that belong to a namespace. */
 import { defaultNamespace } from "../../domain/namespaces.ts";
+import { SharedWork } from "../../lib/async/shared-work.ts";
+import {
+  asSliced,
+  isSliced,
+  startWork,
+  stepsPerYield,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../lib/async/sliced-work.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Codec } from "./codec.ts";
 import { str } from "./scalars.ts";
@@ -41,34 +50,70 @@ export class DefaultNamer {
     this.#retention = retention;
   }
 
-  name<T>(codec: Pick<Codec<unknown>, "form">, value: T, isInList = false): T {
-    if (typeof value !== "object" || value === null) return value;
-    const copy = (): T => this.#copy(codec, value, isInList);
-    return isInList || this.#retention === undefined ? copy() : this.#retention.derive(value, this, copy);
+  /** Returns the rest of the work if the value has many rows. */
+  name<T>(codec: Formed, value: T): MaybeSliced<T> {
+    return isObject(value) ? this.#name(codec, value, { count: 0 }) : value;
   }
 
-  #copy<T extends object>({ form }: Pick<Codec<unknown>, "form">, value: T, isInList: boolean): T {
-    const fields = value as Readonly<Record<string, unknown>>;
-    let copy: Record<string, unknown> | undefined;
-    const set = (key: string, member: unknown): void => {
-      if (member === fields[key]) return;
-      copy ??= Object.assign(
-        Array.isArray(value) ? [] : Object.create(Object.getPrototypeOf(value) as object | null),
-        value,
-      ) as Record<string, unknown>;
-      copy[key] = member;
+  #name<T extends object>(codec: Formed, value: T, steps: Steps): MaybeSliced<T> {
+    const start = (): T | SharedWork<T> => {
+      const outcome = startWork(this.#copy(codec, value, { steps, isInList: false }));
+      return isSliced(outcome) ? new SharedWork(outcome) : outcome;
     };
+    const found = this.#retention === undefined ? start() : this.#retention.derive(value, this, start);
+    return found instanceof SharedWork ? found.join() : found;
+  }
+
+  *#copy<T extends object>({ form }: Formed, value: T, { steps, isInList }: Position): SlicedWork<T> {
+    const fields = value as Readonly<Record<string | number, unknown>>;
+    let copy: Record<string | number, unknown> | undefined;
     if (form?.kind === "struct") {
-      for (const { name, codec } of form.members)
-        set(
-          name,
-          codec === namespaceName
-            ? fields[name] || defaultNamespace
-            : this.name(codec, fields[name], isInList),
-        );
-    } else if ((form?.kind === "list" || form?.kind === "map") && form.item.form?.kind !== "text") {
-      for (const key of Object.keys(value)) set(key, this.name(form.item, fields[key], true));
+      for (const { name, codec } of form.members) {
+        const member = fields[name];
+        let named = codec === namespaceName ? member || defaultNamespace : member;
+        if (isObject(member) && mayHaveRows(codec))
+          named = yield* isInList
+            ? this.#copy(codec, member, { steps, isInList })
+            : asSliced(this.#name(codec, member, steps));
+        if (named !== member) (copy ??= shallowCopy(value))[name] = named;
+      }
+    } else if ((form?.kind === "list" || form?.kind === "map") && mayHaveRows(form.item)) {
+      const position = { steps, isInList: true };
+      for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+        const item = fields[key];
+        const named = isObject(item) ? yield* this.#copy(form.item, item, position) : item;
+        if (named !== item) (copy ??= shallowCopy(value))[key] = named;
+        if ((steps.count += 1) % stepsPerYield === 0) yield;
+      }
     }
     return (copy ?? value) as T;
   }
+}
+
+type Formed = Pick<Codec<unknown>, "form">;
+
+/** Counts the items of all lists and maps in a value. */
+interface Steps {
+  count: number;
+}
+
+interface Position {
+  readonly steps: Steps;
+  /** The copies of a list's parts are not retained one by one. */
+  readonly isInList: boolean;
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+function mayHaveRows({ form }: Formed): boolean {
+  return form?.kind === "list" || form?.kind === "map" ? mayHaveRows(form.item) : form?.kind === "struct";
+}
+
+function shallowCopy(value: object): Record<string | number, unknown> {
+  const copy: unknown = Array.isArray(value)
+    ? value.slice()
+    : Object.assign(Object.create(Object.getPrototypeOf(value) as object | null), value);
+  return copy as Record<string | number, unknown>;
 }
