@@ -10,12 +10,13 @@ import { runSliced } from "../../lib/async/sliced-result.ts";
 import { BodyTooLargeError, DecodeError } from "../../lib/errors.ts";
 import { ChunkedDecoder } from "../../wire/http/chunked.ts";
 import type { BodyFraming } from "../../wire/http/header-fields.ts";
+import { BodyBlocks } from "./body-blocks.ts";
 
 /** Buffer limit before the handler starts reading. */
 const bufferedBytesMax = 64 * 1024;
 /** Maximum bytes discarded to keep the connection alive. Beyond that it is closed, as in Consul. */
 const discardedBytesMax = 256 * 1024;
-/** A larger body is copied into one buffer in time slices. */
+/** The rest of a larger body is collected in `BodyBlocks`, and all is copied into one buffer in time slices. */
 const joinedAtOnceBytesMax = 2 * 1024 * 1024;
 
 /** Least growth between two reports of progress. */
@@ -37,6 +38,8 @@ export class RequestBody {
   readonly #length: number | undefined;
   readonly #chunks: ChunkedDecoder | undefined;
   #parts: Uint8Array[] = [];
+  /** The bytes that follow `#parts`. */
+  #blocks: BodyBlocks | undefined;
   #size = 0;
   #discarded = 0;
   #isDiscarding = false;
@@ -130,7 +133,12 @@ export class RequestBody {
   /** Drops buffered and future data. */
   discard(): void {
     this.#isDiscarding = true;
-    this.#parts = [];
+    this.#drop();
+  }
+
+  /** Frees an incomplete or large body after its response, since the connection may keep its request. */
+  release(): void {
+    if (!this.isComplete || this.#size > bufferedBytesMax) this.discard();
   }
 
   /** Fails an incomplete body as truncated or malformed. */
@@ -139,6 +147,13 @@ export class RequestBody {
     this.#failure = new DecodeError(text);
     this.#reading?.reject(this.#failure);
     this.#reading = undefined;
+    this.#drop();
+  }
+
+  #drop(): void {
+    this.#parts = [];
+    this.#blocks?.[Symbol.dispose]();
+    this.#blocks = undefined;
   }
 
   #take(part: Uint8Array): void {
@@ -148,8 +163,10 @@ export class RequestBody {
       return;
     }
     this.#size += part.length;
-    this.#parts.push(part);
     const reading = this.#reading;
+    if (reading !== undefined && this.#size > joinedAtOnceBytesMax)
+      (this.#blocks ??= new BodyBlocks()).append(part);
+    else this.#parts.push(part);
     if (reading === undefined) return;
     if (this.#size <= reading.bytesMax) {
       if (this.#size - reading.reportedBytes < progressStepBytes) return;
@@ -167,6 +184,9 @@ export class RequestBody {
   }
 
   async #joinSliced(): Promise<Uint8Array> {
+    using blocks = this.#blocks;
+    this.#blocks = undefined;
+    this.#parts = this.#parts.concat(blocks?.parts() ?? []);
     const joined = await runSliced(systemClock, joinBytesSliced(this.#parts));
     if (!this.#isDiscarding) this.#parts = [joined];
     return joined;

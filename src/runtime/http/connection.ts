@@ -246,13 +246,10 @@ export class HttpConnection {
   }
 
   #completeRequest({ content }: ConnectionRequest, keeps: boolean): void {
+    content.release();
     if (!keeps) return this.#finish();
-    if (content.isComplete) {
-      this.#current = undefined;
-    } else {
-      this.#isDraining = true;
-      content.discard();
-    }
+    if (content.isComplete) this.#current = undefined;
+    else this.#isDraining = true;
     if (this.#input.length <= pipelinedBytesMax) this.resume();
     this.#advance();
   }

@@ -221,12 +221,12 @@ export class Exchange implements RequestConnection {
 
   #completeRequest({ content }: ConnectionRequest): void {
     if (this.#channel === undefined) return;
+    content.release();
     if (content.isComplete) {
       this.#host.channels.release(this.#channel);
       this.#channel = undefined;
       return;
     }
-    content.discard();
     // Asks the client to stop its upload (RFC 9113 section 8.1). Deferred, since a reset would overtake the response.
     this.#stream.resume().once("finish", () => setImmediate(() => this.#reset(constants.NGHTTP2_NO_ERROR)));
   }
