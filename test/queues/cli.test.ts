@@ -39,6 +39,7 @@ function follow(args: readonly string[], url = address) {
     stream.on("data", (piece: Buffer) => (output += piece.toString()));
   return {
     child,
+    output: () => output,
     prints: (text: string) => until(text, () => output.includes(text), { explain: () => output }),
     signal: (name: NodeJS.Signals) => process.kill(-Number(child.pid), name),
     code: once(child, "close").then(([code]): unknown => code),
@@ -137,6 +138,23 @@ describe("queue run -follow", () => {
       await queue.push("two");
       for (const text of ["creating another", '"two"', "Permission denied"]) await worker.prints(text);
       expect(await worker.code).toBe(1);
+    },
+    slowMs,
+  );
+
+  test(
+    "prints another error of an outage at once, and each only once",
+    async () => {
+      await using proxy = startTestProxy(address);
+      const texts = ["first cause", "second cause", "second cause", "Permission denied"];
+      proxy.answer = (url) => {
+        if (!url.pathname.includes("/claim")) return undefined;
+        const text = texts.shift() ?? "Permission denied";
+        return new Response(text, { status: text.endsWith("cause") ? 500 : 403 });
+      };
+      using worker = follow(["cli-reports", "cat"], proxy.url);
+      await worker.prints("Permission denied");
+      expect(worker.output().match(/\w+ cause/gu)).toEqual(["first cause", "second cause"]);
     },
     slowMs,
   );

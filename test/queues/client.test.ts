@@ -374,6 +374,34 @@ describe("a worker", () => {
     expect((await consul.queue("client-outage").status()).settings?.maxAttempts).toBe(2);
   });
 
+  test("reports an outage once for all slots, and again after another error or a recovery", async () => {
+    const queue = proxied("client-reports");
+    for (const value of [1, 2, 3]) await queue.push(value);
+    const [errors, finish] = [[] as string[], Promise.withResolvers<void>()];
+    let [started, refused] = [0, 0];
+    const refuse = async (text: string, begin: () => unknown = () => undefined): Promise<void> => {
+      refused = 0;
+      proxy.answer = () => new Response(`${text} 10.0.0.1:${(refused += 1)}`, { status: 500 });
+      await begin();
+      await until("the worker has retried", () => refused >= 6);
+    };
+    await using _ = queue.work(() => ((started += 1), finish.promise), {
+      concurrency: 3,
+      onError: ({ message }) => errors.push(/no route|no leader/u.exec(message)?.[0] ?? message),
+    });
+    await until("all slots are busy", () => started === 3);
+    await refuse("no route", finish.resolve);
+    await refuse("no leader");
+    expect(errors).toEqual(["no route", "no leader"]);
+    proxy.answer = () => undefined;
+    await until("the items are gone", async () => (await consul.kv.keys("client-reports/")).length === 0);
+    await queue.push(4);
+    await until("the worker has recovered", () => started === 4);
+    await refuse("no leader", () => consul.queue("client-reports").push(5));
+    proxy.answer = () => undefined;
+    expect(errors).toEqual(["no route", "no leader", "no leader"]);
+  }, 120_000);
+
   test("ends on an invalid TTL, although the agent responds with status 500", async () => {
     expect(await consul.queue("client-ttl").work(fail, { ttlMs: 1 }).done.catch(codeOf)).toBe("BAD_REQUEST");
   });

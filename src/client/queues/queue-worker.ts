@@ -12,6 +12,7 @@ import { isOutage } from "../locks/outage.ts";
 import type { LockOptions, OutagePolicy } from "../locks/shared-lock.ts";
 import { unlessItFails } from "../sessions/session.ts";
 import { claimEndedReason, findEndedClaims, type ClaimedItem } from "./item-requests.ts";
+import { OutageTracker } from "./outage-tracker.ts";
 import { configureQueue, type QueueChange } from "./queues.ts";
 import { RunningJob, type Job } from "./running-job.ts";
 import {
@@ -31,7 +32,7 @@ export interface WorkerOptions {
   readonly isOnce?: boolean;
   /** Stored in the queue's settings before the first claim. */
   readonly settings?: QueueChange;
-  /** `outages` is notified of each transient failure. After `tryMs` without a job, the worker stops. */
+  /** `outages` is notified once of each cause of an outage. After `tryMs` without a job, the worker stops. */
   readonly lock: LockOptions & { readonly outages: OutagePolicy };
   /** Time limit of a job. */
   readonly jobMs?: number | undefined;
@@ -73,13 +74,14 @@ function isTransient(error: unknown): error is ProconsulError {
 
 async function storeSettings({ prefix, settings = {}, lock, stop }: WorkerOptions): Promise<void> {
   if (Object.values(settings).every((value) => value === undefined)) return;
+  const outage = new OutageTracker();
   for (let retry = 0; !stop.aborted; retry += 1) {
     try {
       using timeout = new RequestTimeout(lock.clock, stop, responseMs);
       return void (await configureQueue(lock.client, prefix, { ...settings, signal: timeout.signal }));
     } catch (error) {
       if (!isTransient(error)) throw error;
-      if (!stop.aborted) lock.outages.onRetry?.(error);
+      if (!stop.aborted && outage.recordFailure(0, error)) lock.outages.onRetry?.(error);
       await pause(lock.clock, lock.outages.retryMs(retry), stop);
     }
   }
@@ -94,6 +96,7 @@ class Worker {
   readonly #claims = new Set<AbortController>();
   readonly #closing = new Set<Promise<void>>();
   readonly #finished = new AbortController();
+  readonly #outage = new OutageTracker();
   readonly #events: WorkerEvent[] = [];
   /** Aborts the requests of a halting worker that get no response. */
   readonly #cutOff: RequestTimeout;
@@ -176,10 +179,14 @@ class Worker {
   #await(slot: number, request: Promise<WorkerEvent>): void {
     const failed = (error: unknown): WorkerEvent => {
       if (!isTransient(error)) this.#failure ??= { error };
-      else if (this.#machine.phase === "working") this.#options.lock.outages.onRetry?.(error);
+      else if (this.#machine.phase === "working" && this.#outage.recordFailure(slot, error))
+        this.#options.lock.outages.onRetry?.(error);
       return { kind: isTransient(error) ? "outage" : "refused", slot };
     };
-    void request.catch(failed).then((event) => this.#dispatch(event));
+    void request.catch(failed).then((event) => {
+      if (event.kind !== "outage") this.#outage.recordSuccess(slot);
+      this.#dispatch(event);
+    });
   }
 
   async #claim({

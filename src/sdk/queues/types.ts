@@ -71,7 +71,7 @@ export interface WorkOptions extends Omit<ClaimOptions, "waitMs" | "signal" | "o
   readonly jobTimeoutMs?: number | undefined;
   /** Stops the worker like `stop`. */
   readonly signal?: AbortSignal | undefined;
-  /** Called for each failed attempt and lost claim, with the item's key, and for each failure of a request. */
+  /** Called for each failed attempt and lost claim, with the item's key, and once for each cause of an outage. */
   readonly onError?: ((error: Error, key: string | undefined) => void) | undefined;
 }
 

@@ -17,7 +17,6 @@ import { concurrencyMax, runFlags, type RunContext } from "./run-flags.ts";
 const retryBackoff = { firstMs: 250, maxMs: 5_000 };
 /** Lets running children outlast the election after a leader has frozen. The default leaves only 7 to 9 s. */
 const sessionTtl = "30s";
-const repeatedMessageMs = 5_000;
 
 type Shared = Pick<WorkerOptions, "prefix" | "concurrency" | "lock" | "jobMs">;
 
@@ -77,18 +76,12 @@ function checkArguments({ flags }: RunContext, words: readonly string[]): void {
   if (flags["stop-timeout"] > 0n) throw new CommandFailure("-stop-timeout requires -follow");
 }
 
-/** Prints transient failures, but not once per slot. */
+/** Prints outages and ended sessions. */
 function withReports(context: RunContext, lock: LockOptions): Shared["lock"] {
-  const { clock } = context.host;
-  let reportedMs = -Infinity;
   const outages: OutagePolicy = {
     ...outagePolicy,
     retryMs: (retry) => backoffMs(retryBackoff, retry),
-    onRetry: ({ message }) => {
-      if (clock.monotonicMs() - reportedMs < repeatedMessageMs) return;
-      reportedMs = clock.monotonicMs();
-      context.err(`Error reaching the queue, retrying: ${message}`);
-    },
+    onRetry: ({ message }) => context.err(`Error reaching the queue, retrying: ${message}`),
     onSessionEnd: (id) => context.err(`The session ${id} has ended; creating another`),
   };
   return { ...lock, outages };
