@@ -23,9 +23,14 @@ function readerOf<T>(codec: Codec<T>): Reader<T> {
 export function readNamespace(
   client: HttpClient,
   name: string,
-  options: ReadOptions = {},
+  { usage, ...options }: ReadOptions & { readonly usage?: boolean } = {},
 ): Promise<Namespace> {
-  return call(client, "GET /v1/namespace/{name}", { ...options, name, to: readerOf(Namespace) });
+  return call(client, "GET /v1/namespace/{name}", {
+    ...options,
+    name,
+    query: { usage },
+    to: readerOf(Namespace),
+  });
 }
 
 export async function readNamespaces(

@@ -188,6 +188,17 @@ export async function storeEarlier(
   changes: readonly SyncStep[],
   index: number,
 ): Promise<string> {
+  const { digest, writes } = earlierWrites(target.prefix, changes);
+  const guard = { verb: "check-index", key: recordKey(target.prefix), index } as const;
+  for (const write of writes) await commit(target, [guard, write]);
+  return digest;
+}
+
+/** Encodes the values that `changes` replace, with one write for each part. */
+export function earlierWrites(
+  prefix: string,
+  changes: readonly SyncStep[],
+): { readonly digest: string; readonly writes: readonly KvOperation[] } {
   const heads = changes.map(({ key, current, value }) => ({
     Key: key,
     Size: current?.Value.length,
@@ -201,13 +212,12 @@ export async function storeEarlier(
     ...changes.flatMap(({ current }) => (current === undefined ? [] : [current.Value])),
   ]);
   const digest = digestOf([bytes]);
-  const guard = { verb: "check-index", key: recordKey(target.prefix), index } as const;
-  for (let part = 0; part * partBytes < bytes.length; part += 1) {
-    const key = partsPrefix(target.prefix, digest) + String(part).padStart(4, "0");
-    const value = bytes.subarray(part * partBytes, (part + 1) * partBytes);
-    await commit(target, [guard, { verb: "set", key, value }]);
-  }
-  return digest;
+  const writes = Array.from({ length: Math.ceil(bytes.length / partBytes) }, (_, part): KvOperation => ({
+    verb: "set",
+    key: partsPrefix(prefix, digest) + String(part).padStart(4, "0"),
+    value: bytes.subarray(part * partBytes, (part + 1) * partBytes),
+  }));
+  return { digest, writes };
 }
 
 export async function loadEarlier(target: SiteTarget, digest: string): Promise<readonly EarlierKey[]> {

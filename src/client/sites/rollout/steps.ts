@@ -29,6 +29,7 @@ import {
   type Ending,
   type PastRollout,
 } from "./history.ts";
+import { checkQuota } from "./quota.ts";
 import {
   commit,
   digestOf,
@@ -86,6 +87,7 @@ export async function checkCapacity(
   );
   const backward = await capacityProblem(target.client, [...undo, head], target);
   if (backward !== undefined) throw new RolloutError(`a revert would not fit: ${backward}`);
+  await checkQuota(target, steps, head);
 }
 
 /** Rejects with `RolloutError` if the token or a mirror forbids the writes. Its transactions always roll back. */
