@@ -20,7 +20,7 @@ import {
   transitionsOf,
 } from "./catalog/health-history.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./catalog/health.ts";
-import { listServices, collectMeshServices } from "./catalog/reads.ts";
+import { collectMeshServices, collectServices } from "./catalog/reads.ts";
 import { walkChecks, nodes, services } from "./catalog/tables.ts";
 import { systemMetadata } from "./cluster/system-metadata.ts";
 import {
@@ -87,7 +87,7 @@ const cases: Readonly<Record<string, Case>> = {
   "an instance wakes its kind": { read: gateways, write: makeGateway },
   "an instance wakes its former kind": { prepare: makeGateway, read: gateways, write: putWeb },
   "a tag wakes the list of services": {
-    read: (scope) => listServices(scope, null),
+    read: (scope) => completeWork(collectServices(scope, null)),
     write: (scope) => putWeb(scope, { Tags: ["new"] }),
   },
   "a first proxy wakes the list of mesh services": {

@@ -1,5 +1,10 @@
 /** Scenarios of the service mesh, of cluster peering and of external checks. */
-import { assert } from "../../src/lib/assert.ts";
+import { services } from "../../src/state/catalog/tables.ts";
+import { resourceUrl } from "../../src/wire/peering/stream.ts";
+import { openPeerImports } from "../../src/server/peering/imports/peer-imports.ts";
+import { openPeerExports } from "../../src/server/peering/exports/peer-exports.ts";
+import type { PeerResource } from "../../src/server/peering/deps.ts";
+import { assert, must } from "../../src/lib/assert.ts";
 import { resourcesOf } from "../../src/mesh/envoy/resources-of.ts";
 import { resourceTypes } from "../../src/mesh/envoy/resources.ts";
 import { instance, serviceUpstream, sidecarState } from "../../src/mesh/envoy/testing/states.ts";
@@ -206,6 +211,41 @@ function proxyScenario(): Scenario {
   };
 }
 
+/** Exports a large service, and imports it from the same peer. */
+function streamScenarios(): readonly Scenario[] {
+  const peering = ({ store }: World): Peering => must(getPeering(store, "other").value, "it was written");
+  const sent: PeerResource[] = [];
+  return [
+    {
+      name: "the export of a service to a peer",
+      prepare: async (world) => {
+        await addPeer(world);
+        const Service = NodeService.make({ ID: "web", Service: "web" });
+        await times(world, (id) => register(world, { Node: `n${id}`, Service }));
+        const Services = [{ Name: "web", Consumers: [{ Peer: "other" }] }];
+        await writeEntry(world, { Kind: "exported-services", Name: "default", Services });
+      },
+      run: async (world) => {
+        const { signal } = new AbortController();
+        for await (const one of openPeerExports(world.context).follow(
+          peering(world),
+          resourceUrl.service,
+          signal,
+        ))
+          if (one.id === "web") return sent.unshift(one);
+        throw new Error("the service is not exported");
+      },
+    },
+    {
+      name: "the import of a service from a peer",
+      run: async (world) => {
+        await openPeerImports(world.context).put(peering(world), must(sent[0], "it was exported"));
+        assert(services.scan(world.store.peer("other")).size === world.size, "all instances arrive");
+      },
+    },
+  ];
+}
+
 const legacyId = (id: string): string => `cccccccc-0000-4000-8000-000000${id}`;
 
 /** Replaces one legacy intention, which outdates all retained results. */
@@ -232,7 +272,7 @@ const legacy: readonly Scenario[] = [
 export const meshGroups: Readonly<Record<string, Group>> = {
   imports: { size: 300, scenarios: imports },
   localMesh: { size: 300, scenarios: localMesh },
-  proxies: { size: 600, scenarios: [proxyScenario()] },
+  largeService: { size: 600, scenarios: [proxyScenario(), ...streamScenarios()] },
   routes: { size: 200, scenarios: routes },
   legacy: { size: 200, scenarios: legacy },
 };

@@ -81,7 +81,7 @@ function instancesBehind(scope: Scope, gateway: QualifiedName): MaybeSliced<Dump
       for (const GatewayService of rows) {
         const name = joinName(GatewayService.Service);
         byNamespace.set(namespacePart(name), name);
-        const found = yield* collectInstancesNamed(view, name);
+        const found = yield* asSliced(collectInstancesNamed(view, name));
         if (found.length === 0) value.push({ Node: null, Service: null, Checks: null, GatewayService });
         yield* forEachSliced(found, (instance) => value.push({ ...instance, GatewayService }));
         yield;

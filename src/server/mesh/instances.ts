@@ -1,5 +1,5 @@
-import { lookUpService } from "../../state/catalog/service-rows.ts";
-import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { lookUpService, pausable, isLargeService } from "../../state/catalog/service-rows.ts";
+import { completeWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { type QualifiedName, localName } from "../../domain/qualified-name.ts";
 import { joinHealth } from "../../state/catalog/health.ts";
@@ -17,14 +17,15 @@ export function instancesNamed(
   return completeWork(collectInstancesNamed(scope, name, { connect }));
 }
 
-/** Like `instancesNamed`, in steps. Work that pauses needs a frozen scope. */
+/** Like `instancesNamed`, and pauses for a large service. Later commits do not affect the result. */
 export function collectInstancesNamed(
   scope: Scope,
   name: QualifiedName,
   { connect = false } = {},
-): SlicedWork<readonly CheckServiceNode[]> {
+): MaybeSliced<readonly CheckServiceNode[]> {
   const query = { service: localName(name), connect, tags: undefined, health: true };
-  return joinHealth(lookUpService(scopeOfName(scope, name), query));
+  const lookup = pausable(lookUpService(scopeOfName(scope, name), query));
+  return isLargeService(lookup.count) ? joinHealth(lookup) : completeWork(joinHealth(lookup));
 }
 
 /** Checks an instance of any namespace. */

@@ -36,7 +36,8 @@ export interface TopologyQuery {
 /** Work that pauses needs a frozen scope. */
 export function* serviceTopology(scope: Scope, request: TopologyQuery): SlicedWork<ServiceTopology> {
   const { service, kind, isAllowedByDefault } = request;
-  const proxies = kind === "" ? yield* collectInstancesNamed(scope, service, { connect: true }) : [];
+  const proxies =
+    kind === "" ? yield* asSliced(collectInstancesNamed(scope, service, { connect: true })) : [];
   const isOpen = (yield* filterSliced(proxies, catchesAll)).length > 0;
   const upstreams = yield* neighbours(scope, {
     side: "source",
@@ -111,7 +112,7 @@ function* neighbours(
   const instances = new Map<string, CheckServiceNode>();
   for (const name of names) {
     for (const connect of [false, true]) {
-      yield* forEachSliced(yield* collectInstancesNamed(scope, name, { connect }), (one) =>
+      yield* forEachSliced(yield* asSliced(collectInstancesNamed(scope, name, { connect })), (one) =>
         instances.set(
           `${one.Service?.Namespace ?? ""}/${one.Node?.Node ?? ""}/${one.Service?.ID ?? ""}`,
           one,

@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { deleteNode, register } from "../testing/at-once.ts";
-import { listNodes, listServices } from "./reads.ts";
+import { listNodes, collectServices } from "./reads.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { servicesIndex } from "./tables.ts";
@@ -20,7 +21,7 @@ function put(
 }
 
 const servicesOf = (store: StateStore, peer: string): readonly string[] => {
-  return Object.keys(listServices(store.peer(peer), null));
+  return Object.keys(completeWork(collectServices(store.peer(peer), null)));
 };
 
 test("each peer has its own catalog, even if node names collide", () => {
@@ -50,7 +51,7 @@ test("a reader of one catalog does not wake for changes of another", () => {
   const woken: string[] = [];
   for (const peer of ["", "east", "unknown"]) {
     const watch = new WatchSet();
-    listServices(store.peer(peer).recording(watch), null);
+    completeWork(collectServices(store.peer(peer).recording(watch), null));
     store.watches.watch(watch, () => woken.push(peer));
   }
   put(store, 1, { peer: "east", service: "db" });

@@ -10,7 +10,7 @@ import {
   ensureCheck,
   deleteService,
 } from "../testing/at-once.ts";
-import { findInstances, instancesIndex, listNodes, listServices, nodeServices } from "./reads.ts";
+import { findInstances, instancesIndex, listNodes, nodeServices, collectServices } from "./reads.ts";
 import { checkServiceNodes, checksInState, serviceChecks } from "./health.ts";
 import {
   nodes as nodeTable,
@@ -260,7 +260,7 @@ const reads: Readonly<
     index: store.maxIndex(nodesIndex),
   }),
   services: (store, watch) => ({
-    value: Object.entries(listServices(store.recording(watch), null))
+    value: Object.entries(completeWork(collectServices(store.recording(watch), null)))
       .map(([name, tags]) => `${name} ${[...tags].sort().join()}`)
       .sort(),
     index: store.maxIndex(servicesIndex),

@@ -70,12 +70,7 @@ export function collectNodes(scope: Scope, wanted: MetaFilters): SlicedWork<Node
   );
 }
 
-/** Maps every service name to the union of its instances' tags. */
-export function listServices(scope: Scope, wanted: MetaFilters): ServiceTags {
-  return completeWork(collectServices(scope, wanted));
-}
-
-/** Like `listServices`, in steps. Writes between them do not affect the result. */
+/** Maps every service name to the union of its instances' tags, as they are at the call. */
 export function collectServices(scope: Scope, wanted: MetaFilters): SlicedWork<ServiceTags> {
   const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
   return collectTags(services.walk(source), nodeMatcher(scope, wanted));

@@ -15,14 +15,7 @@ export function locate(scope: Scope, qualified: QualifiedName): [Scope, string] 
   return [scopeOfName(scope, qualified), localName(qualified)];
 }
 
-/** Returns the qualified names that `list` finds in each namespace. */
-export function namesEverywhere(scope: Scope, list: (scope: Scope) => Iterable<string>): readonly string[] {
-  return namespaceScopes(scope).flatMap((one) =>
-    Array.from(list(one), (name) => qualify(one.namespace, name)),
-  );
-}
-
-/** Like `namesEverywhere`, in steps. Calls `list` for all scopes at once. */
+/** Returns the qualified names that `list` finds in each scope. Calls `list` for all of them at once. */
 export function collectNamesIn(
   scopes: readonly Scope[],
   list: (scope: Scope) => SlicedWork<readonly string[]>,
@@ -30,7 +23,7 @@ export function collectNamesIn(
   return concatSliced(scopes.map((one) => mapSliced(list(one), (name) => qualify(one.namespace, name))));
 }
 
-/** Returns the query index of `namesEverywhere` over services. */
+/** Returns the query index of the service names of all namespaces. */
 export function servicesIndexEverywhere(scope: Scope): number {
   return namespaceScopes(scope).reduce(
     (max, one) => Math.max(max, one.maxIndex(servicesIndex)),

@@ -4,7 +4,9 @@
  * The dialer opens the stream. Each side then subscribes to resource types by URL, receives the current resources and
  * all later changes, and acknowledges each by its nonce. Source: Consul's private/pbpeerstream messages (1.16).
  */
-import { protoList, protoMessage } from "../protobuf/message.ts";
+import { collectSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { decodeProto } from "../protobuf/decode.ts";
+import { protoList, protoMessage, bytesOf } from "../protobuf/message.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bytes, int, str } from "../schema/scalars.ts";
@@ -77,3 +79,17 @@ export const exportedServiceMessage: StructMessage<ExportedService> = {
   ...structMessage(ExportedService),
   encode: protoMessage({ Nodes: [1, protoList(protoInstance)] }).encode,
 };
+
+/** An instance takes some tens of microseconds to convert. */
+export const instancesPerYield = 32;
+
+const instanceMessage = structMessage(CheckServiceNode);
+
+/** Decodes the `Nodes` of an `ExportedService` in steps. Throws `DecodeError`. */
+export function decodeExportedInstances(message: Uint8Array): SlicedWork<readonly CheckServiceNode[]> {
+  return collectSliced(
+    decodeProto(message),
+    (one) => (one.fieldNumber === 1 ? instanceMessage.decode(bytesOf(one)) : undefined),
+    instancesPerYield,
+  );
+}

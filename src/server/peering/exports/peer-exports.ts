@@ -4,7 +4,7 @@
  * Each exported service yields two resources: its plain instances, and its synthetic proxies under the sidecar name.
  * Both are sent even if empty, since the peer may hold stale data.
  */
-import { afterWork, type MaybeSliced } from "../../../lib/async/sliced-work.ts";
+import { afterWork, type MaybeSliced, asSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { type QualifiedName, namespacePart } from "../../../domain/qualified-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
@@ -16,13 +16,14 @@ import {
   exportedServiceMessage,
   resourceUrl,
   ServerAddresses,
+  instancesPerYield,
 } from "../../../wire/peering/stream.ts";
 import { PeeringTrustBundle, type Peering } from "../../../wire/peering/structs.ts";
 import { structMessage } from "../../../wire/protobuf/struct-message.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import type { RootContext } from "../../context.ts";
-import { instancesNamed } from "../../mesh/instances.ts";
+import { collectInstancesNamed } from "../../mesh/instances.ts";
 import { ownAddresses } from "../own-addresses.ts";
 import { ownTrust } from "../own-trust.ts";
 import type { PeerExports, PeerResource } from "../deps.ts";
@@ -145,7 +146,7 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
   const { settings } = server;
   const plain = services.map(({ name }): [string, Source] => [
     resourceName(name),
-    { read: (scope) => encodeInstances(name, plainInstances(instancesNamed(scope, name))) },
+    { read: (scope) => encodePlain(scope, name) },
   ]);
   const proxies = services.map(({ name, chain }): [string, Source] => [
     resourceName(name) + sidecarSuffix,
@@ -166,6 +167,17 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
     },
   ]);
   return new Map([...plain, ...proxies]);
+}
+
+/** Encodes the instances in pieces, which protobuf reads as one list. */
+function* encodePlain(scope: Scope, service: QualifiedName): SlicedWork<Uint8Array> {
+  const all = yield* asSliced(collectInstancesNamed(scope, service));
+  const pieces: Uint8Array[] = [];
+  for (let at = 0; at < all.length; at += instancesPerYield) {
+    if (at > 0) yield;
+    pieces.push(encodeInstances(service, plainInstances(all.slice(at, at + instancesPerYield))));
+  }
+  return Buffer.concat(pieces);
 }
 
 function encodeInstances(service: QualifiedName, instances: readonly CheckServiceNode[]): Uint8Array {

@@ -5,7 +5,7 @@
  * is not reading.
  */
 import { runSliced } from "../../../lib/async/sliced-result.ts";
-import { asSliced, startWork, type MaybeSliced } from "../../../lib/async/sliced-work.ts";
+import { asSliced, startWork, type MaybeSliced, isSliced } from "../../../lib/async/sliced-work.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { pause, waitForWake } from "../../../lib/async/pause.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
@@ -17,8 +17,8 @@ import type { Scope } from "../../../state/store/scope.ts";
 export interface Source {
   /** Inputs other than the state. A change triggers a new read. */
   readonly given?: unknown;
-  /** Encodes the resource. Returns `undefined` if there is nothing to send yet. */
-  read(scope: Scope): Uint8Array | undefined;
+  /** Encodes the resource; `undefined` if there is nothing to send yet. Records its dependencies before it yields. */
+  read(scope: Scope): MaybeSliced<Uint8Array | undefined>;
 }
 
 export interface ResourceWatchOptions {
@@ -54,7 +54,8 @@ export async function* watchResources(
       roundStartMs = options.clock.monotonicMs();
       continue;
     }
-    const message = follower.news(id);
+    const message = await follower.news(id);
+    if (signal.aborted) return;
     if (message !== undefined) yield { id, message };
     if (options.clock.monotonicMs() - roundStartMs < roundMs) continue;
     await pause(options.clock, 0, signal);
@@ -111,7 +112,7 @@ class ResourceWatcher implements Disposable {
   }
 
   /** Rereads a due resource. Returns the message to send, or `undefined` if it is unchanged. */
-  news(id: string): Uint8Array | undefined {
+  async news(id: string): Promise<Uint8Array | undefined> {
     this.#due.delete(id);
     this.#watching.get(id)?.[Symbol.dispose]();
     this.#watching.delete(id);
@@ -124,11 +125,12 @@ class ResourceWatcher implements Disposable {
       return gone === undefined || lastSent === undefined || sameBytes(lastSent, gone) ? undefined : gone;
     }
     const watch = new WatchSet();
-    const message = source.read(this.#options.store.recording(watch));
+    const reading = startWork(source.read(this.#options.store.recording(watch)));
     this.#watching.set(
       id,
       this.#options.store.watches.watch(watch, () => this.#markDue(id)),
     );
+    const message = isSliced(reading) ? await runSliced(this.#options.clock, reading) : reading;
     if (message === undefined) return undefined;
     if (!isForgotten && lastSent !== undefined && sameBytes(lastSent, message)) return undefined;
     this.#sent.set(id, message);

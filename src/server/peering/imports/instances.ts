@@ -1,4 +1,5 @@
 /** Validates instances imported from a peer and converts them to catalog rows. */
+import { collectSliced, forEachSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
 import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
@@ -6,7 +7,7 @@ import { rowKey } from "../../../state/catalog/tables.ts";
 import { storedService } from "../../../state/catalog/services.ts";
 import { serviceMetaProblem } from "../../../domain/metadata-rules.ts";
 import type { NodeService } from "../../../wire/definitions/service.ts";
-import { exportedServiceMessage } from "../../../wire/peering/stream.ts";
+import { decodeExportedInstances, instancesPerYield } from "../../../wire/peering/stream.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import {
   RegisterRequest,
@@ -35,28 +36,32 @@ export interface ImportedFrom {
 const reserved = "\0";
 
 /** Decodes and validates all instances of a service. Throws `DecodeError`, or `RpcError` if any is invalid. */
-export function readInstances(message: Uint8Array, from: ImportedFrom): readonly ImportedInstance[] {
-  const { Nodes } = exportedServiceMessage.decode(message);
+export function* readInstances(
+  message: Uint8Array,
+  from: ImportedFrom,
+): SlicedWork<readonly ImportedInstance[]> {
   const prefix = resourcePrefix(namespacePart(from.service));
   const strip = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
-  const found = (Nodes ?? []).map((one) =>
-    readInstance(prefix === "" ? one : renameInstance(one, strip), from),
+  const found = yield* collectSliced(
+    yield* decodeExportedInstances(message),
+    (one) => readInstance(prefix === "" ? one : renameInstance(one, strip), from),
+    instancesPerYield,
   );
   const nodes = new Map<string, Node>();
   const ids = new Map<string, string>();
   const keys = new Set<string>();
-  for (const { node, service } of found) {
+  yield* forEachSliced(found, ({ node, service }) => {
     const name = foldName(node.Node);
     const key = rowKey(name, service.ID);
     if (keys.has(key))
       throw refused(`instance ${quoteGo(service.ID)} of node ${quoteGo(name)} is duplicated`);
     keys.add(key);
     nodes.set(name, node);
-    if (node.ID === "") continue;
+    if (node.ID === "") return;
     const known = ids.get(node.ID.toLowerCase()) ?? name;
     if (known !== name) throw refused(`nodes ${quoteGo(known)} and ${quoteGo(name)} have the same ID`);
     ids.set(node.ID.toLowerCase(), name);
-  }
+  });
   return found;
 }
 

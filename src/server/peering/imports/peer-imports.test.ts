@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { completeWork } from "../../../lib/async/sliced-work.ts";
 import { namespaceCommand } from "../../../fsm/namespaces/namespace-command.ts";
 import { peeringWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
@@ -9,7 +10,7 @@ import { silentLog } from "../../../lib/log.ts";
 import { ManualClock } from "../../../lib/testing/manual-clock.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import { testCertificates } from "../../../runtime/testing/certificates.ts";
-import { listServices } from "../../../state/catalog/reads.ts";
+import { collectServices } from "../../../state/catalog/reads.ts";
 import { getPeering, getTrustBundle } from "../../../state/peering/peerings.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import { StateStore } from "../../../state/store/store.ts";
@@ -127,7 +128,7 @@ test("concurrently received services are batched", async () => {
   );
   expect(commandCount() - before).toBe(1);
   const rows = cluster.store.peer("west");
-  expect(Object.keys(listServices(rows, null))).toHaveLength(50);
+  expect(Object.keys(completeWork(collectServices(rows, null)))).toHaveLength(50);
 });
 
 test("imported rows carry the peer name, and unknown check statuses become critical", async () => {

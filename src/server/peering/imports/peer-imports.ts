@@ -4,6 +4,15 @@
  * Instances are batched into transactions, so that a large service takes few commands. A service goes to the
  * local namespace with the name of its own, once that exists.
  */
+import { runSliced } from "../../../lib/async/sliced-result.ts";
+import {
+  afterWork,
+  allSliced,
+  asSliced,
+  filterSliced,
+  type MaybeSliced,
+  type SlicedWork,
+} from "../../../lib/async/sliced-work.ts";
 import { localName, namespacePart } from "../../../domain/qualified-name.ts";
 import { peeringWrite, trustBundleWrite } from "../../../fsm/peering/peering-commands.ts";
 import { propose } from "../../../fsm/propose.ts";
@@ -12,9 +21,9 @@ import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { sidecarSuffix } from "../../../domain/well-known-names.ts";
-import { listServices } from "../../../state/catalog/reads.ts";
+import { collectServices } from "../../../state/catalog/reads.ts";
 import { getPeering } from "../../../state/peering/peerings.ts";
-import { namesEverywhere } from "../../../state/mesh/qualified-reads.ts";
+import { collectNamesIn } from "../../../state/mesh/qualified-reads.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
 import { ExportedServiceList, resourceUrl } from "../../../wire/peering/stream.ts";
 import { PeeringWriteRequest, type Peering } from "../../../wire/peering/structs.ts";
@@ -26,7 +35,8 @@ import { consensusIn } from "../../namespaces/binding.ts";
 import type { PeerImports, PeerResource } from "../deps.ts";
 import { parseResourceName } from "../resource-names.ts";
 import { readServerAddresses } from "./address-update.ts";
-import { namespaceProblem, namespaces } from "../../../state/namespaces/table.ts";
+import { namespaceProblem, namespaces, namespaceScopes } from "../../../state/namespaces/table.ts";
+import { WorkOrder } from "./work-order.ts";
 import { Batches, type Work } from "./batches.ts";
 import { type ImportedInstance, readInstances } from "./instances.ts";
 import { planImport, type Wanted } from "./plan.ts";
@@ -47,10 +57,11 @@ const listMessage = structMessage(ExportedServiceList);
 /** A change to the imported services, evaluated when its batch runs. */
 interface Change extends Work {
   /** By qualified name. */
-  wanted(): Wanted;
+  wanted(): MaybeSliced<Wanted>;
 }
 
 interface ImportState {
+  readonly messages: WorkOrder;
   readonly changes: Batches<Change>;
   /**
    * Lowercase names of the proxies sent on the current stream. Consul servers omit virtual services from their lists,
@@ -59,6 +70,7 @@ interface ImportState {
   readonly proxies: Set<string>;
   /** The current stream's services outside the default namespace, by qualified name. Their namespace may come later. */
   readonly tenants: Map<string, readonly ImportedInstance[]>;
+  streamCount: number;
   watchingNamespaces?: Disposable | undefined;
 }
 
@@ -68,9 +80,11 @@ export function openPeerImports(server: Importer): PeerImports {
   const stateOf = (peering: Peering): ImportState => {
     const run = (changes: readonly Change[]): Promise<void> => write(server, peering, changes);
     const made = {
+      messages: new WorkOrder(server.clock),
       changes: new Batches({ run, sizeMax: instancesMax }),
       proxies: new Set<string>(),
       tenants: new Map(),
+      streamCount: 0,
     };
     const state = importStates.get(peering.ID) ?? made;
     importStates.set(peering.ID, state);
@@ -78,15 +92,20 @@ export function openPeerImports(server: Importer): PeerImports {
   };
   return {
     begin: (peering) => {
-      stateOf(peering).proxies.clear();
-      stateOf(peering).tenants.clear();
+      const state = stateOf(peering);
+      state.streamCount += 1;
+      state.proxies.clear();
+      state.tenants.clear();
     },
     put: async (peering, resource) => {
       const present = currentPeering(server, peering);
       switch (resource.url) {
         case resourceUrl.serviceList:
-        case resourceUrl.service:
-          return putServices(server, present, { resource, state: stateOf(present) });
+        case resourceUrl.service: {
+          const state = stateOf(present);
+          const received = { resource, state, stream: state.streamCount };
+          return (await state.messages.run(putServices(server, present, received))).written;
+        }
         case resourceUrl.trustBundle: {
           // Imported lazily, because it loads the ASN.1 library.
           const { readTrustBundle } = await import("./trust-bundle-update.ts");
@@ -125,19 +144,29 @@ function currentPeering({ store }: Importer, { ID, Name }: Peering): Peering {
   throw new RpcError(`the peering with ${quoteGo(Name)} no longer exists`);
 }
 
-/** Rejects with `RpcError`, `DecodeError` or a Raft proposal error. */
-async function putServices(
+interface Received {
+  readonly resource: PeerResource;
+  readonly state: ImportState;
+  /** The `streamCount` at the message's arrival. */
+  readonly stream: number;
+}
+
+/** Queues the change of a message. Throws `RpcError` or `DecodeError`; `written` also rejects like a Raft proposal. */
+function* putServices(
   server: Importer,
   peering: Peering,
-  { resource, state }: { readonly resource: PeerResource; readonly state: ImportState },
-): Promise<void> {
+  { resource, state, stream }: Received,
+): SlicedWork<{ readonly written: Promise<void> }> {
+  // A new stream sends everything again.
+  const superseded = { written: Promise.resolve() };
   const { url, id, message } = resource;
   const { changes, proxies, tenants } = state;
   const { Name: peer } = peering;
   if (url === resourceUrl.service) {
     if (id === "") throw new RpcError("a service of the peer has no name");
     const service = parseResourceName(id);
-    const instances = readInstances(message, { peer, service });
+    const instances = yield* readInstances(message, { peer, service });
+    if (stream !== state.streamCount) return superseded;
     const name = foldName(service);
     if (instances.length === 0) tenants.delete(name);
     else if (namespacePart(name) !== "") {
@@ -146,17 +175,22 @@ async function putServices(
     }
     if (instances.length === 0) proxies.delete(name);
     else if (name.endsWith(sidecarSuffix)) proxies.add(name);
-    return changes.add({ name, size: instances.length, wanted: () => new Map([[service, instances]]) });
+    return {
+      written: changes.add({ name, size: instances.length, wanted: () => new Map([[service, instances]]) }),
+    };
   }
+  if (stream !== state.streamCount) return superseded;
   const names = (listMessage.decode(message).Services ?? []).map(parseResourceName);
   const listed = new Set(names.flatMap((name) => [name, name + sidecarSuffix]).map(foldName));
   const isGone = (name: string): boolean => !listed.has(foldName(name)) && !proxies.has(foldName(name));
   for (const name of tenants.keys()) if (isGone(name)) tenants.delete(name);
-  const wanted = (): Wanted => {
-    const present = namesEverywhere(server.store.peer(peer), (one) => Object.keys(listServices(one, null)));
-    return new Map(present.filter(isGone).map((name) => [name, []]));
-  };
-  return changes.add({ name: "", size: 0, wanted });
+  function* wanted(): SlicedWork<Wanted> {
+    const present = yield* collectNamesIn(namespaceScopes(server.store.peer(peer)), (one) =>
+      asSliced(afterWork(collectServices(one, null), Object.keys)),
+    );
+    return new Map((yield* filterSliced(present, isGone)).map((name) => [name, []]));
+  }
+  return { written: changes.add({ name: "", size: 0, wanted }) };
 }
 
 /** Writes the retained services again after each change of the namespaces, while this leader has the peering. */
@@ -183,12 +217,16 @@ function importIntoNewNamespaces(server: Importer, peering: Peering, state: Impo
 async function write(server: Importer, peering: Peering, changes: readonly Change[]): Promise<void> {
   currentPeering(server, peering);
   const byNamespace = new Map<string, Map<string, readonly ImportedInstance[]>>();
-  for (const [name, instances] of changes.flatMap((change) => [...change.wanted()]))
+  const all = await runSliced(server.clock, allSliced(changes.map((change) => asSliced(change.wanted()))));
+  for (const [name, instances] of all.flatMap((wanted) => [...wanted]))
     getOrCreate(byNamespace, namespacePart(name), () => new Map()).set(localName(name), instances);
   for (const [namespace, wanted] of byNamespace) {
     if (namespaceProblem(server.store, namespace) !== undefined) continue;
     const bound = { ...server, store: server.store.in(namespace), consensus: consensusIn(server, namespace) };
-    const ops = planImport(bound.store.peer(peering.Name), wanted, server.clock.wallMs());
+    const ops = await runSliced(
+      server.clock,
+      planImport(bound.store.peer(peering.Name), wanted, server.clock.wallMs()),
+    );
     for (let at = 0; at < ops.length; at += opsMax) await apply(bound, ops.slice(at, at + opsMax));
   }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { completeWork } from "../../../lib/async/sliced-work.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { txnApply } from "../../../state/testing/at-once.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
@@ -44,12 +45,12 @@ class World {
 
   /** Applies a plan and returns a summary of its operations. */
   put(given: Wanted): readonly string[] {
-    const ops = planImport(this.store.peer(PeerName), given, 5_000);
+    const ops = completeWork(planImport(this.store.peer(PeerName), given, 5_000));
     this.#index += 1;
     expect(txnApply(this.store, this.#index, ops).Errors).toBeNull();
     this.store.commit();
     // Importing the same data again is a no-op.
-    expect(planImport(this.store.peer(PeerName), given, 6_000)).toEqual([]);
+    expect(completeWork(planImport(this.store.peer(PeerName), given, 6_000))).toEqual([]);
     return ops.map(describeOp);
   }
 

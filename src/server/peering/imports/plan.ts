@@ -3,6 +3,13 @@
  *
  * The plan is a diff against the stored rows, so unchanged rows are not written.
  */
+import {
+  collectSliced,
+  concatSliced,
+  flatMapSliced,
+  forEachSliced,
+  type SlicedWork,
+} from "../../../lib/async/sliced-work.ts";
 import { withoutVirtualIps } from "../../../domain/virtual-ip-tag.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { isSameValue } from "../../../lib/collections/same-value.ts";
@@ -12,9 +19,9 @@ import {
   getNode,
   getNodeById,
   getService,
-  instancesOf,
   rowKey,
   servicesOfNode,
+  services as serviceTable,
 } from "../../../state/catalog/tables.ts";
 import { tenantsOf } from "../../../state/namespaces/node-tenants.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
@@ -27,38 +34,46 @@ import type { Scope } from "../../../state/store/scope.ts";
 /** The desired instances by service; empty for one that is no longer exported. */
 export type Wanted = ReadonlyMap<string, readonly ImportedInstance[]>;
 
-/** Returns the operations in dependency order. `nowMs` is the transition time of checks whose status changes. */
-export function planImport(rows: Scope, wanted: Wanted, nowMs: number): readonly TxnOp[] {
-  const instances = [...wanted.values()].flat();
-  const nodes = new Map(instances.map(({ node }) => [foldName(node.Node), node]));
-  const services = new Map(instances.map((one) => [keyOf(one.node.Node, one.service.ID), one] as const));
-  const checks = new Map(
-    instances.flatMap((one) => one.checks.map((check) => [keyOf(check.Node, check.CheckID), check] as const)),
-  );
+/**
+ * Returns the operations in dependency order. `nowMs` is the transition time of checks whose status changes. Nothing
+ * else may write the peer's rows meanwhile.
+ */
+export function* planImport(rows: Scope, wanted: Wanted, nowMs: number): SlicedWork<readonly TxnOp[]> {
+  const nodes = new Map<string, Node>();
+  const services = new Map<string, ImportedInstance>();
+  const checks = new Map<string, HealthCheck>();
+  yield* forEachSliced(yield* flatMapSliced(wanted.values(), (instances) => instances), (one) => {
+    nodes.set(foldName(one.node.Node), one.node);
+    services.set(keyOf(one.node.Node, one.service.ID), one);
+    for (const check of one.checks) checks.set(keyOf(check.Node, check.CheckID), check);
+  });
   // A node whose ID moves to another name is deleted with all its rows.
-  const renamed = new Set(
-    [...nodes].flatMap(([name, { ID }]) => {
-      const holder = ID === "" ? undefined : getNodeById(rows, ID);
-      return holder === undefined || foldName(holder.Node) === name ? [] : [foldName(holder.Node)];
-    }),
-  );
+  const renamed = new Set<string>();
+  yield* forEachSliced(nodes, ([name, { ID }]) => {
+    const holder = ID === "" ? undefined : getNodeById(rows, ID);
+    if (holder !== undefined && foldName(holder.Node) !== name) renamed.add(foldName(holder.Node));
+  });
   const isThere = <T extends object>(node: string, row: T | undefined, made: T): boolean =>
     row !== undefined && !renamed.has(foldName(node)) && isSameRow(row, made);
-  return [
-    ...[...nodes.values()]
-      .filter((node) => !isThere(node.Node, getNode(rows, node.Node), node))
-      .map((node) => TxnOp.make({ Node: { Verb: "set", Node: node } })),
-    ...[...services.values()]
-      .filter(({ node, service }) => !isThere(node.Node, getService(rows, node.Node, service.ID), service))
-      .map(({ node, service }) =>
-        TxnOp.make({ Service: { Verb: "set", Node: node.Node, Service: service } }),
-      ),
-    ...[...checks.values()]
-      .filter((check) => !isThere(check.Node, getCheck(rows, check.Node, check.CheckID), check))
-      .map((check) => TxnOp.make({ Check: { Verb: "set", Check: { ...check, LastTransition: nowMs } } })),
-    ...goneChecks(rows, services, checks),
-    ...goneInstances(rows, wanted.keys(), { nodes, services }),
-  ];
+  return yield* concatSliced([
+    collectSliced(nodes.values(), (node) =>
+      isThere(node.Node, getNode(rows, node.Node), node)
+        ? undefined
+        : TxnOp.make({ Node: { Verb: "set", Node: node } }),
+    ),
+    collectSliced(services.values(), ({ node, service }) =>
+      isThere(node.Node, getService(rows, node.Node, service.ID), service)
+        ? undefined
+        : TxnOp.make({ Service: { Verb: "set", Node: node.Node, Service: service } }),
+    ),
+    collectSliced(checks.values(), (check) =>
+      isThere(check.Node, getCheck(rows, check.Node, check.CheckID), check)
+        ? undefined
+        : TxnOp.make({ Check: { Verb: "set", Check: { ...check, LastTransition: nowMs } } }),
+    ),
+    goneChecks(rows, services, checks),
+    goneInstances(rows, wanted.keys(), { nodes, services }),
+  ]);
 }
 
 /** Ids match in any case: deleting the old spelling would remove the row that has just replaced it. */
@@ -103,35 +118,37 @@ const taggedAddressesOf = (row: object): Readonly<Record<string, unknown>> | nul
 
 type Keyed = ReadonlyMap<string, unknown>;
 
-/** Yields deletions of stale checks on the remaining instances and nodes. */
-function* goneChecks(
+/** Returns deletions of stale checks on the remaining instances and nodes. */
+function goneChecks(
   rows: Scope,
   services: ReadonlyMap<string, ImportedInstance>,
   checks: Keyed,
-): Iterable<TxnOp> {
+): SlicedWork<readonly TxnOp[]> {
   const nodes = new Set<string>();
-  for (const { node, service } of services.values()) {
+  return flatMapSliced(services.values(), ({ node, service }) => {
     const name = foldName(node.Node);
     const ofNode = nodes.has(name) ? [] : checksOfService(rows, name, "");
     nodes.add(name);
-    for (const check of [...ofNode, ...checksOfService(rows, name, service.ID)])
-      if (!checks.has(keyOf(check.Node, check.CheckID))) yield withoutCheck(check);
-  }
+    return [...ofNode, ...checksOfService(rows, name, service.ID)]
+      .filter((check) => !checks.has(keyOf(check.Node, check.CheckID)))
+      .map(withoutCheck);
+  });
 }
 
-/** Yields deletions of stale instances and of nodes left empty. */
+/** Returns deletions of stale instances and of nodes left empty. */
 function* goneInstances(
   rows: Scope,
   names: Iterable<string>,
   retained: { readonly nodes: Keyed; readonly services: Keyed },
-): Iterable<TxnOp> {
+): SlicedWork<readonly TxnOp[]> {
   const gone = new Map<string, NodeService[]>();
-  for (const name of names)
-    for (const { node, row } of instancesOf(rows, name)) {
-      if (retained.services.has(keyOf(node, row.ID))) continue;
-      getOrCreate(gone, node, () => []).push(row);
-    }
-  for (const [name, services] of gone) {
+  const present = yield* flatMapSliced(names, (name) =>
+    serviceTable.walkGroup(rows, "byName", foldName(name)),
+  );
+  yield* forEachSliced(present, ({ node, row }) => {
+    if (!retained.services.has(keyOf(node, row.ID))) getOrCreate(gone, node, () => []).push(row);
+  });
+  return yield* flatMapSliced(gone, ([name, services]) => {
     const node = getNode(rows, name);
     const isEmpty =
       services.length ===
@@ -139,7 +156,8 @@ function* goneInstances(
         (sum, one) => sum + servicesOfNode(one, name).length,
         0,
       );
-    if (isEmpty && !retained.nodes.has(name) && node !== undefined) yield withoutNode(node);
-    else for (const service of services) yield withoutService(name, service);
-  }
+    return isEmpty && !retained.nodes.has(name) && node !== undefined
+      ? [withoutNode(node)]
+      : services.map((service) => withoutService(name, service));
+  });
 }
