@@ -19,11 +19,6 @@ export const allTopics = [nodes.topic, services.topic, checks.topic, catalogTopi
 
 type ServiceKind = { readonly kind: string | undefined };
 
-/** Returns all nodes in name order, or only the named one. O(result size). */
-export function nodeDump(scope: Scope, name?: string): NodeInfo[] {
-  return completeWork(name === undefined ? dumpNodes(scope) : dumpNode(scope, name));
-}
-
 /** Dumps one node, if it exists, in steps. Writes between them do not affect the result. */
 export function dumpNode(scope: Scope, name: string): SlicedWork<NodeInfo[]> {
   const node = getNode(scope, name);
