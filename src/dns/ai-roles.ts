@@ -1,4 +1,6 @@
 /** Finds the instances that have an AI role, across services: `mcp-server.ai.consul.`. */
+import { resultOf } from "../lib/async/sliced-result.ts";
+import { filterSliced, forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { DnsRecord } from "../wire/dns/message.ts";
@@ -35,7 +37,11 @@ export class AiRoles {
     const lists = (await this.#names(reading, wanted)).map((service) =>
       this.#catalog.instances(reading, { ...wanted, service, tag: "", variant: "plain" }),
     );
-    return (await Promise.all(lists)).flat().filter(({ Service }) => Service?.AI?.Role === wanted.role);
+    const all = (await Promise.all(lists)).flat();
+    return resultOf(
+      this.#clock,
+      filterSliced(all, ({ Service }) => Service?.AI?.Role === wanted.role),
+    );
   }
 
   async #names(reading: ReadContext, wanted: RoleLookup): Promise<readonly string[]> {
@@ -53,15 +59,16 @@ export class AiRoles {
 }
 
 /** Builds one PTR record for each service, to the name of its instances with the role. */
-export function serviceNameRecords(
+export function* serviceNameRecords(
   { settings, questionName: name, datacenter, peer, ttl }: RecordContext,
   instances: readonly CheckServiceNode[],
-): readonly DnsRecord[] {
+): SlicedWork<readonly DnsRecord[]> {
   const zone = `service.${peer === "" ? datacenter : `${peer}.peer`}.${domainOf(settings, name)}`;
-  const targets = instances.map(({ Service }) =>
-    `${Service?.AI?.Role}.${Service?.Service}.${zone}`.toLowerCase(),
+  const targets = new Set<string>();
+  yield* forEachSliced(instances, ({ Service }) =>
+    targets.add(`${Service?.AI?.Role}.${Service?.Service}.${zone}`.toLowerCase()),
   );
-  return [...new Set(targets)]
+  return [...targets]
     .filter((target) => isEncodable(target))
     .toSorted()
     .map((target) => ({ name, ttl, data: { kind: "PTR", target } }));

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { CatalogReader } from "./catalog-reader.ts";
 import { instance } from "./testing/catalog.ts";
@@ -22,7 +23,13 @@ function world(lastContactMs: number) {
     },
   };
   const metrics = { ...noMetrics, count: (name: string) => void counted.push(name) };
-  const reader = new CatalogReader({ rpc, log: silentLog, metrics, token: () => "" });
+  const reader = new CatalogReader({
+    rpc,
+    clock: new ManualClock(),
+    log: silentLog,
+    metrics,
+    token: () => "",
+  });
   return { asked, followUps, counted, reader };
 }
 

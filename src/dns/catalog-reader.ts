@@ -1,5 +1,8 @@
 /** Reads the catalog for DNS lookups. */
 import { type QualifiedName, joinName, localName, namespacePart, qualify } from "../domain/qualified-name.ts";
+import { resultOf } from "../lib/async/sliced-result.ts";
+import { flatMapSliced, forEachSliced } from "../lib/async/sliced-work.ts";
+import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import {
@@ -22,6 +25,7 @@ import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 
 export interface ReaderDeps {
   readonly rpc: Rpc;
+  readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
   /** ACL token for catalog reads. */
@@ -54,11 +58,10 @@ export class CatalogReader {
       isImplicit ? { ...wanted, tag: "" } : wanted,
     );
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
-    const healthy = healthyInstances(
-      await this.#read(reading, reading.calls.address(method, wanted.namespace ?? ""), request),
-      settings.onlyPassing,
-    );
-    return isImplicit ? selectByTag(healthy, wanted.tag) : healthy;
+    const reply = await this.#read(reading, reading.calls.address(method, wanted.namespace ?? ""), request);
+    const { clock } = this.#deps;
+    const healthy = resultOf(clock, healthyInstances(reply, settings.onlyPassing));
+    return isImplicit ? resultOf(clock, selectByTag(await healthy, wanted.tag)) : healthy;
   }
 
   /** Returns the names of the services that have an instance that passes the filter. */
@@ -99,13 +102,17 @@ export class CatalogReader {
       );
       return [gateway, served.map(({ Port }) => Port)];
     };
-    const names = new Set(
-      gateways.flatMap(({ Service }) =>
-        Service === null ? [] : qualify(Service.Namespace, Service.Service),
+    const { clock } = this.#deps;
+    const names = new Set<QualifiedName>();
+    await resultOf(
+      clock,
+      forEachSliced(
+        gateways,
+        ({ Service }) => Service && names.add(qualify(Service.Namespace, Service.Service)),
       ),
     );
     const ports = new Map(await Promise.all([...names].map(portsOf)));
-    return gateways.flatMap(({ Service: gateway, ...rest }) =>
+    const listeners = flatMapSliced(gateways, ({ Service: gateway, ...rest }) =>
       gateway === null
         ? []
         : (ports.get(qualify(gateway.Namespace, gateway.Service)) ?? []).map((port) => ({
@@ -113,6 +120,7 @@ export class CatalogReader {
             Service: atPort(gateway, port),
           })),
     );
+    return resultOf(clock, listeners);
   }
 
   async node(reading: ReadContext, wanted: NodeLookup): Promise<Node | undefined> {

@@ -2,6 +2,7 @@
  * Tags that instances have without registering them: `PORT.port` for each named port, optionally after another tag, and
  * the AI role. A registered tag of the same spelling keeps matching.
  */
+import { collectSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { aiRoleBlocks } from "../wire/definitions/ai.ts";
 import { findPort } from "../wire/definitions/named-ports.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
@@ -19,10 +20,10 @@ export function isImplicitTag(tag: string): boolean {
 export function selectByTag(
   instances: readonly CheckServiceNode[],
   tag: string,
-): readonly CheckServiceNode[] {
-  return instances.flatMap((instance) => {
+): SlicedWork<readonly CheckServiceNode[]> {
+  return collectSliced(instances, (instance) => {
     const Service = instance.Service && serviceByTag(instance.Service, tag);
-    return Service === null ? [] : [{ ...instance, Service }];
+    return Service === null ? undefined : { ...instance, Service };
   });
 }
 

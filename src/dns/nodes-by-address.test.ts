@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { Retention } from "../lib/retention/retention.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { Node } from "../wire/structs/catalog.ts";
 import { findNodeByAddress } from "./nodes-by-address.ts";
 
@@ -16,8 +17,8 @@ test.each([
   { address: "2001:db8::1", name: "b" },
   { address: "10.0.0.2", name: "e" },
   { address: "10.0.0.3", name: undefined },
-])("$address belongs to $name", ({ address, name }) => {
-  const retention = new Retention();
+])("$address belongs to $name", async ({ address, name }) => {
+  const deps = { clock: new ManualClock(), retention: new Retention() };
   for (let round = 0; round < 2; round += 1)
-    expect(findNodeByAddress(retention, nodes, address)?.Node).toBe(name as string);
+    expect((await findNodeByAddress(deps, nodes, address))?.Node).toBe(name as string);
 });

@@ -1,4 +1,7 @@
 /** Finds the node that has an address. An unchanged list of nodes is the same object, so each is indexed once. */
+import { SlicedResult } from "../lib/async/sliced-result.ts";
+import { forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import type { Clock } from "../lib/clock.ts";
 import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { Node } from "../wire/structs/catalog.ts";
@@ -6,17 +9,22 @@ import type { Node } from "../wire/structs/catalog.ts";
 type Nodes = readonly Node[];
 
 /** Returns the first node with this address. `address` must be canonical; node addresses need not be. */
-export function findNodeByAddress(retention: Retention, nodes: Nodes, address: string): Node | undefined {
-  return retention.derive(nodes, indexOf, () => indexOf(nodes)).get(address);
+export function findNodeByAddress(
+  { clock, retention }: { readonly clock: Clock; readonly retention: Retention },
+  nodes: Nodes,
+  address: string,
+): Node | undefined | Promise<Node | undefined> {
+  const indexing = retention.derive(nodes, indexOf, () => new SlicedResult(clock, indexOf(nodes)));
+  return indexing.with((index) => index.get(address));
 }
 
-function indexOf(nodes: Nodes): ReadonlyMap<string, Node> {
+function* indexOf(nodes: Nodes): SlicedWork<ReadonlyMap<string, Node>> {
   const index = new Map<string, Node>();
-  for (const node of nodes) {
+  yield* forEachSliced(nodes, (node) => {
     const ip = parseIp(node.Address);
-    if (ip === undefined) continue;
+    if (ip === undefined) return;
     const address = renderIp(ip);
     if (!index.has(address)) index.set(address, node);
-  }
+  });
   return index;
 }

@@ -7,6 +7,7 @@
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
 import { unreachable } from "../lib/assert.ts";
+import { resultOf } from "../lib/async/sliced-result.ts";
 import { shuffled } from "../lib/collections/shuffled.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -39,7 +40,7 @@ import { domainOf, isInDomain, normalizeName, seconds, serviceTtl, type DnsSetti
 import { soaRecord, zoneOf } from "./answers/soa.ts";
 import type { AnswerDependencies } from "./plans/answer-dependencies.ts";
 import { maxAnswers, trim, type DnsNetwork } from "./answers/trim.ts";
-import { withKeptAsPassing } from "../wire/summaries/healthy.ts";
+import { markKeptAsPassing } from "../wire/summaries/healthy.ts";
 import { RequestCalls } from "../wire/rpc/namespaces.ts";
 
 interface QueryContext {
@@ -290,7 +291,8 @@ export class DnsResolver {
       ...localityOf(datacenter, peer),
       ttl: serviceTtl(settings, role),
     };
-    if (question.type === dnsType.PTR) return found({ answers: serviceNameRecords(context, instances) });
+    if (question.type === dnsType.PTR)
+      return found({ answers: await resultOf(this.#deps.clock, serviceNameRecords(context, instances)) });
     return this.#chosen(queryContext, context, shuffled(instances, this.#random));
   }
 
@@ -302,7 +304,7 @@ export class DnsResolver {
     const { settings, question } = queryContext;
     queryContext.sources?.invalidate();
     const reply = await executeQuery(this.#deps, settings, { ...lookup, source: queryContext.source });
-    const nodes = withKeptAsPassing(reply);
+    const nodes = await resultOf(this.#deps.clock, markKeptAsPassing(reply));
     if (nodes.length === 0) return noSuchName;
     const context: RecordContext = {
       settings,
@@ -321,7 +323,11 @@ export class DnsResolver {
   ): Promise<LookupResult> {
     const resolve = (name: string, ttl: number): Promise<readonly DnsRecord[]> =>
       this.#resolveTarget(queryContext, name, ttl);
-    return buildInstanceAnswer({ answersMax: queryContext.answersMax, resolve }, context, nodes);
+    return buildInstanceAnswer(
+      { answersMax: queryContext.answersMax, clock: this.#deps.clock, resolve },
+      context,
+      nodes,
+    );
   }
 
   /** Resolves a host name to the records that accompany its CNAME or SRV record. */

@@ -51,7 +51,7 @@ export async function answerReverse(
  * RPC fails.
  */
 async function nameOfAddress(
-  { rpc, log, token, retention }: ReverseDeps,
+  { rpc, log, token, clock, retention }: ReverseDeps,
   settings: DnsSettings,
   address: string,
 ): Promise<string | undefined> {
@@ -63,7 +63,7 @@ async function nameOfAddress(
   const isIt = (other: string): boolean => other === address || sameAddress(other, address);
   try {
     const { Nodes: nodes } = await rpc.call(catalogNodes, DCSpecificRequest.make(common));
-    const node = findNodeByAddress(retention, nodes ?? [], address);
+    const node = await findNodeByAddress({ clock, retention }, nodes ?? [], address);
     if (node !== undefined) return `${node.Node}.node.${node.Datacenter}.${settings.domain}`;
     const request = ServiceSpecificRequest.make({ ...common, ServiceAddress: address });
     const { ServiceNodes: services } = await rpc.call(catalogServiceNodes, request);

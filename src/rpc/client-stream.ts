@@ -1,5 +1,4 @@
 /** Client side of one pooled stream, which carries one RPC at a time. */
-import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import { interruptible } from "../lib/async/sliced-work.ts";
 import { runSliced } from "../lib/async/sliced-result.ts";
 import { encodeSliced } from "../wire/schema/encode-sliced.ts";
@@ -37,7 +36,7 @@ export interface ClientStreamDeps {
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
   readonly responseBytesMax: number;
-  readonly replies?: ReplyDecoder;
+  readonly replies: ReplyDecoder;
 }
 
 /** Transport for RPCs: a `YamuxStream` or a dedicated connection. */
@@ -190,17 +189,8 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    const { replies, clock } = this.#deps;
-    if (method.hasLongReply === true && pair.length >= slicedDecodeBytesMin) {
-      const decoding = runSliced(clock, decodeSliced(method.reply, reader)).catch((error: unknown) => {
-        throw error instanceof DecodeError ? undecodable(error) : error;
-      });
-      return this.#finish(this.#reader.heldBytes === 0)?.resolve(decoding);
-    }
-    const reply =
-      replies === undefined
-        ? method.reply.decode(reader)
-        : replies.decode(method.reply, pair, reader.position);
+    const decoded = this.#deps.replies.decode(method.reply, pair, reader.position);
+    const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);
   }
@@ -236,6 +226,10 @@ const arrived = { mayHaveArrived: true } as const;
 
 function undecodable(cause: DecodeError): RpcConnectionError {
   return new RpcConnectionError(`${makingCallPrefix}${cause.message}`, { ...arrived, cause });
+}
+
+function rethrowUndecodable(error: unknown): never {
+  throw error instanceof DecodeError ? undecodable(error) : error;
 }
 
 /** Uses yamux's deadline error message. */

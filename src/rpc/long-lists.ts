@@ -1,7 +1,7 @@
-/** Encodes the long lists of RPC replies in time slices, and once for all callers that get the same list. */
-import type { SlicedWork } from "../lib/async/sliced-work.ts";
-import { SlicedResult } from "../lib/async/sliced-result.ts";
-import { joinBytes } from "../lib/bytes/join-bytes.ts";
+/** Encodes the long lists and maps of RPC replies in time slices, and a list once for all callers that get it. */
+import { asSliced, isSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { runSliced } from "../lib/async/sliced-result.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { MsgpackWriter, type OmittedList } from "../wire/msgpack/writer.ts";
@@ -22,24 +22,47 @@ export async function insertLists(
   const parts: Uint8Array[] = [];
   let from = 0;
   for (const list of lists) {
-    const encode = (): Promise<Uint8Array> => new SlicedResult(clock, encodeElements(list)).done();
+    const encode = (): Promise<Uint8Array> => runSliced(clock, encodeList(list));
     // One variant for each pair of a codec and its sparseness.
     const form = retention.derive(list.codec, list.isSparse, () => Symbol("form"));
-    parts.push(message.subarray(from, list.at), await retention.derive(list.elements, form, encode));
+    const encoding = isSliced(list.elements) ? encode() : retention.derive(list.elements, form, encode);
+    parts.push(message.subarray(from, list.at), await encoding);
     from = list.at;
   }
-  return joinBytes([...parts, message.subarray(from)]);
+  return runSliced(clock, joinBytesSliced([...parts, message.subarray(from)]));
 }
 
-function* encodeElements({ elements, codec, isSparse }: OmittedList): SlicedWork<Uint8Array> {
+function* encodeList(list: OmittedList): SlicedWork<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  yield* appendElements(chunks, list);
+  return yield* joinBytesSliced(chunks);
+}
+
+/** Includes the lists that the elements omit in turn. */
+function* appendElements(
+  chunks: Uint8Array[],
+  { elements, codec, isSparse, isEmbedded }: OmittedList,
+): SlicedWork<void> {
+  const first = chunks.length;
+  const inner: OmittedList[] = [];
   const writer = new MsgpackWriter();
   writer.isSparse = isSparse;
-  const chunks: Uint8Array[] = [];
-  for (const element of elements) {
+  writer.omittedLists = inner;
+  for (const element of yield* asSliced(elements)) {
     codec.encode(writer, element);
-    if (writer.length < chunkBytes) continue;
-    chunks.push(writer.take());
+    if (writer.length < chunkBytes && inner.length === 0) continue;
+    const bytes = writer.take();
+    let from = 0;
     yield;
+    for (const list of inner.splice(0)) {
+      chunks.push(bytes.subarray(from, list.at));
+      yield* appendElements(chunks, list);
+      from = list.at;
+    }
+    chunks.push(bytes.subarray(from));
   }
-  return joinBytes([...chunks, writer.take()]);
+  chunks.push(writer.take());
+  if (isEmbedded !== true) return;
+  writer.rawHeader(chunks.slice(first).reduce((sum, { length }) => sum + length, 0));
+  chunks.splice(first, 0, writer.take());
 }

@@ -1,40 +1,61 @@
 /**
- * Decodes a run of equal replies once. One change answers all watchers of a service with the same bytes, and callers
- * that get the same object also share its rendering.
+ * Decodes large replies in time slices, and a run of equal replies once. One change answers all watchers of a service
+ * with the same bytes, and callers that get the same object also share its rendering.
  */
-import { sameBytes } from "../lib/bytes/same-bytes.ts";
+import { runSliced } from "../lib/async/sliced-result.ts";
+import { sameBytes, sameBytesSliced } from "../lib/bytes/same-bytes.ts";
 import type { Clock } from "../lib/clock.ts";
 import { Retention, type RetainedMap } from "../lib/retention/retention.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { Codec } from "../wire/schema/codec.ts";
+import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 
 /** Smaller replies are cheap to decode, and would interrupt a run. */
 const sharedBytesMin = 2_048;
 /** The last reply is released after at most this long. */
 const heldMs = 1_000;
 
+type Decoder<R> = Pick<Codec<R>, "decode">;
+
+interface Decoded {
+  readonly codec: unknown;
+  readonly bytes: Uint8Array;
+  /** A promise if the reply is large. */
+  readonly reply: unknown;
+}
+
 export class ReplyDecoder {
   readonly #clock: Clock;
   /** Holds one entry. */
-  readonly #held: RetainedMap<
-    "last",
-    { readonly codec: unknown; readonly bytes: Uint8Array; readonly reply: unknown }
-  >;
+  readonly #held: RetainedMap<"last", Decoded>;
 
   constructor(clock: Clock, retention = new Retention()) {
     this.#held = retention.map();
     this.#clock = clock;
   }
 
-  /** Decodes the reply that begins at `start`. `message` must not change afterwards. */
-  decode<R>(codec: Pick<Codec<R>, "decode">, message: Uint8Array, start = 0): R {
+  /**
+   * Decodes the reply that begins at `start`, synchronously unless it is large. `message` must not change afterwards.
+   * Throws or rejects with `DecodeError`.
+   */
+  decode<R>(codec: Decoder<R>, message: Uint8Array, start = 0): R | Promise<R> {
     if (message.length - start < sharedBytesMin) return codec.decode(new MsgpackReader(message, start));
     const bytes = message.subarray(start);
     const last = this.#held.get("last");
-    if (last?.codec === codec && sameBytes(last.bytes, bytes)) return last.reply as R;
-    const reply = codec.decode(new MsgpackReader(bytes));
+    const candidate = last?.codec === codec ? last : undefined;
+    const isLarge = bytes.length >= slicedDecodeBytesMin;
+    if (!isLarge && candidate !== undefined && sameBytes(candidate.bytes, bytes)) return candidate.reply as R;
+    const reply = isLarge
+      ? this.#decodeLarge(codec, bytes, candidate)
+      : codec.decode(new MsgpackReader(bytes));
     if (last === undefined) this.#clock.after(heldMs, () => this.#held.clear());
     this.#held.set("last", { codec, bytes, reply }, 2 * bytes.length);
     return reply;
+  }
+
+  async #decodeLarge<R>(codec: Decoder<R>, bytes: Uint8Array, candidate: Decoded | undefined): Promise<R> {
+    if (candidate !== undefined && (await runSliced(this.#clock, sameBytesSliced(candidate.bytes, bytes))))
+      return candidate.reply as Promise<R>;
+    return runSliced(this.#clock, decodeSliced(codec, new MsgpackReader(bytes)));
   }
 }

@@ -3,6 +3,7 @@ import type { Connection } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { ClientStream, type ClientCall } from "./client-stream.ts";
+import { ReplyDecoder } from "./reply-decoder.ts";
 
 const responseBytesMax = 16 * 1024 * 1024;
 
@@ -13,7 +14,7 @@ export async function callOnce<Q, R>(
   call: Omit<ClientCall<Q, R>, "seq">,
 ): Promise<R> {
   const stream = new ClientStream(
-    { clock, writer: new MsgpackWriter(), responseBytesMax },
+    { clock, writer: new MsgpackWriter(), responseBytesMax, replies: new ReplyDecoder(clock) },
     {
       send: (bytes) => connection.write(bytes.subarray(frameHeaderBytes)),
       consume: () => undefined,

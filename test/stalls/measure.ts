@@ -15,9 +15,10 @@ async function measureAll(loop: StepLoop, size: number, scenarios: readonly Scen
   const world = new World(loop, size);
   await loop.run(() => world.start());
   const turns: Turn[] = [];
-  for (const { name, prepare, run = () => world.send(name) } of scenarios) {
+  for (const { name, prepare, verify, run = () => world.send(name) } of scenarios) {
     if (prepare !== undefined) await loop.run(() => prepare(world));
     turns.push(await loop.measure(() => run(world)));
+    verify?.();
   }
   return turns;
 }

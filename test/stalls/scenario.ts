@@ -7,6 +7,8 @@ export interface Scenario {
   readonly prepare?: (world: World) => Promise<unknown>;
   /** Defaults to sending the request of `name`. */
   readonly run?: (world: World) => Promise<unknown>;
+  /** Throws if the result of `run` is wrong. Not measured. */
+  readonly verify?: () => void;
 }
 
 export interface Group {

@@ -6,7 +6,9 @@ import { kvHistoryLog, kvs } from "../../src/state/kv/tables.ts";
 import { tombstones } from "../../src/state/kv/tombstones.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
 import { namespaces } from "../../src/state/namespaces/table.ts";
+import { dns } from "./dns-scenarios.ts";
 import { meshGroups } from "./mesh-scenarios.ts";
+import { replies } from "./reply-scenarios.ts";
 import type { Group, Scenario } from "./scenario.ts";
 import type { World } from "./world.ts";
 
@@ -396,4 +398,6 @@ export const groups: Readonly<Record<string, Group>> = {
   catalog: { size: 600, batchSteps: 1_400, scenarios: catalog },
   lists: { size: 200, scenarios: lists() },
   ...meshGroups,
+  replies,
+  dns,
 };

@@ -28,7 +28,7 @@ import type { Scope } from "../../src/state/store/scope.ts";
 import type { RpcMethod } from "../../src/wire/rpc/method.ts";
 import type { StepLoop } from "./step-loop.ts";
 
-const secret = "5ec2e700-0000-4000-8000-000000000001";
+export const secret = "5ec2e700-0000-4000-8000-000000000001";
 const settings = { acl: { enabled: true, default_policy: "deny", tokens: { initial_management: secret } } };
 const refuse = (): Promise<never> => Promise.reject(new Error("this test has no network"));
 
@@ -69,6 +69,10 @@ export class World {
 
   get context(): RootContext {
     return must(this.#running, "the server has started").server.context;
+  }
+
+  get rpc(): RunningServer["server"] {
+    return must(this.#running, "the server has started").server.server;
   }
 
   get store(): Scope {

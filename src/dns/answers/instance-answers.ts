@@ -1,4 +1,7 @@
 /** Answers about the instances of a service or of a prepared query. */
+import { turnMs } from "../../lib/async/sliced-result.ts";
+import { slicerOf } from "../../lib/async/time-slicer.ts";
+import type { Clock } from "../../lib/clock.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { LookupResult } from "./answers.ts";
@@ -7,8 +10,37 @@ import { instanceRecords, nodeMetaRecords, portOf, targetOf, type RecordContext 
 export interface SelectionOptions {
   /** Maximum number of answers to build; more would be trimmed. */
   readonly answersMax: number;
+  readonly clock: Clock;
   /** Resolves an address that is a host name; the records get `ttl`. */
   resolve(name: string, ttl: number): Promise<readonly DnsRecord[]>;
+}
+
+const instancesPerStep = 32;
+
+/**
+ * Paces a loop over instances like a `SlicedResult`, which cannot await host names. An answer may need all instances,
+ * if they share an address or have none of the wanted family.
+ */
+class Pacer {
+  readonly #clock: Clock;
+  #count = 0;
+  #endMs: number | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Counts an instance, and reports whether the caller must `pause`. */
+  isDue(): boolean {
+    if ((this.#count += 1) % instancesPerStep !== 0) return false;
+    const nowMs = this.#clock.monotonicMs();
+    return nowMs >= (this.#endMs ??= nowMs + turnMs);
+  }
+
+  async pause(): Promise<void> {
+    await slicerOf(this.#clock).next("computations");
+    this.#endMs = this.#clock.monotonicMs() + turnMs;
+  }
 }
 
 /** Builds the answer from interchangeable instances, in the given order. */
@@ -39,7 +71,9 @@ async function addressRecords(
   let alias: readonly DnsRecord[] = [];
   const seen = new Set<string>();
   const limit = Math.min(choosing.answersMax, context.settings.aRecordLimit ?? Infinity);
+  const pacer = new Pacer(choosing.clock);
   for (const instance of nodes) {
+    if (pacer.isDue()) await pacer.pause();
     const target = targetOf(context, instance);
     if (target.kind === "name" && alias.length > 0) continue;
     const resolved = target.kind === "name" ? await choosing.resolve(target.name, context.ttl) : [];
@@ -67,7 +101,9 @@ async function serviceRecords(
   const answers: DnsRecord[] = [];
   const additional: DnsRecord[] = [];
   const seen = new Set<string>();
+  const pacer = new Pacer(choosing.clock);
   for (const instance of nodes) {
+    if (pacer.isDue()) await pacer.pause();
     const node = instance.Node;
     if (node === null) continue;
     const key = `${node.Node}:${instance.Service?.Address ?? ""}:${portOf(context, instance)}`;

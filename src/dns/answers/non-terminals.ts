@@ -6,6 +6,8 @@
  */
 import { defaultNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
+import { resultOf } from "../../lib/async/sliced-result.ts";
+import { filterSliced } from "../../lib/async/sliced-work.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { dnsType } from "../../wire/dns/message.ts";
 import { splitName } from "../../wire/dns/name.ts";
@@ -76,7 +78,8 @@ export class NonTerminals {
       );
     if (lookup.kind !== "service" || lookup.tag === "") return false;
     const all = await this.#instances(reading, { ...lookup, tag: "" });
-    return all.some(({ Service }) => Service !== null && hasTagBelow(Service, lookup.tag));
+    const tagged = filterSliced(all, ({ Service }) => Service !== null && hasTagBelow(Service, lookup.tag));
+    return (await resultOf(this.#deps.clock, tagged)).length > 0;
   }
 
   async #instances(

@@ -2,6 +2,7 @@
  * Cached answer to one question: pre-encoded records, trimmed per client by the rules of `trim.ts`. Produces the same
  * response as the resolver.
  */
+import { afterWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
 import type { DnsMessage, DnsRecord } from "../../wire/dns/message.ts";
 import type { AnswerWriter } from "./answer-writer.ts";
@@ -69,12 +70,31 @@ export class AnswerPlan {
    * Encodes the response, or returns `undefined` to fall back to the resolver. Throws `DnsEncodeError` like the
    * constructor.
    */
-  write(writer: AnswerWriter, asked: SimpleQuery, timeSeconds: number): Uint8Array | undefined {
-    const { compression: compress, udpAnswerLimit, enableTruncate } = this.#settings;
+  encodeResponse(
+    writer: AnswerWriter,
+    asked: SimpleQuery,
+    timeSeconds: number,
+  ): MaybeSliced<Uint8Array | undefined> {
+    if (this.#choice === undefined)
+      return this.#writeParts(writer, asked, { parts: this.#fixed, timeSeconds });
+    const { compression: compress, udpAnswerLimit, aRecordLimit = Infinity } = this.#settings;
     const trimming = { network: asked.network, udpAnswerLimit, compress };
+    const limit = maxAnswers({ type: asked.questionType, ednsBytes: asked.ednsBytes }, trimming);
+    const picked = this.#choice.pick(this.#isService ? limit : Math.min(limit, aRecordLimit));
+    if (picked === undefined || "length" in picked)
+      return this.#writeParts(writer, asked, { parts: picked, timeSeconds });
+    return afterWork(picked, (parts) => this.#writeParts(writer, asked, { parts, timeSeconds }));
+  }
+
+  #writeParts(
+    writer: AnswerWriter,
+    asked: SimpleQuery,
+    { parts, timeSeconds }: { readonly parts: readonly Part[] | undefined; readonly timeSeconds: number },
+  ): Uint8Array | undefined {
+    // A choice without answers is NODATA, which the resolver builds.
+    if (parts === undefined || (parts.length === 0 && this.#choice !== undefined)) return undefined;
+    const { compression: compress, udpAnswerLimit, enableTruncate } = this.#settings;
     const query = { type: asked.questionType, ednsBytes: asked.ednsBytes };
-    const parts = this.#parts(maxAnswers(query, trimming));
-    if (parts === undefined) return undefined;
     const bytesMax = maxResponseBytes(query, asked.network);
     const job: Job = { writer, parts, compress, timeSeconds, ednsBytes: asked.ednsBytes };
     const limit = answerLimit(udpAnswerLimit);
@@ -89,15 +109,6 @@ export class AnswerPlan {
       authority: this.#isShort ? 0 : this.#authority.length,
       additional: this.#additionalCount,
     });
-  }
-
-  #parts(limit: number): readonly Part[] | undefined {
-    if (this.#choice === undefined) return this.#fixed;
-    const isService = this.#isService;
-    const most = isService ? limit : Math.min(limit, this.#settings.aRecordLimit ?? Infinity);
-    const picked = this.#choice.pick(most);
-    // A response without answers is NODATA, which the resolver builds.
-    return picked === undefined || picked.length === 0 ? undefined : picked;
   }
 
   get #isService(): boolean {

@@ -1,4 +1,5 @@
 /** Retains the answers to recurring questions, for as long as the servers confirm their dependencies. */
+import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { Recurrence } from "../../lib/retention/recurrence.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
 import type { DnsMessage } from "../../wire/dns/message.ts";
@@ -41,7 +42,7 @@ export class AnswerPlans {
     this.#entries = deps.retention?.map(({ sources }) => sources[Symbol.dispose]());
   }
 
-  /** Returns a promise, which never rejects, if another server must confirm the answer. */
+  /** Returns a promise, which never rejects, if another server must confirm the answer or its drawing pauses. */
   answer(bytes: Uint8Array, query: SimpleQuery): Shortcut | Promise<Shortcut> {
     const entry = this.#entries?.get(hashOf(bytes, query));
     if (entry === undefined || !isQuestion(entry.question, bytes, query)) return undefined;
@@ -57,23 +58,40 @@ export class AnswerPlans {
     entry: Entry,
     lastContactMs: Confirmation,
     { query, startMs }: { readonly query: SimpleQuery; readonly startMs: number },
-  ): Shortcut {
-    const { clock, metrics, timerLabels } = this.#deps;
-    const { hash, plan, settings } = entry;
-    if (lastContactMs === undefined || isTooStale(settings, lastContactMs * millisecondNs))
+  ): Shortcut | Promise<Shortcut> {
+    const { clock } = this.#deps;
+    if (lastContactMs === undefined || isTooStale(entry.settings, lastContactMs * millisecondNs))
       return this.#drop(entry);
+    const use = { lastContactMs, startMs };
     try {
-      const answer = plan.write(this.#writer, query, Math.floor(clock.wallMs() / 1_000));
-      if (answer === undefined) return undefined;
-      this.#recurrence.used(hash);
-      countStale(metrics, settings, lastContactMs * millisecondNs);
-      metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
-      return answer;
+      const answer = entry.plan.encodeResponse(this.#writer, query, Math.floor(clock.wallMs() / 1_000));
+      if (answer === undefined || answer instanceof Uint8Array) return this.#record(entry, answer, use);
+      const recorded = new SlicedResult(clock, answer).with((bytes) => this.#record(entry, bytes, use));
+      return recorded instanceof Promise
+        ? recorded.catch((error: unknown) => this.#fail(entry, error))
+        : recorded;
     } catch (error) {
-      if (!(error instanceof DnsEncodeError)) throw error;
-      // The resolver will hit the same name and log it.
-      return this.#drop(entry);
+      return this.#fail(entry, error);
     }
+  }
+
+  #record(
+    { hash, settings }: Entry,
+    answer: Shortcut,
+    { lastContactMs, startMs }: { readonly lastContactMs: number; readonly startMs: number },
+  ): Shortcut {
+    if (answer === undefined) return undefined;
+    const { clock, metrics, timerLabels } = this.#deps;
+    this.#recurrence.used(hash);
+    countStale(metrics, settings, lastContactMs * millisecondNs);
+    metrics.timer("dns.domain_query", clock.monotonicMs() - startMs, timerLabels);
+    return answer;
+  }
+
+  #fail(entry: Entry, error: unknown): undefined {
+    if (!(error instanceof DnsEncodeError)) throw error;
+    // The resolver will hit the same name and log it.
+    return this.#drop(entry);
   }
 
   #drop(entry: Entry): undefined {

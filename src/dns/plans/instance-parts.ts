@@ -4,6 +4,7 @@
  * Uses a partial Fisher-Yates shuffle. The order is not reset between picks, since the result is uniform for any
  * starting order.
  */
+import type { MaybeSliced, SlicedWork } from "../../lib/async/sliced-work.ts";
 import { dnsType } from "../../wire/dns/message.ts";
 import type { NameTable } from "./prepared-names.ts";
 import { prepareRecord, type PreparedRecord } from "./prepared-records.ts";
@@ -19,6 +20,24 @@ export interface Part {
   readonly same: number;
   /** Lower bound on the encoded size. */
   readonly bytesMin: number;
+}
+
+/** A pick may have to draw all instances, if they share an address or have none of the wanted family. */
+const drawsPerStep = 4_096;
+/** Preparing the records of an instance counts as this many draws. */
+const preparationDraws = 128;
+
+/** `undefined` if a part needs a host name resolved. */
+type Picked = readonly Part[] | undefined;
+
+/** State of one pick. */
+interface Drawing {
+  readonly order: Uint32Array;
+  readonly limit: number;
+  readonly picked: Part[];
+  drawnCount: number;
+  /** Marks the parts of this pick in `#takenIn`. */
+  stamp: number;
 }
 
 export class InstanceParts {
@@ -38,27 +57,50 @@ export class InstanceParts {
     this.#choice = choice;
     this.#names = names;
     this.#random = random;
-    this.#order = Uint32Array.from(choice.nodes, (_, index) => index);
-    this.#parts = Array.from({ length: choice.nodes.length }, () => undefined);
+    const { length } = choice.nodes;
+    this.#order = new Uint32Array(length);
+    for (let index = 0; index < length; index += 1) this.#order[index] = index;
+    this.#parts = Array<undefined>(length).fill(undefined);
   }
 
-  /**
-   * Returns up to `limit` distinct parts in random order, or `undefined` if one needs a host name resolved. Throws
-   * `DnsEncodeError` for an invalid DNS name.
-   */
-  pick(limit: number): readonly Part[] | undefined {
-    this.#choices += 1;
-    const order = this.#order;
-    const picked: Part[] = [];
-    for (let index = 0; index < order.length && picked.length < limit; index += 1) {
+  /** Returns up to `limit` distinct parts in random order. Throws `DnsEncodeError` for an invalid DNS name. */
+  pick(limit: number): MaybeSliced<Picked> {
+    const drawing = { order: this.#order, limit, picked: [], drawnCount: 0, stamp: (this.#choices += 1) };
+    const outcome = this.#draw(drawing);
+    if (outcome !== "paused") return outcome;
+    // Other picks may shuffle the shared order during a pause.
+    return this.#drawRest({ ...drawing, order: this.#order.slice() });
+  }
+
+  *#drawRest(drawing: Drawing): SlicedWork<Picked> {
+    for (;;) {
+      if (drawing.stamp !== this.#choices) {
+        drawing.stamp = this.#choices += 1;
+        for (const { same } of drawing.picked) this.#takenIn[same] = drawing.stamp;
+      }
+      const outcome = this.#draw(drawing);
+      if (outcome !== "paused") return outcome;
+      yield;
+    }
+  }
+
+  #draw(drawing: Drawing): Picked | "paused" {
+    const { order, limit, picked, drawnCount, stamp } = drawing;
+    let drawsLeft = drawsPerStep;
+    for (let index = drawnCount; index < order.length && picked.length < limit; index += 1) {
+      if (drawsLeft <= 0) {
+        drawing.drawnCount = index;
+        return "paused";
+      }
       const other = index + this.#random(order.length - index);
       const chosen = order[other] ?? 0;
       order[other] = order[index] ?? 0;
       order[index] = chosen;
+      drawsLeft -= this.#parts[chosen] === undefined ? preparationDraws : 1;
       const part = (this.#parts[chosen] ??= this.#make(chosen) ?? undefined);
       if (part === undefined) return undefined;
-      if (part === "none" || this.#takenIn[part.same] === this.#choices) continue;
-      this.#takenIn[part.same] = this.#choices;
+      if (part === "none" || this.#takenIn[part.same] === stamp) continue;
+      this.#takenIn[part.same] = stamp;
       picked.push(part);
     }
     return picked;

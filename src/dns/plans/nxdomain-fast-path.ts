@@ -7,6 +7,7 @@
  *
  * Measured with dnsperf on two agents at once: the resolver needs 1.5 to 1.7 times the CPU time for such a query.
  */
+import { resultOf } from "../../lib/async/sliced-result.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
@@ -95,7 +96,7 @@ export class NxdomainFastPath {
   }
 
   async #isMissing(settings: DnsSettings, questionType: number, name: string): Promise<boolean> {
-    const { rpc, token } = this.#deps;
+    const { rpc, token, clock } = this.#deps;
     const lookup = parseLookup(name, questionType);
     // A missing tag or node may be an empty non-terminal, which the resolver finds out.
     if (lookup.kind !== "service" || lookup.variant !== "plain" || lookup.tag !== "") return false;
@@ -105,9 +106,9 @@ export class NxdomainFastPath {
     try {
       const request = serviceRequest(settings, token(), { ...lookup, datacenter: settings.datacenter, peer });
       const reply = await rpc.call(healthServiceNodes, request);
-      return (
-        !isTooStale(settings, reply.LastContact) && healthyInstances(reply, settings.onlyPassing).length === 0
-      );
+      if (isTooStale(settings, reply.LastContact)) return false;
+      if ((reply.Nodes?.length ?? 0) === 0) return true;
+      return (await resultOf(clock, healthyInstances(reply, settings.onlyPassing))).length === 0;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       // The resolver will hit the same error and report it.

@@ -5,11 +5,11 @@
  */
 import type { Clock } from "../clock.ts";
 import { SharedWork } from "./shared-work.ts";
-import type { SlicedWork } from "./sliced-work.ts";
+import { isSliced, startWork, type MaybeSliced, type SlicedWork } from "./sliced-work.ts";
 import { slicerOf } from "./time-slicer.ts";
 
 /** Length of one turn of a computation, which is one step of the slicer. */
-const turnMs = 2;
+export const turnMs = 2;
 
 /** Shared work that the slicer advances. */
 export class SlicedResult<T> extends SharedWork<T> {
@@ -57,4 +57,10 @@ export class SlicedResult<T> extends SharedWork<T> {
 /** Runs the work in time slices, the first one synchronously. */
 export async function runSliced<T>(clock: Clock, work: SlicedWork<T>): Promise<T> {
   return new SlicedResult(clock, work).done();
+}
+
+/** Like `runSliced`, but work that never yields is synchronous and reads no clock. */
+export function resultOf<T>(clock: Clock, work: MaybeSliced<T>): T | Promise<T> {
+  const started = startWork(work);
+  return isSliced(started) ? runSliced(clock, started) : started;
 }

@@ -7,6 +7,7 @@ import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.
 import { peerAuthorizer } from "../../acl/authorizer.ts";
 import {
   joinNodes,
+  countAtAddress,
   instancesAtAddress,
   instancesIndex,
   deferInstances,
@@ -16,15 +17,15 @@ import {
   type MetaFilters,
   metaMatcher,
 } from "../../state/catalog/reads.ts";
-import {
-  completeWork,
-  filterSliced,
-  mapSliced,
-  type SlicedWork,
-  forEachSliced,
-} from "../../lib/async/sliced-work.ts";
+import { filterSliced, mapSliced, type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
 import { SlicedResult, runSliced } from "../../lib/async/sliced-result.ts";
-import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
+import {
+  extinctionIndex,
+  nodes as nodeTable,
+  nodesIndex,
+  services as serviceTable,
+  servicesIndex,
+} from "../../state/catalog/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
@@ -44,7 +45,12 @@ import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
 import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { lookUpService, pausable, type ServiceLookup } from "../../state/catalog/service-rows.ts";
+import {
+  isLargeService,
+  lookUpService,
+  pausable,
+  type ServiceLookup,
+} from "../../state/catalog/service-rows.ts";
 import { startOnInstances } from "./service-health.ts";
 
 const datacenters = endpoint({
@@ -160,7 +166,9 @@ const serviceNodes = endpoint({
     const filter = rowFilter({ server, caller }, request, ServiceNode);
     const { clock } = server;
     const found = (scope: Scope): ReadResult<PendingNodes> =>
-      request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(clock, scope, request);
+      request.ServiceName === ""
+        ? nodesAtAddress(clock, scope, request)
+        : nodesOfService(clock, scope, request);
     const read: Read<PendingNodes> = request.MergeCentralConfig
       ? withCentralConfig(server, (scope) => withValue(found(scope)), {
           put: mergedNodes,
@@ -235,11 +243,21 @@ export function withoutSelectors(request: ServiceSpecificRequest): ServiceSpecif
 }
 
 function nodesAtAddress(
+  clock: Clock,
   scope: Scope,
   { ServiceAddress: address }: ServiceSpecificRequest,
-): ReadResult<FoundNodes> {
-  const value = completeWork(foundNodes(instancesAtAddress(scope, address)));
-  return { index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex), value };
+): ReadResult<PendingNodes> {
+  const count = countAtAddress(scope, address);
+  const view = isLargeService(count) ? scope.coveredBy(nodeTable.topic, serviceTable.topic).frozen() : scope;
+  const result = startOnInstances(clock, count, selectAtAddress(view, address));
+  return {
+    index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex),
+    value: result.now?.value ?? result,
+  };
+}
+
+function* selectAtAddress(scope: Scope, address: string): SlicedWork<FoundNodes> {
+  return yield* foundNodes(yield* instancesAtAddress(scope, address));
 }
 
 /** Builds the instance query of a request. Agents before 1.3 send a single tag in `ServiceTag`. */

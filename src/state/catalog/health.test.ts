@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import * as fc from "fast-check";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { Node } from "../../wire/structs/catalog.ts";
 import { StateStore } from "../store/store.ts";
@@ -20,7 +21,7 @@ test("a lookup by address equals a scan of all instances", () => {
         ensureService(store, at + 1, node, NodeService.make({ ID, Service: "web", Address }));
       }
       for (const wanted of addresses.slice(1))
-        expect(instancesAtAddress(store, wanted)).toEqual(
+        expect(completeWork(instancesAtAddress(store, wanted))).toEqual(
           listInstances(store).filter(({ node, row }) => (row.Address || node.Address) === wanted),
         );
     }),

@@ -5,6 +5,7 @@ import {
   completeWork,
   type SlicedWork,
   collectSliced,
+  flatMapSliced,
   forEachSliced,
   stepsPerYield,
 } from "../../lib/async/sliced-work.ts";
@@ -195,16 +196,27 @@ function connectIndexes(
   return indexes;
 }
 
+/** Returns the number of instances and nodes that have this address themselves. O(log n). */
+export function countAtAddress(scope: Scope, address: string): number {
+  const folded = foldName(address);
+  return nodes.groupSize(scope, "byAddress", folded) + services.groupSize(scope, "byAddress", folded);
+}
+
 /** Finds instances by service address, falling back to the node address. */
-export function instancesAtAddress(scope: Scope, address: string): Instance[] {
-  const hosts = nodes.list(scope, "byAddress", foldName(address));
-  const hosted = hosts.flatMap((host) => services.ownedBy(scope, foldName(host.Node)));
-  const rows = [...new Set(hosted.concat(services.list(scope, "byAddress", foldName(address))))];
+export function* instancesAtAddress(scope: Scope, address: string): SlicedWork<Instance[]> {
+  const found = new Set<ServiceRow>();
+  const add = (row: ServiceRow): unknown => found.add(row);
+  const hosts = nodes.walkGroup(scope, "byAddress", foldName(address));
+  const hosted = yield* flatMapSliced(hosts, (host) => services.ownedBy(scope, foldName(host.Node)));
+  yield* forEachSliced(hosted, add);
+  yield* forEachSliced(services.walkGroup(scope, "byAddress", foldName(address)), add);
   const { key } = services.spec;
-  return withNodes(
-    nodes.scan(scope),
-    rows.sort((a, b) => (key(a) < key(b) ? -1 : 1)),
-  ).filter(({ node, row }) => row.Address === address || (row.Address === "" && node.Address === address));
+  const rows = yield* sortSliced([...found], (a, b) => (key(a) < key(b) ? -1 : 1));
+  const all = nodes.scan(scope);
+  return yield* collectSliced(rows, ({ node: name, row }) => {
+    const node = all.get(name);
+    return node !== undefined && (row.Address || node.Address) === address ? { node, row } : undefined;
+  });
 }
 
 /** Lists all instances, for a caller that joins the rows in slices. Later writes do not affect the result. */

@@ -8,6 +8,7 @@
 import { byteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { isAscii, shortBytesMax, shortCopy, shortString } from "./short-values.ts";
+import { kindOfTag, sizeOfTag, type MsgpackKind } from "./tags.ts";
 
 /** Deepest nesting of structs, which are read by recursion. Free-form and skipped values do not count. */
 const nestingMax = 64;
@@ -30,19 +31,22 @@ const shortTextMax = 36;
 // A leading U+FEFF is part of the text.
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Type of a value, determined by its first byte. */
-export type MsgpackKind = "nil" | "bool" | "int" | "float" | "raw" | "bin" | "array" | "map" | "ext";
-
 /** An offset, and the nesting depth there. */
 export interface ReaderPlace {
   readonly position: number;
   readonly depth: number;
 }
 
+/** Builds a list or a map from its elements. `readNext` adds nothing if it throws. */
+export interface Collector<C> {
+  create(): C;
+  readNext(reader: MsgpackReader, collection: C): void;
+}
+
 export class MsgpackReader {
-  /** Set by `decodeSliced`. Consumes and returns the elements of a long list, or leaves that to the caller. */
-  readLongList:
-    | ((count: number, item: { decode(reader: MsgpackReader): unknown }) => readonly unknown[] | undefined)
+  /** Set by `decodeSliced`. Consumes and returns the elements after a header, or leaves that to the caller. */
+  interceptElements:
+    | (<C>(reader: MsgpackReader, count: number, collector: Collector<C>) => C | undefined)
     | undefined;
   readonly #bytes: Uint8Array;
   #at: number;
@@ -248,6 +252,7 @@ export class MsgpackReader {
   embedded(): MsgpackReader {
     const inner = new MsgpackReader(this.bytes() ?? new Uint8Array(), 0, this.origin);
     inner.#outer = this.#outer ?? this;
+    inner.interceptElements = this.interceptElements;
     return inner;
   }
 
@@ -300,6 +305,15 @@ export class MsgpackReader {
     const value = read();
     this.leave();
     return value;
+  }
+
+  /** Reads `count` elements, one level deeper. */
+  collect<C>(count: number, collector: Collector<C>): C {
+    const collection = collector.create();
+    this.enter();
+    for (let at = 0; at < count; at += 1) collector.readNext(this, collection);
+    this.leave();
+    return collection;
   }
 
   /** Consumes one value of any kind and depth. */
@@ -447,47 +461,4 @@ export class MsgpackReader {
   #unexpected(tag: number, wanted: string): DecodeError {
     return new DecodeError(`msgpack: byte ${tag.toString(16)} where ${wanted} was expected`);
   }
-}
-
-/** Kinds of the tags c0…df; c1 is unused. */
-const kindOfTag: readonly (MsgpackKind | undefined)[] = [
-  "nil",
-  undefined,
-  "bool",
-  "bool",
-  "bin",
-  "bin",
-  "bin",
-  "ext",
-  "ext",
-  "ext",
-  "float",
-  "float",
-  "int",
-  "int",
-  "int",
-  "int",
-  "int",
-  "int",
-  "int",
-  "int",
-  "ext",
-  "ext",
-  "ext",
-  "ext",
-  "ext",
-  "raw",
-  "raw",
-  "raw",
-  "array",
-  "array",
-  "map",
-  "map",
-];
-
-/** Returns the size of a short string or an unsigned number by its first byte, and 0 for any other value. */
-function sizeOfTag(tag: number): number {
-  if (tag >= 0xa0 && tag <= 0xbf) return 1 + (tag & 0x1f);
-  if (tag >= 0xcc && tag <= 0xcf) return 1 + (1 << (tag - 0xcc));
-  return tag <= 0x7f ? 1 : 0;
 }

@@ -6,6 +6,7 @@
  * A writer borrows its buffer at the first write, and `take()` copies the output and returns the buffer. So a message
  * costs one allocation, of its exact size. Only large output is a view of a buffer of its own.
  */
+import type { MaybeSliced } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 
 const utf8 = new TextEncoder();
@@ -47,16 +48,21 @@ export interface AddedField {
   readonly level?: number | undefined;
 }
 
-/** A list whose header is written. Its elements belong at the offset `at`. */
+/** Elements of a list, or keys of a map, whose header is written. They belong at the offset `at`. */
 export interface OmittedList {
   readonly at: number;
   readonly isSparse: boolean;
-  readonly elements: readonly unknown[];
+  /** The elements are the content of a byte string, whose header is missing as well. */
+  readonly isEmbedded?: true;
+  readonly elements: MaybeSliced<readonly unknown[]>;
   readonly codec: { encode(writer: MsgpackWriter, element: unknown): void };
 }
 
+/** Output from which all further elements are omitted, since short lists within short lists add up. */
+const omittedBytesMin = 256 * 1024;
+
 export class MsgpackWriter {
-  /** If set, long lists are added here instead of being written. */
+  /** If set, long lists and maps are added here instead of being written. */
   omittedLists: OmittedList[] | undefined;
   /** Length from which a list counts as long. */
   omittedLengthMin = 256;
@@ -81,6 +87,15 @@ export class MsgpackWriter {
   recordAddition(field: AddedField | undefined): void {
     if (this.addedField === undefined || (field?.level ?? 0) > (this.addedField.level ?? 0))
       this.addedField = field;
+  }
+
+  /** True if the caller must `omit` the remaining elements of its collection. */
+  get isFull(): boolean {
+    return this.#at >= omittedBytesMin && this.omittedLists !== undefined;
+  }
+
+  omit(elements: OmittedList["elements"], codec: OmittedList["codec"]): void {
+    this.omittedLists?.push({ at: this.#at, isSparse: this.isSparse, elements, codec });
   }
 
   /** Bytes written so far. */
@@ -206,24 +221,24 @@ export class MsgpackWriter {
   #utf8Text(value: string): void {
     if (value.length <= shortTextUnits) {
       const start = this.#at;
-      this.#rawHeader(value.length);
+      this.rawHeader(value.length);
       if (this.#units(value) <= 0x7f) return;
       this.#at = start;
     }
     const bytes = utf8.encode(value);
-    this.#rawHeader(bytes.length);
+    this.rawHeader(bytes.length);
     this.raw(bytes);
   }
 
   /** A byte string in the raw form. */
   byteText(value: ByteString): void {
-    this.#rawHeader(value.length);
+    this.rawHeader(value.length);
     this.#units(value);
   }
 
   /** Bytes in the raw form. */
   bytes(value: Uint8Array): void {
-    this.#rawHeader(value.length);
+    this.rawHeader(value.length);
     this.raw(value);
   }
 
@@ -257,7 +272,8 @@ export class MsgpackWriter {
     return all;
   }
 
-  #rawHeader(count: number): void {
+  /** Begins a byte string of `count` bytes. */
+  rawHeader(count: number): void {
     this.#reserve(5);
     if (count <= 31) this.#bytes[this.#at++] = 0xa0 | count;
     else if (count <= 0xffff) this.#u16(0xda, count);

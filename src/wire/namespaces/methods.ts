@@ -62,14 +62,12 @@ export const namespaceAdmit = read("Namespace.Admit", {
 export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", {
   request: TxnRequest,
   reply: TxnResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });
 export const txnReadAcross = read("Txn.ReadAcrossNamespaces", {
   request: TxnReadRequest,
   reply: TxnReadResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });

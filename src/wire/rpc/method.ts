@@ -40,8 +40,6 @@ interface Traits<Q, R> {
   readonly feature?: Feature;
   /** Marks a write that stores no field of its request, so an older server may drop newer ones. */
   readonly isDeletion?: true;
-  /** Marks a reply that may have many rows and that no other caller shares. It is decoded in time slices. */
-  readonly hasLongReply?: true;
 }
 
 interface Declaration<Q, R> extends Traits<Q, R> {

@@ -56,14 +56,12 @@ export const kvsListKeys = read("KVS.ListKeys", {
 export const txnApply = write("Txn.Apply", {
   request: txn.TxnRequest,
   reply: txn.TxnResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });
 export const txnRead = read("Txn.Read", {
   request: txn.TxnReadRequest,
   reply: txn.TxnReadResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });

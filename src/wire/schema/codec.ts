@@ -75,7 +75,11 @@ export interface Codec<T> {
 export type Infer<C> = C extends Codec<infer T> ? T : never;
 
 /** Encodes `value` into a new buffer. An `outer` writer, which will embed the bytes, learns of their added field. */
-export function encodeMsgpack<T>(codec: Codec<T>, value: T, outer?: MsgpackWriter): Uint8Array {
+export function encodeMsgpack<T>(
+  codec: Pick<Codec<T>, "encode">,
+  value: T,
+  outer?: MsgpackWriter,
+): Uint8Array {
   const writer = new MsgpackWriter();
   codec.encode(writer, value);
   outer?.recordAddition(writer.addedField);

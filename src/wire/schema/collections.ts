@@ -1,4 +1,6 @@
 /** Codecs of lists, maps, pointers and values without a schema. */
+import type { Collector } from "../msgpack/reader.ts";
+import type { MsgpackWriter } from "../msgpack/writer.ts";
 import {
   emptyRecord,
   isJsonArray,
@@ -9,11 +11,11 @@ import {
   type JsonObject,
   type JsonValue,
 } from "./codec.ts";
-import { sortedKeys } from "./json-text.ts";
+import { inKeyOrder, sortedKeys } from "./json-text.ts";
 import type { JsonWriter, WriteJson } from "./json-writer.ts";
-import { listJson, mapJson } from "./json-sliced.ts";
+import { listJson, mapJson, sortKeys } from "./json-sliced.ts";
 
-/** Length from which `decodeSliced` reads a list in steps, and `jsonSliced` writes a list or a map in steps. */
+/** Length from which a list or a map is written in steps, if the writer asks for that. */
 const longListMin = 256;
 
 export { emptyRecord, isJsonArray } from "./codec.ts";
@@ -22,6 +24,10 @@ export { any } from "./free-form.ts";
 /** Go slice. `null` is nil, which peers and clients distinguish from empty. */
 export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
   const writeItem: WriteJson<T> = (writer, one) => writeJson(writer, item, one);
+  const collector: Collector<T[]> = {
+    create: () => [],
+    readNext: (reader, items) => void items.push(item.decode(reader)),
+  };
   return {
     zero: null,
     get shape() {
@@ -32,20 +38,14 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
     encode: (writer, value) => {
       if (value === null) return writer.nil();
       writer.arrayHeader(value.length);
-      if (writer.omittedLists !== undefined && value.length >= writer.omittedLengthMin)
-        writer.omittedLists.push({
-          at: writer.length,
-          isSparse: writer.isSparse,
-          elements: value,
-          codec: item,
-        });
-      else for (const one of value) item.encode(writer, one);
+      writeElements(writer, value, item);
     },
     decode: (reader) => {
       const count = reader.arrayHeader();
       if (count === null) return null;
-      const long = count >= longListMin ? reader.readLongList?.(count, item) : undefined;
-      if (long !== undefined) return long as readonly T[];
+      const intercepted = reader.interceptElements?.(reader, count, collector);
+      if (intercepted !== undefined) return intercepted;
+      // Lists are frequent, and `collect` would cost another indirect call for each element.
       const items: T[] = [];
       reader.enter();
       for (let i = 0; i < count; i += 1) items.push(item.decode(reader));
@@ -67,6 +67,20 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
   };
 }
 
+/** Writes the elements without a header, or omits them if the writer asks for that. */
+export function writeElements<T>(
+  writer: MsgpackWriter,
+  elements: readonly T[],
+  item: Pick<Codec<T>, "encode">,
+): void {
+  if (writer.omittedLists !== undefined && elements.length >= writer.omittedLengthMin)
+    return writer.omit(elements, item);
+  for (let at = 0; at < elements.length; at += 1) {
+    if (writer.isFull) return writer.omit(elements.slice(at), item);
+    item.encode(writer, elements[at] as T);
+  }
+}
+
 /** Go map with string keys. `null` is nil. Printed and written in key order, so that equal maps give equal bytes. */
 export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
   const writeEntry = (writer: JsonWriter, key: string, one: T): void => {
@@ -74,6 +88,16 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     writer.punctuation(":");
     writeJson(writer, item, one);
   };
+  const collector: Collector<Record<string, T>> = {
+    create: emptyRecord,
+    readNext: (reader, entries) => void (entries[reader.text()] = item.decode(reader)),
+  };
+  const entriesOf = (value: Readonly<Record<string, T>>) => ({
+    encode: (writer: MsgpackWriter, key: string): void => {
+      writer.text(key);
+      item.encode(writer, value[key] as T);
+    },
+  });
   return {
     zero: null,
     get shape() {
@@ -83,9 +107,12 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     isEmpty: (value) => value === null || Object.keys(value).length === 0,
     encode: (writer, value) => {
       if (value === null) return writer.nil();
-      const keys = sortedKeys(value);
+      const keys = Object.keys(value);
       writer.mapHeader(keys.length);
-      for (const key of keys) {
+      if (writer.omittedLists !== undefined && keys.length >= longListMin)
+        return writer.omit(sortKeys(keys), entriesOf(value));
+      for (const key of inKeyOrder(keys)) {
+        if (writer.isFull) return writer.omit(keys.slice(keys.indexOf(key)), entriesOf(value));
         writer.text(key);
         item.encode(writer, value[key] as T);
       }
@@ -93,11 +120,7 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     decode: (reader) => {
       const count = reader.mapHeader();
       if (count === null) return null;
-      return reader.nested(() => {
-        const entries = emptyRecord<T>();
-        for (let i = 0; i < count; i += 1) entries[reader.text()] = item.decode(reader);
-        return entries;
-      });
+      return reader.interceptElements?.(reader, count, collector) ?? reader.collect(count, collector);
     },
     ...jsonMethods<Readonly<Record<string, T>> | null>((writer, value) => {
       if (value === null) return writer.raw("null");

@@ -21,6 +21,7 @@ test.each([
   { what: "a long list", value: sheet(3_200, 1), stepsMin: 100 },
   { what: "long lists in a long one", value: sheet(320, 300), stepsMin: 10 },
   { what: "many long lists in a short one", value: sheet(9, 320), stepsMin: 40 },
+  { what: "short lists that add up", value: sheet(100, 100), stepsMin: 100 },
 ])("a value with $what is decoded whole", ({ value, stepsMin }) => {
   const bytes = encodeMsgpack(Sheet, value);
   const reader = new MsgpackReader(bytes);

@@ -1,61 +1,125 @@
 /**
- * Decodes a value with long lists in time slices, although codecs cannot pause.
+ * Decodes a large value in time slices, although codecs cannot pause.
  *
- * The codec runs until it meets a long list, and is interrupted there. The list's elements are decoded in steps. The
- * codec then runs again from the start, and receives the finished list in place of reading it.
+ * The codec runs until it meets a list or a map with many elements, counting those at any depth, and is interrupted
+ * there. Each element of that collection is decoded in the same way. The codec then runs again from the start, and
+ * receives the finished collection in place of reading it.
  */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import type { MsgpackReader, ReaderPlace } from "../msgpack/reader.ts";
+import type { Collector, MsgpackReader, ReaderPlace } from "../msgpack/reader.ts";
 import type { Codec } from "./codec.ts";
-
-type Decoder<T> = Pick<Codec<T>, "decode">;
 
 /** Smaller input takes a few milliseconds at most, and needs no slices. */
 export const slicedDecodeBytesMin = 256 * 1024;
-/** Each list repeats the codec's work before it, so further ones are read without a pause. */
-const listsMax = 4;
+/** Elements at any depth from which a collection is long. */
+const longMin = 256;
+/** Each interruption repeats the codec's work before it, so a value's further collections get no pause. */
+const interruptionsMax = 8;
 const elementsPerStep = 32;
 
-/** Interrupts the codec. The reader is at the list's first element. */
-class LongListFound extends Error {
+/** A collection that no other one encloses within the value that is being read. */
+interface Collection {
+  /** Position among those of the value. */
+  readonly ordinal: number;
+  /** Differs from the value's reader within an embedded value. */
+  readonly reader: MsgpackReader;
+  readonly start: ReaderPlace;
   readonly count: number;
-  readonly item: Decoder<unknown>;
+  readonly collector: Collector<unknown>;
+}
 
-  constructor(count: number, item: Decoder<unknown>) {
+type Finished = Map<number, { readonly value: unknown; readonly end: ReaderPlace }>;
+
+class Interruption extends Error {
+  readonly collection: Collection;
+
+  constructor(collection: Collection) {
     super("a codec must pass on errors other than DecodeError");
-    this.count = count;
-    this.item = item;
+    this.collection = collection;
   }
 }
 
 /** Returns and throws like `codec.decode`, which must have no effect beyond the reader. */
-export function* decodeSliced<T>(codec: Decoder<T>, reader: MsgpackReader): SlicedWork<T> {
-  const start = reader.place;
-  const lists = new Map<number, { readonly items: readonly unknown[]; readonly end: ReaderPlace }>();
-  const readLongList = (count: number, item: Decoder<unknown>): readonly unknown[] | undefined => {
-    const list = lists.get(reader.position);
-    if (list === undefined && lists.size < listsMax) throw new LongListFound(count, item);
-    if (list !== undefined) reader.moveTo(list.end);
-    return list?.items;
-  };
-  for (;;) {
-    let found: LongListFound;
-    reader.readLongList = readLongList;
-    try {
-      return codec.decode(reader);
-    } catch (error) {
-      if (!(error instanceof LongListFound)) throw error;
-      found = error;
-    } finally {
-      reader.readLongList = undefined;
+export function* decodeSliced<T>(codec: Pick<Codec<T>, "decode">, reader: MsgpackReader): SlicedWork<T> {
+  let value: T | undefined;
+  yield* new SlicedDecoder().repeat(reader, 1, () => (value = codec.decode(reader)));
+  return value as T;
+}
+
+class SlicedDecoder {
+  /** Elements since the last yield. */
+  #stepCount = 0;
+  /** State of the running attempt to read one value. */
+  #finished: Finished | undefined;
+  #ordinal = 0;
+  #open: Collection | undefined;
+  #openCount = 0;
+
+  /** Calls `read` for each of `count` values, and again after each interruption. */
+  *repeat(reader: MsgpackReader, count: number, read: () => void): SlicedWork<void> {
+    for (let at = 0; at < count; at += 1) {
+      const start = reader.place;
+      let finished: Finished | undefined;
+      for (let long; (long = this.#attempt(reader, read, finished)) !== undefined; reader.moveTo(start)) {
+        const value = yield* this.#readLong(long);
+        (finished ??= new Map()).set(long.ordinal, { value, end: long.reader.place });
+      }
+      if ((this.#stepCount += 1) < elementsPerStep) continue;
+      this.#stepCount = 0;
+      yield;
     }
-    const { position } = reader;
-    const items: unknown[] = [];
-    reader.enter();
-    while (items.length < found.count)
-      if (items.push(found.item.decode(reader)) % elementsPerStep === 0) yield;
-    reader.leave();
-    lists.set(position, { items, end: reader.place });
+  }
+
+  *#readLong({ reader, start, count, collector }: Collection): SlicedWork<unknown> {
+    const value = collector.create();
     reader.moveTo(start);
+    reader.enter();
+    yield* this.repeat(reader, count, () => collector.readNext(reader, value));
+    reader.leave();
+    return value;
+  }
+
+  /** Returns the collection that has interrupted `read`, if any. */
+  #attempt(reader: MsgpackReader, read: () => void, finished: Finished | undefined): Collection | undefined {
+    this.#finished = finished;
+    this.#ordinal = 0;
+    this.#open = undefined;
+    reader.interceptElements = this.#intercept;
+    try {
+      read();
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof Interruption)) throw error;
+      return error.collection;
+    } finally {
+      reader.interceptElements = undefined;
+    }
+  }
+
+  readonly #intercept = <C>(reader: MsgpackReader, count: number, collector: Collector<C>): C | undefined => {
+    if (count === 0) return undefined;
+    if (this.#open !== undefined) {
+      this.#charge(this.#open, count);
+      return undefined;
+    }
+    const ordinal = (this.#ordinal += 1);
+    const finished = this.#finished?.get(ordinal);
+    if (finished !== undefined) {
+      reader.moveTo(finished.end);
+      return finished.value as C;
+    }
+    this.#open = { ordinal, reader, start: reader.place, count, collector };
+    this.#openCount = 0;
+    this.#charge(this.#open, count);
+    const value = reader.collect(count, collector);
+    this.#open = undefined;
+    this.#stepCount += this.#openCount;
+    return value;
+  };
+
+  #charge(open: Collection, count: number): void {
+    this.#openCount += count;
+    if (this.#openCount >= longMin && (this.#finished?.size ?? 0) < interruptionsMax)
+      throw new Interruption(open);
   }
 }

@@ -1,5 +1,6 @@
 /** Encodes a value of many megabytes in time slices, although codecs cannot pause. */
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { assert } from "../../lib/assert.ts";
+import { asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { MsgpackWriter, type OmittedList } from "../msgpack/writer.ts";
 
 /** Runs `write` without the elements of its lists, and then inserts them one by one. */
@@ -13,10 +14,11 @@ export function* encodeSliced(
   writer.recordAddition(frame.addedField);
   const bytes = frame.take();
   let from = 0;
-  for (const { at, isSparse, elements, codec } of lists) {
+  for (const { at, isSparse, isEmbedded, elements, codec } of lists) {
+    assert(isEmbedded === undefined, "only replies omit an embedded value");
     writer.raw(bytes.subarray(from, at));
     writer.isSparse = isSparse;
-    for (const element of elements) {
+    for (const element of yield* asSliced(elements)) {
       codec.encode(writer, element);
       yield;
     }

@@ -21,7 +21,11 @@ export function quoteJsonList(texts: readonly string[]): string | undefined {
 
 /** Returns the keys in Go's JSON order: by UTF-8 bytes. */
 export function sortedKeys(map: object): string[] {
-  const keys = Object.keys(map);
+  return inKeyOrder(Object.keys(map));
+}
+
+/** Sorts in place, into the order of `sortedKeys`. */
+export function inKeyOrder(keys: string[]): string[] {
   // Decoded maps are sorted already, and `sort` costs more than rendering a small one.
   for (let at = 1; at < keys.length; at += 1)
     if (byBytes(keys[at - 1] as string, keys[at] as string) > 0) return keys.sort(byBytes);

@@ -41,10 +41,15 @@ export function* selectUsable(
 }
 
 /** Returns all instances, the kept ones without their checks, for consumers that judge the checks themselves. */
-export function withKeptAsPassing({ Nodes, HealthFloor }: FlooredInstances): Instances {
+export function withKeptAsPassing(floored: FlooredInstances): Instances {
+  return completeWork(markKeptAsPassing(floored));
+}
+
+/** Like `withKeptAsPassing`, in slices. */
+export function* markKeptAsPassing({ Nodes, HealthFloor }: FlooredInstances): SlicedWork<Instances> {
   if (!isActive(HealthFloor)) return Nodes ?? [];
-  const isKept = keptBy(HealthFloor);
-  return (Nodes ?? []).map((one) => (isKept(one) ? { ...one, Checks: null } : one));
+  const isKept = yield* findKept(HealthFloor);
+  return yield* mapSliced(Nodes ?? [], (one) => (isKept(one) ? { ...one, Checks: null } : one));
 }
 
 export function isActive(floor: HealthFloor | null): floor is HealthFloor {

@@ -15,14 +15,12 @@ import {
 export const txnApplyExtended = write("Txn.ApplyExtended", {
   request: TxnRequest,
   reply: TxnResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });
 export const txnReadExtended = read("Txn.ReadExtended", {
   request: TxnReadRequest,
   reply: TxnReadResponse,
-  hasLongReply: true,
   access: txnAccess,
   tenancy: "namespace",
 });

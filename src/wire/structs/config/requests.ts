@@ -1,7 +1,8 @@
 /** Requests and responses of the `ConfigEntry.*` RPCs. Source: protocol reference, RPC section 7. */
-import type { MsgpackReader } from "../../msgpack/reader.ts";
-import { encodeMsgpack, type Infer } from "../../schema/codec.ts";
-import { list } from "../../schema/collections.ts";
+import type { Collector, MsgpackReader } from "../../msgpack/reader.ts";
+import type { MsgpackWriter } from "../../msgpack/writer.ts";
+import { encodeMsgpack, type Codec, type Infer } from "../../schema/codec.ts";
+import { list, writeElements } from "../../schema/collections.ts";
 import { bool, int, str } from "../../schema/scalars.ts";
 import { field, struct, type StructCodec } from "../../schema/struct.ts";
 import { queryMeta, queryOptions } from "../common.ts";
@@ -54,9 +55,12 @@ const QueryMeta = struct("QueryMeta", queryMeta);
 type QueryMeta = Infer<typeof QueryMeta>;
 
 /** Encodes an entry preceded by its kind. */
-function encodeNamed(entry: ConfigEntry): readonly Uint8Array[] {
-  return [encodeMsgpack(str, entry.Kind), encodeMsgpack(AnyConfigEntry, entry)];
-}
+const namedEntry = {
+  encode: (writer: MsgpackWriter, entry: ConfigEntry): void => {
+    str.encode(writer, entry.Kind);
+    AnyConfigEntry.encode(writer, entry);
+  },
+};
 
 function decodeNamed(reader: MsgpackReader): ConfigEntry | null {
   const kind = str.decode(reader);
@@ -66,7 +70,7 @@ function decodeNamed(reader: MsgpackReader): ConfigEntry | null {
 export const ConfigEntryResponse = wrapped<QueryMeta & { readonly Entry: ConfigEntry | null }>(
   { ...QueryMeta.zero, Entry: null },
   (reply) => [
-    ...(reply.Entry === null ? [encodeMsgpack(str, "")] : encodeNamed(reply.Entry)),
+    reply.Entry === null ? encodeMsgpack(str, "") : encodeMsgpack(namedEntry, reply.Entry),
     encodeMsgpack(QueryMeta, reply),
   ],
   (reader) => ({ Entry: decodeNamed(reader), ...QueryMeta.decode(reader) }),
@@ -80,33 +84,58 @@ interface EntriesOfKind extends QueryMeta {
 const entriesOf = (kind: string): StructCodec<EntriesOfKind> =>
   struct("IndexedConfigEntries", { Kind: str, Entries: list(entryCodec(kind)), ...queryMeta });
 
-export const IndexedConfigEntries = wrapped<EntriesOfKind>(
+/** Like `wrapped`, for a reply whose many entries can be encoded in time slices. */
+function wrappedEntries<T extends Pick<EntriesOfKind, "Entries">>(
+  zero: T,
+  encode: (writer: MsgpackWriter, reply: T) => void,
+  read: (reader: MsgpackReader) => T,
+): Codec<T> {
+  const whole = wrapped(zero, (reply) => [encodeMsgpack({ encode }, reply)], read);
+  return {
+    ...whole,
+    encode: (writer, reply) => {
+      const { omittedLists, omittedLengthMin, length: at } = writer;
+      if (omittedLists === undefined || (reply.Entries?.length ?? 0) < omittedLengthMin)
+        whole.encode(writer, reply);
+      else omittedLists.push({ at, isSparse: false, isEmbedded: true, elements: [reply], codec: { encode } });
+    },
+  };
+}
+
+export const IndexedConfigEntries = wrappedEntries<EntriesOfKind>(
   { ...QueryMeta.zero, Kind: "", Entries: null },
-  (reply) => [
-    encodeMsgpack(int, reply.Entries?.length ?? 0),
-    encodeMsgpack(str, reply.Kind),
-    encodeMsgpack(entriesOf(reply.Kind), reply),
-  ],
+  (writer, reply) => {
+    int.encode(writer, reply.Entries?.length ?? 0);
+    str.encode(writer, reply.Kind);
+    entriesOf(reply.Kind).encode(writer, reply);
+  },
   (reader) => {
     int.decode(reader);
     return entriesOf(str.decode(reader)).decode(reader);
   },
 );
 
-export const IndexedGenericConfigEntries = wrapped<QueryMeta & { readonly Entries: readonly ConfigEntry[] }>(
+const namedEntries: Collector<ConfigEntry[]> = {
+  create: () => [],
+  readNext: (reader, entries) => {
+    const entry = decodeNamed(reader);
+    if (entry !== null) entries.push(entry);
+  },
+};
+
+export const IndexedGenericConfigEntries = wrappedEntries<
+  QueryMeta & { readonly Entries: readonly ConfigEntry[] }
+>(
   { ...QueryMeta.zero, Entries: [] },
-  (reply) => [
-    encodeMsgpack(int, reply.Entries.length),
-    ...reply.Entries.flatMap(encodeNamed),
-    encodeMsgpack(QueryMeta, reply),
-  ],
+  (writer, reply) => {
+    int.encode(writer, reply.Entries.length);
+    writeElements(writer, reply.Entries, namedEntry);
+    QueryMeta.encode(writer, reply);
+  },
   (reader) => {
     const count = int.decode(reader);
-    const Entries: ConfigEntry[] = [];
-    for (let at = 0; at < count; at += 1) {
-      const entry = decodeNamed(reader);
-      if (entry !== null) Entries.push(entry);
-    }
+    const Entries =
+      reader.interceptElements?.(reader, count, namedEntries) ?? reader.collect(count, namedEntries);
     return { Entries, ...QueryMeta.decode(reader) };
   },
 );
