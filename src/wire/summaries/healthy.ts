@@ -56,11 +56,6 @@ export function isActive(floor: HealthFloor | null): floor is HealthFloor {
   return (floor?.Kept?.length ?? 0) > 0;
 }
 
-/** Returns a test for the instances that `floor` keeps. */
-export function keptBy(floor: HealthFloor | null): (instance: CheckServiceNode) => boolean {
-  return isActive(floor) ? completeWork(findKept(floor)) : () => false;
-}
-
 function* findKept({ Kept }: HealthFloor): SlicedWork<(instance: CheckServiceNode) => boolean> {
   const keptByFloor = new Set<string>();
   yield* forEachSliced(Kept ?? [], ({ Node, ServiceID }) => keptByFloor.add(`${Node}\u0000${ServiceID}`));
