@@ -5,6 +5,8 @@ import { RunningStream, type OpenedCall, type StreamDeps } from "./running-strea
 export class PeeringStreams {
   readonly #deps: StreamDeps;
   readonly #open = new Map<string, RunningStream>();
+  /** The peering ID of each stream that is open or still stores its imports. */
+  readonly #importing = new Map<RunningStream, string>();
   #isLeading = false;
 
   constructor(deps: StreamDeps) {
@@ -41,10 +43,12 @@ export class PeeringStreams {
     this.#open.get(ID)?.fail(new GrpcError("aborted", "another stream of this peering was opened"));
     const stream = new RunningStream(this.#deps, call);
     this.#open.set(ID, stream);
+    this.#importing.set(stream, ID);
     try {
       await stream.run();
     } finally {
       if (this.#open.get(ID) === stream) this.#open.delete(ID);
+      void stream.stored().then(() => this.#importing.delete(stream));
     }
   }
 
@@ -53,8 +57,8 @@ export class PeeringStreams {
     this.#open.get(id)?.delete();
   }
 
-  /** Settles once all resources received for the peering are stored. */
+  /** Settles once all resources received for the peering are stored, also those of streams that have ended. */
   async settled(id: string): Promise<void> {
-    await this.#open.get(id)?.stored();
+    for (const [stream, ID] of this.#importing) if (ID === id) await stream.stored();
   }
 }

@@ -1,5 +1,5 @@
 /** Tests peering streams between two in-memory clusters, with a manual clock. */
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { peeringWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { peeringState } from "../../domain/peering-state.ts";
@@ -376,6 +376,39 @@ test("imported data is deleted in batches, then the peering; the peer keeps it a
   expect(getPeering(east.cluster.store, "west").value).toMatchObject({ State: peeringState.terminated });
   await world.pass(200_000);
   expect(lines.dialed).toEqual([one]);
+  west.work.stop();
+  east.work.stop();
+});
+
+test("a deletion waits for the import of a stream that has already ended", async () => {
+  const world = await World.open([one]);
+  const { east, west, lines } = world;
+  lines.listeners.set(one, east.work);
+  east.work.start();
+  west.work.start();
+  await world.pass(1_000);
+  const { consensus } = west.cluster;
+  const proposeNow = consensus.propose.bind(consensus);
+  const slowDisk = Promise.withResolvers<void>();
+  const proposing = spyOn(consensus, "propose").mockImplementationOnce(async (...args) => {
+    await slowDisk.promise;
+    return proposeNow(...args);
+  });
+  await east.cluster.serve("db");
+  const Services = [{ Name: "db", Consumers: [{ Peer: "west" }] }];
+  await east.cluster.write({ Kind: "exported-services", Name: "default", Services });
+  await world.pass(0);
+  expect(proposing).toHaveBeenCalledTimes(1);
+  lines.listeners.clear();
+  lines.hangUp();
+  await world.pass(0);
+  const row = getPeering(west.cluster.store, "east").value;
+  await write(west, Peering.make({ ...row, State: peeringState.deleting, DeletedAt: 1 }));
+  await world.pass(1_000);
+  slowDisk.resolve();
+  await world.pass(1_000);
+  expect(getPeering(west.cluster.store, "east").value).toBeUndefined();
+  expect(nodesFrom(west, "east")).toBe(0);
   west.work.stop();
   east.work.stop();
 });
