@@ -2,8 +2,9 @@ import { expect, test } from "bun:test";
 import { AclRecorder } from "../acl/recorder.ts";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
+import { servicesIndex } from "../state/catalog/tables.ts";
 import { WatchSet } from "../state/store/watch.ts";
-import { kvsGet } from "../wire/rpc/methods.ts";
+import { catalogNodeServices, kvsGet } from "../wire/rpc/methods.ts";
 import { KeyRequest } from "../wire/kv/structs.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
 import type { RootContext } from "./context.ts";
@@ -75,6 +76,15 @@ test("a write revokes its key's guarantee before other watchers see it", async (
   expect(events).toEqual([]);
   write("a");
   expect(events).toEqual(["revoked", "woken"]);
+});
+
+test("a commit that moves only the index of a reply revokes its guarantee", async () => {
+  const { world, server, events } = await leader(300);
+  const request = { ...catalogNodeServices.request.zero, Datacenter: "dc1", Node: "n", Token: rootSecret };
+  const { dependency } = await server.retain(catalogNodeServices, request);
+  dependency?.guarantee?.(() => events.push("revoked"));
+  world.store.watches.fire(new Set(), new Set(), [servicesIndex.name]);
+  expect(events).toEqual(["revoked"]);
 });
 
 test.each(["stepping down", "leaving", "recording"])(

@@ -82,9 +82,11 @@ export class RetainedReplies {
     const { consensus, store } = this.#server;
     const validForMs = Math.min(consensus.status().leaseMs ?? 0, this.#tokenLifetimeMs(caller.secret));
     if (validForMs <= 0) return undefined;
-    const withToken = new WatchSet();
+    const ofToken = new WatchSet();
+    caller.watchToken(store.recording(ofToken));
+    const withToken = new WatchSet("content and indexes");
     withToken.include(watch);
-    caller.watchToken(store.recording(withToken));
+    withToken.include(ofToken);
     const watching = store.watches.watchFirst(withToken, revoke);
     const own = (): void => revoke();
     this.#revokers.add(own);
