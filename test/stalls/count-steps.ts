@@ -38,17 +38,22 @@ export function countSteps(count: (steps: number) => void): void {
       count(rows.length);
       return rows;
     };
+  function* counted(items: Iterable<unknown>): Generator {
+    for (const item of items) {
+      count(1);
+      yield item;
+    }
+  }
   const perItem = (original: Method): Method =>
-    function* (...args) {
-      for (const item of original.apply(this, args) as Iterable<unknown>) {
-        count(1);
-        yield item;
-      }
+    function (...args) {
+      const items = original.apply(this, args) as Iterable<unknown>;
+      // `walk` returns a few rows as an array, which `scanPrefix` has counted.
+      return Array.isArray(items) ? items : counted(items);
     };
   wrap(OrderedMap.prototype, "get has set delete firstEntryFrom lastBefore", perCall);
   wrap(OrderedMap.prototype, "scanPrefix", perCallback);
   wrap(OrderedMap.prototype, "valuesWithPrefix", perResult);
-  wrap(OrderedMap.prototype, "withPrefix entries entriesFrom values", perItem);
+  wrap(OrderedMap.prototype, "walk withPrefix entries entriesFrom values", perItem);
   wrap(PeakMap.prototype, "set peak", perCall);
   wrap(PeakMap.prototype, "entries", perItem);
   wrap(HistoryLog.prototype, "at restore", perCall);

@@ -33,7 +33,7 @@ import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
 import { entryFromJson } from "../../src/wire/structs/config/from-json.ts";
 import { CaConfiguration } from "../../src/wire/structs/connect-ca.ts";
 import { Intention } from "../../src/wire/structs/intention.ts";
-import type { Group, Scenario } from "./scenario.ts";
+import { sliceSteps, type Group, type Scenario } from "./scenario.ts";
 import type { World } from "./world.ts";
 
 const requests = (...names: string[]): Scenario[] => names.map((name) => ({ name }));
@@ -270,7 +270,7 @@ const legacy: readonly Scenario[] = [
 ];
 
 export const meshGroups: Readonly<Record<string, Group>> = {
-  imports: { size: 300, scenarios: imports },
+  imports: { size: 600, batchSteps: sliceSteps, scenarios: imports },
   localMesh: { size: 300, scenarios: localMesh },
   largeService: { size: 600, scenarios: [proxyScenario(), ...streamScenarios()] },
   routes: { size: 200, scenarios: routes },

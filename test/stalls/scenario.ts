@@ -11,6 +11,9 @@ export interface Scenario {
   readonly verify?: () => void;
 }
 
+/** The synchronous first turn of a computation and one slice, each rounded up to a whole batch of rows. */
+export const sliceSteps = 1_700;
+
 export interface Group {
   /** The smaller number of rows. */
   readonly size: number;

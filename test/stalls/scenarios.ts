@@ -9,7 +9,7 @@ import { namespaces } from "../../src/state/namespaces/table.ts";
 import { dns } from "./dns-scenarios.ts";
 import { meshGroups } from "./mesh-scenarios.ts";
 import { replies } from "./reply-scenarios.ts";
-import type { Group, Scenario } from "./scenario.ts";
+import { sliceSteps, type Group, type Scenario } from "./scenario.ts";
 import type { World } from "./world.ts";
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
@@ -393,10 +393,10 @@ export const sizeFactor = 3;
 export const groups: Readonly<Record<string, Group>> = {
   keyReads: { size: 3_400, batchSteps: 9_000, scenarios: keyReads },
   keyWrites: { size: 1_400, scenarios: keyWrites() },
-  routines: { size: 1_400, batchSteps: 1_700, scenarios: routines },
-  // One piece of a rendered list, 128 KiB, takes up to 1,250 steps.
-  catalog: { size: 600, batchSteps: 1_400, scenarios: catalog },
-  lists: { size: 200, scenarios: lists() },
+  routines: { size: 1_400, batchSteps: sliceSteps, scenarios: routines },
+  catalog: { size: 600, batchSteps: sliceSteps, scenarios: catalog },
+  // The batches of config entries are longer.
+  lists: { size: 640, batchSteps: 1_900, scenarios: lists() },
   ...meshGroups,
   replies,
   dns,

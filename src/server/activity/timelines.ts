@@ -17,6 +17,7 @@ import { mayReadCheck } from "../catalog/visible-rows.ts";
 import { mayReadKind, mayReadWholeKind } from "./visibility.ts";
 import { firstRegistrations } from "../../state/activity/first-registrations.ts";
 import { timelineIntervals } from "../../domain/activity-kinds.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 async function read(
   server: ServerContext,
@@ -86,7 +87,7 @@ function* summarize(
       });
     });
   }
-  return [...timelines.values()].sort((a, b) => (a.Name < b.Name ? -1 : 1));
+  return yield* sortSliced([...timelines.values()], (a, b) => (a.Name < b.Name ? -1 : 1));
 }
 
 function merge(worst: Map<string, CheckTimeline>, name: string, check: CheckTimeline): void {

@@ -38,7 +38,7 @@ const deletion = (what: string) =>
     notFound: { code: codes.aclNotFound, message: `Cannot find ${what} to delete` },
   }) as const;
 const withoutNulls = <T>(rows: readonly (T | null)[] | null): readonly T[] =>
-  (rows ?? []).filter((row) => row !== null);
+  rows?.includes(null) === true ? rows.filter((row) => row !== null) : ((rows ?? []) as readonly T[]);
 
 export const aclTokenApi = area(
   "Tokens",
