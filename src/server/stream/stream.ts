@@ -66,9 +66,11 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     const Epoch = epochOf(context, authorizer);
     knownEpoch ||= Epoch;
     if (!request.Resume || Epoch !== knownEpoch) return snapshot(context, request, subscription);
-    const changes = changeEvents(scope, { ...subscription, from, isConnected: request.IsConnected });
-    if (changes === undefined || scope.changes.epoch !== restores || isSkippedIndex(scope, from))
-      return { ...(await snapshot(context, request, subscription)), IsLate: true };
+    // Checked first, because the cache keeps shared work until someone finishes it.
+    const mayResume = scope.changes.epoch === restores && !isSkippedIndex(scope, from);
+    const resumption = { ...subscription, from, isConnected: request.IsConnected };
+    const changes = mayResume ? changeEvents(scope, resumption) : undefined;
+    if (changes === undefined) return { ...(await snapshot(context, request, subscription)), IsLate: true };
     const { lastIndex } = scope.changes;
     const Events = isSliced(changes) ? await runSliced(clock, changes) : changes;
     const leftMs = deadlineMs - clock.monotonicMs();
