@@ -134,7 +134,7 @@ export class Agent {
       state: this.state,
       node: { ...ownNode(settings), meta: this.#nodeMeta },
       intervalMs: settings.syncIntervalMs,
-      tokens: () => this.tokens,
+      tokens: this.tokens,
       onFullSync: deps.onFullSync,
       access: deps.access,
       ignoresUnsynced: deps.ignoresUnsynced ?? (() => false),

@@ -10,7 +10,6 @@ import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { anyNamespace } from "../domain/namespaces.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { Access } from "../acl/access.ts";
-import type { AgentTokens } from "./access/tokens.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
 import type { Log, LogFields } from "../lib/log.ts";
@@ -31,6 +30,7 @@ import {
 import { FirstSync, lastResults } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
 import type { CheckRow, LocalState, Row, ServiceRow } from "./registry/local-state.ts";
+import { checkToken, registrationToken, type OwnTokens } from "./registry/registration-token.ts";
 import { sameRecord } from "./same.ts";
 import {
   catchDenied,
@@ -49,9 +49,6 @@ const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
 
-/** The agent token, and the fallbacks for registrations without a token. */
-type OwnTokens = Pick<AgentTokens, "agent" | "registration" | "user">;
-
 export interface AntiEntropyDeps {
   readonly rpc: Rpc;
   /** Sends the writes. */
@@ -63,7 +60,7 @@ export interface AntiEntropyDeps {
   readonly state: LocalState;
   readonly node: NodeFacts;
   readonly intervalMs: number;
-  readonly tokens: () => OwnTokens;
+  readonly tokens: OwnTokens;
   /** A synced service may belong to a new namespace with the name of a deleted one, whose tokens are still cached. */
   readonly access?: Pick<Access, "expire"> | undefined;
   /** See `FirstSyncDeps`. */
@@ -286,7 +283,7 @@ export class AntiEntropy {
       Datacenter: this.#node.datacenter,
       Node: this.#node.nodeName,
       AllowStale: allowStale,
-      Token: this.#deps.tokens().agent,
+      Token: this.#deps.tokens.agent,
     });
   }
 
@@ -379,29 +376,23 @@ export class AntiEntropy {
   async #syncNode(): Promise<Denial> {
     const node = this.#node;
     const { updates, state, tokens } = this.#deps;
-    const request = { ...this.#registration(tokens().agent), SkipNodeUpdate: false };
+    const request = { ...this.#registration(tokens.agent), SkipNodeUpdate: false };
     const refusal = await catchDenied(() => updates.call(catalogRegister, request));
     if (node === this.#node) state.nodeInSync = true;
     return refusal;
   }
 
-  /**
-   * Returns the registration's token, else the config file registration token if it applies, else the default token.
-   */
-  #tokenOf({ token, fromConfig }: Pick<ServiceRow | CheckRow, "token" | "fromConfig">): string {
-    const { registration, user } = this.#deps.tokens();
-    return token || (fromConfig ? registration : "") || user;
-  }
-
   async #syncService(id: string, row: ServiceRow): Promise<Denial> {
     const { state } = this.#deps;
-    const token = this.#tokenOf(row);
+    const token = registrationToken(row, this.#deps.tokens);
     // Piggybacks out-of-sync checks that use the same token. A check that just moved here waits for its former
     // service's RPC, which could overwrite this one.
     const batchedChecks = state
       .checkRowsOf(id)
-      .filter(([, check]) => !check.deleted && !check.inSync && this.#tokenOf(check) === token)
-      .filter(([checkId]) => !this.#sending.has(checkId));
+      .filter(([, check]) => !check.deleted && !check.inSync)
+      .filter(
+        ([checkId, check]) => !this.#sending.has(checkId) && checkToken(this.#deps, checkId, check) === token,
+      );
     const checks = batchedChecks.flatMap(([, check]) => (check.value === undefined ? [] : [check.value]));
     const request = {
       ...this.#registration(token),
@@ -426,7 +417,7 @@ export class AntiEntropy {
     const serviceId = state.ownerOf(id);
     const send = (Service: NodeService | null): Promise<unknown> =>
       this.#fallback.register({
-        ...this.#registration(this.#tokenOf(row)),
+        ...this.#registration(checkToken(this.#deps, id, row)),
         Check: row.value ?? null,
         Service,
       });
@@ -478,7 +469,7 @@ export class AntiEntropy {
     { removalToken }: Row<unknown>,
   ): Promise<Denial> {
     const { updates, tokens } = this.#deps;
-    const removal = { node: this.#node, field, localId, removalToken, agentToken: tokens().agent };
+    const removal = { node: this.#node, field, localId, removalToken, agentToken: tokens.agent };
     return catchDenied(() => deregisterRow(updates, removal));
   }
 }

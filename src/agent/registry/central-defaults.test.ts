@@ -38,7 +38,7 @@ function newDefaults(): CentralDefaults {
     log: silentLog,
     datacenter: "dc1",
     isOn: true,
-    token: () => "",
+    tokens: { registration: "", user: "" },
     submit: (change) => change(),
   });
 }

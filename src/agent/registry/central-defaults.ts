@@ -16,6 +16,7 @@ import { ServiceConfigRequest, type ServiceConfigResponse } from "../../wire/str
 import type { AgentCache, CacheSubscription } from "../cache/cache.ts";
 import { sameService } from "../same.ts";
 import type { LocalState, Origin } from "./local-state.ts";
+import { registrationToken, type OwnTokens } from "./registration-token.ts";
 
 export interface CentralDefaultsDeps {
   readonly state: LocalState;
@@ -25,8 +26,7 @@ export interface CentralDefaultsDeps {
   readonly datacenter: string;
   /** `enable_central_service_config` */
   readonly isOn: boolean;
-  /** For services that have no token of their own. */
-  token(): string;
+  readonly tokens: Omit<OwnTokens, "agent">;
   /** Runs a change as a command of the queue. */
   submit(change: () => void): void;
 }
@@ -60,7 +60,7 @@ export class CentralDefaults {
   prefetch(service: NodeService, token: string): Prefetch | undefined {
     if (!this.#hasDefaults(service)) return undefined;
     const { promise: ready, resolve } = Promise.withResolvers<void>();
-    const defaults = this.#follow(service, token, resolve);
+    const defaults = this.#follow(service, { token, fromConfig: false }, resolve);
     const late = this.#deps.clock.after(prefetchMaxMs, resolve);
     if (defaults.reply !== undefined) resolve();
     return {
@@ -77,7 +77,7 @@ export class CentralDefaults {
     const { state, submit } = this.#deps;
     const changed = (): void => submit(() => this.#merge(localServiceId(service)));
     // Subscribes before unsubscribing, or the cache would drop the defaults of a re-registered proxy.
-    const defaults = this.#hasDefaults(service) ? this.#follow(service, origin.token, changed) : undefined;
+    const defaults = this.#hasDefaults(service) ? this.#follow(service, origin, changed) : undefined;
     this.forget(localServiceId(service));
     if (defaults === undefined) return state.putService(service, origin);
     const proxy = { service, origin, defaults };
@@ -85,11 +85,13 @@ export class CentralDefaults {
     state.putService(merged(proxy), origin);
   }
 
-  /** Follows the defaults with the agent's new token. A proxy keeps the old ones until the servers respond. */
+  /** Follows the defaults with the current tokens. A proxy keeps the old ones until the servers respond. */
   tokenChanged(): void {
     for (const [id, proxy] of this.#proxies) {
       if (proxy.origin.token !== "") continue;
-      const defaults = this.#follow(proxy.service, "", () => this.#deps.submit(() => this.#merge(id)));
+      const defaults = this.#follow(proxy.service, proxy.origin, () =>
+        this.#deps.submit(() => this.#merge(id)),
+      );
       proxy.defaults[Symbol.dispose]();
       this.#proxies.set(id, { ...proxy, defaults });
       if (defaults.reply !== undefined) this.#merge(id);
@@ -107,14 +109,14 @@ export class CentralDefaults {
 
   #follow(
     service: NodeService,
-    token: string,
+    origin: Origin,
     changed: () => void,
   ): CacheSubscription<ServiceConfigResponse> {
     const { cache, datacenter } = this.#deps;
     const request = ServiceConfigRequest.make({
       ...queryFor(service),
       Datacenter: datacenter,
-      Token: token === "" ? this.#deps.token() : token,
+      Token: registrationToken(origin, this.#deps.tokens),
     });
     return cache.follow(cacheTypeIn(serviceConfigCache, service.Namespace), request, changed);
   }

@@ -14,13 +14,8 @@ import type { RestoreDeps } from "./restore.ts";
 /** Most damaged checks of one service that are found by their number. */
 const numberedMax = 4;
 
-export interface DamagedChecksDeps extends RestoreDeps {
-  /** Syncs the checks of the node. */
-  readonly agentToken: string;
-}
-
 /** Runs after all intact definitions are loaded. */
-export function restoreDamaged(deps: DamagedChecksDeps, files: readonly PersistedFile[]): void {
+export function restoreDamaged(deps: RestoreDeps, files: readonly PersistedFile[]): void {
   const { state, writer } = deps;
   if (files.length === 0) return;
   for (const file of files)
@@ -35,7 +30,7 @@ export function restoreDamaged(deps: DamagedChecksDeps, files: readonly Persiste
 }
 
 /** Restores each of `candidates` that has a damaged file. */
-export function identifyDamaged(deps: DamagedChecksDeps, candidates: readonly HealthCheck[]): void {
+export function identifyDamaged(deps: RestoreDeps, candidates: readonly HealthCheck[]): void {
   const { state, writer } = deps;
   for (const file of writer.unidentified.values()) {
     const check = candidates.find((one) => file.name?.matches(localCheckId(one)));
@@ -48,11 +43,7 @@ export function identifyDamaged(deps: DamagedChecksDeps, candidates: readonly He
   }
 }
 
-function putCritical(
-  { state, planner, writer, agentToken }: DamagedChecksDeps,
-  known: HealthCheck,
-  { path }: PersistedFile,
-): void {
+function putCritical({ planner, writer }: RestoreDeps, known: HealthCheck, { path }: PersistedFile): void {
   const Output = `The agent cannot run this check: its file ${path} is damaged. Register it again, or deregister it.`;
   const check = {
     ...known,
@@ -62,8 +53,7 @@ function putCritical(
     CreateIndex: 0,
     ModifyIndex: 0,
   };
-  const token = state.services.get(localOwnerId(check))?.token ?? agentToken;
-  writer.putCheck(planner.check({ check, type: undefined, token }));
+  writer.putCheck({ ...planner.check({ check, type: undefined, token: "" }), isDamaged: true });
 }
 
 /** Reads the IDs from what is left of the text. Nothing confirms the service's ID, so it must be a known one. */

@@ -15,10 +15,8 @@ import { Spellings } from "./spellings.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 
 /** A service or check with its sync status. `value` is `undefined` for a catalog-only entry. */
-export interface Row<T> {
+export interface Row<T> extends Origin {
   readonly value: T | undefined;
-  readonly token: string;
-  readonly fromConfig: boolean;
   inSync: boolean;
   deleted: boolean;
   /** The token of the request that deleted the row; absent if the agent did. */
@@ -40,8 +38,11 @@ export interface CheckRow extends Row<HealthCheck> {
 
 /** A registration's source and the token for syncing it. */
 export interface Origin {
+  /** "" if the registration has none of its own. */
   readonly token: string;
   readonly fromConfig: boolean;
+  /** Marks a check that stands for a damaged file. */
+  readonly isDamaged?: boolean | undefined;
 }
 
 export interface LocalStateDeps {
@@ -281,7 +282,12 @@ export class LocalState {
     this.#deps.changed();
   }
 
-  /** Calls `fn` on each change of a service or of the status of its checks. */
+  /** Notifies the watchers of the services that have no token of their own. */
+  userTokenChanged(): void {
+    for (const [id, { token }] of this.services) if (token === "") this.#notify(id);
+  }
+
+  /** Calls `fn` on each change of a service, of its token or of the status of its checks. */
   watchService(id: string, fn: () => void): Disposable {
     const set = getOrCreate(this.#watchers, id, () => new Set());
     set.add(fn);

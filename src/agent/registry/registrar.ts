@@ -2,7 +2,8 @@
  * Entry point of the registry: every change to this agent's services and checks is a command here.
  *
  * A command waits for its input, is applied in queue order, and is acknowledged once disk and catalog are updated.
- * Calls with a `token` are authorized when they are applied. The rules are in docs/internals/registry.md.
+ * Calls with a `token` are authorized when they are applied; "" stands for the current default token.
+ * The rules are in docs/internals/registry.md.
  */
 import type { Access } from "../../acl/access.ts";
 import { allowAll, requirePermission, type Authorizer, isStranger } from "../../acl/authorizer.ts";
@@ -17,13 +18,12 @@ import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ServiceDefinition } from "../../wire/definitions/service.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import type { AgentTokens } from "../access/tokens.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import type { AgentDefinitions } from "../settings.ts";
 import { CentralDefaults, type Prefetch } from "./central-defaults.ts";
 import { AgentStoppedError, CommandQueue } from "./command-queue.ts";
 import { Configuration, keysOfConfigured, parseConfigured } from "./configuration.ts";
-import { identifyDamaged, restoreDamaged, type DamagedChecksDeps } from "./damaged-checks.ts";
+import { identifyDamaged, restoreDamaged } from "./damaged-checks.ts";
 import { NotRegisteredError, UnknownServiceError } from "./errors.ts";
 import { readPersisted } from "./file-formats.ts";
 import { checkKey, configurationKey, keysOfCheck, serviceKey, keyIn, orderingKeys } from "./keys.ts";
@@ -35,7 +35,8 @@ import {
   parseServiceRequest,
   type CheckRequest,
 } from "./requests.ts";
-import { restore } from "./restore.ts";
+import type { OwnTokens } from "./registration-token.ts";
+import { restore, type RestoreDeps } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf, type Growth } from "./admission.ts";
@@ -44,7 +45,7 @@ import { type LocalName, qualifiedId } from "../../domain/qualified-name.ts";
 export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */
   readonly access: Access | undefined;
-  readonly tokens: Pick<AgentTokens, "agent" | "user">;
+  readonly tokens: OwnTokens;
   readonly cache: Pick<AgentCache, "follow">;
   /** Resolves when the servers have every change up to the call, or could not be reached. */
   readonly caughtUp: () => Promise<void>;
@@ -99,7 +100,6 @@ export class Registrar {
     this.#defaults = new CentralDefaults({
       ...deps,
       isOn: settings.centralServiceConfig,
-      token: () => tokens.agent,
       submit: (change) => this.#background("failed to merge central defaults", change),
     });
     this.#writer = new Writer({ ...deps, defaults: this.#defaults, userToken: () => tokens.user });
@@ -135,10 +135,10 @@ export class Registrar {
     });
   }
 
-  #restoreDeps(): DamagedChecksDeps {
-    const { state, log, tokens } = this.#deps;
+  #restoreDeps(): RestoreDeps {
+    const { state, log } = this.#deps;
     const planner = new Planner(this.#deps, "disk");
-    return { state, log, planner, writer: this.#writer, agentToken: tokens.agent };
+    return { state, log, planner, writer: this.#writer };
   }
 
   /** Restarts the queries that use the agent's tokens. */
@@ -146,6 +146,7 @@ export class Registrar {
     this.#background("failed to apply the changed tokens", () => {
       this.#writer.runners.userTokenChanged();
       this.#defaults.tokenChanged();
+      this.#deps.state.userTokenChanged();
     });
   }
 
@@ -410,7 +411,7 @@ export class Registrar {
     // Another service may have taken the id before this one was registered.
     const isEnabled = this.#deps.state.check(localCheckId(check))?.ServiceID === check.ServiceID;
     if (enable === isEnabled) return;
-    if (!enable) this.#writer.removeCheck(localCheckId(check), token);
+    if (!enable) this.#writer.removeCheck(localCheckId(check), token || this.#deps.tokens.user);
     else {
       this.#writer.putCheck(new Planner(this.#deps, "api").check({ check, type: undefined, token }));
     }
@@ -437,8 +438,9 @@ export class Registrar {
     });
   }
 
-  #authorizerFor(token: string): Authorizer | Promise<Authorizer> {
-    const { access } = this.#deps;
+  #authorizerFor(given: string): Authorizer | Promise<Authorizer> {
+    const { access, tokens } = this.#deps;
+    const token = given || tokens.user;
     return access === undefined ? allowAll : (access.authorizerNow(token) ?? access.authorizer(token));
   }
 

@@ -22,6 +22,7 @@ import {
 } from "./file-formats.ts";
 import type { CheckPlan, ServicePlan } from "./planner.ts";
 import { sidecarId } from "./sidecar.ts";
+import type { Origin } from "./local-state.ts";
 import { TtlFiles } from "./ttl-files.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
@@ -80,7 +81,7 @@ export class Writer {
     this.#files.write({ kind: "services", id: localServiceId(service), owner: "" }, text);
   }
 
-  putCheck({ check: given, type, token, source }: CheckPlan): void {
+  putCheck({ check: given, type, token, source, isDamaged }: CheckPlan & Pick<Origin, "isDamaged">): void {
     const { state, settings } = this.#deps;
     const [id, owner] = [localCheckId(given), localOwnerId(given)];
     const last = state.check(id);
@@ -89,7 +90,7 @@ export class Writer {
     if (!isMoved) this.warnIfTakenOver(last, given);
     const { Status, Output } = last !== undefined && keepsResult(last, given) ? last : given;
     const check = { ...given, Node: settings.nodeName, Status, Output };
-    state.putCheck(check, { token, fromConfig: source === "config" });
+    state.putCheck(check, { token, fromConfig: source === "config", isDamaged });
     if (type === undefined) this.#stopRunner(id);
     else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
     const isReplaced = last !== undefined && (last.Type !== given.Type || last.ServiceID !== given.ServiceID);
@@ -222,13 +223,15 @@ export class Writer {
   #relabelChecks(service: NodeService): void {
     const { state } = this.#deps;
     const { Service: ServiceName, Tags: ServiceTags } = service;
-    for (const [, { value, deleted, token, fromConfig }] of state.checkRowsOf(localServiceId(service))) {
+    for (const [, { value, deleted, token, fromConfig, isDamaged }] of state.checkRowsOf(
+      localServiceId(service),
+    )) {
       if (value === undefined || deleted) continue;
       if (
         value.ServiceName !== ServiceName ||
         JSON.stringify(value.ServiceTags) !== JSON.stringify(ServiceTags)
       )
-        state.putCheck({ ...value, ServiceName, ServiceTags }, { token, fromConfig });
+        state.putCheck({ ...value, ServiceName, ServiceTags }, { token, fromConfig, isDamaged });
     }
   }
 

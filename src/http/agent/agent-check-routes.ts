@@ -10,7 +10,7 @@ import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { checksJson } from "./agent-json.ts";
 import { filterRows } from "./agent-acl.ts";
 import { done, doneAfter, throwRegistrarError } from "./agent-path.ts";
-import { tokenOf } from "../read-params.ts";
+import { givenTokenOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpResponse, Route, RoutedRequest } from "../types.ts";
@@ -83,7 +83,7 @@ async function register(agent: Agent, received: RoutedRequest): Promise<HttpResp
       ...body,
       namespace: namedNamespace(request),
       requireRoom: (growth) => requireRoom(request, growth),
-      token: tokenOf(request),
+      token: givenTokenOf(request),
     }),
   );
 }

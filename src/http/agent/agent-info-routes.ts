@@ -10,7 +10,7 @@ import { agentGuard, requestAuthorizer, filterRows } from "./agent-acl.ts";
 import { agentTokenRoutes } from "./agent-token-routes.ts";
 import { forceLeave } from "./force-leave.ts";
 import { done, enableParam } from "./agent-path.ts";
-import { tokenOf } from "../read-params.ts";
+import { givenTokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -196,7 +196,7 @@ async function join(agent: Agent, request: RoutedRequest): Promise<HttpResponse>
 async function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
   const enable = enableParam(request);
   const reason = request.query.get("reason");
-  await agent.registrar.setNodeMaintenance({ enable, reason, token: tokenOf(request) });
+  await agent.registrar.setNodeMaintenance({ enable, reason, token: givenTokenOf(request) });
   return done();
 }
 

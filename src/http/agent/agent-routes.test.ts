@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { testAgent, type TestAgent, type TestAgentOptions } from "../../agent/testing/kit.ts";
+import { MemoryFiles, testAgent, type TestAgent, type TestAgentOptions } from "../../agent/testing/kit.ts";
 import { createAgentRoutes } from "./agent-routes.ts";
 import { createApp, type App } from "../app.ts";
 import { createEventRoutes } from "./event-routes.ts";
@@ -21,6 +21,7 @@ function setup(options?: TestAgentOptions): Fixture {
     metrics: noMetrics,
     kvValueBytesMax: 1024,
     txnBytesMax: 1024,
+    agentToken: () => parts.agent.tokens.user,
   } as Omit<HttpContext, "renderings">;
   const app: App = createApp({
     routes: [
@@ -300,4 +301,21 @@ test.each([
   });
   const { status } = await send("PUT", `/v1/agent/leave${query}`);
   expect({ status, hasLeft }).toEqual(expected);
+});
+
+test("registrations store the token that a request presents, and never the default token", async () => {
+  const files = new MemoryFiles();
+  const fixture = setup({ files });
+  await fixture.agent.tokens.set("default", "default-secret");
+  await fixture.agent.start();
+  for (const [path, body] of [
+    ["service/register", { Name: "web", Port: 80, Connect: { SidecarService: {} } }],
+    ["check/register", { Name: "c", TTL: "1m" }],
+    ["service/maintenance/web?enable=true"],
+    ["maintenance?enable=true"],
+    ["service/register?token=own-secret", { Name: "db" }],
+  ] as const)
+    expect((await fixture.send("PUT", `/v1/agent/${path}`, body)).status).toBe(200);
+  await fixture.agent.stop();
+  expect([...files.stored.values()].join().match(/\w+-secret/gu)).toEqual(["own-secret"]);
 });

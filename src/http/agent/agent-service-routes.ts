@@ -14,7 +14,7 @@ import { contentHash, type HashVersion } from "../../wire/definitions/content-ha
 import { toAgentService, withContentHash } from "./agent-json.ts";
 import { filterRows } from "./agent-acl.ts";
 import { doneAfter, enableParam } from "./agent-path.ts";
-import { waitParams, tokenOf } from "../read-params.ts";
+import { givenTokenOf, waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -106,7 +106,7 @@ async function register(agent: Agent, received: RoutedRequest): Promise<HttpResp
     namespace: namedNamespace(request),
     requireRoom: (growth) => requireRoom(request, growth),
     // Not `definition.Token`: users submit files that contain one and expect their own token to apply.
-    token: tokenOf(request),
+    token: givenTokenOf(request),
     replaceExistingChecks: replace === "" || replace === "true",
   };
   return doneAfter(agent.registrar.registerService(definition, options));
@@ -125,7 +125,7 @@ function maintain(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
     enable: enableParam(request),
     namespace: namedNamespace(request),
     reason: request.query.get("reason"),
-    token: tokenOf(request),
+    token: givenTokenOf(request),
   };
   return doneAfter(agent.registrar.setServiceMaintenance(id, options));
 }
