@@ -97,7 +97,7 @@ function newMember(name: string): Member {
     tags: {
       role: "consul",
       dc: "dc1",
-      id: `id-${name}`,
+      id: idOf(name),
       segment: "",
       port: name.slice(1),
       vsn: "2",
@@ -160,7 +160,7 @@ class Cluster {
         defer: (run) => void setImmediate(run),
       },
       {
-        id: `id-${name}`,
+        id: idOf(name),
         address,
         raft: defaultRaftOptions,
         ...(bootstrap === undefined ? {} : { bootstrap }),
@@ -191,7 +191,7 @@ class Cluster {
     };
     const autopilot = new Autopilot({
       ...shared,
-      nodeId: `id-${name}`,
+      nodeId: idOf(name),
       initialConfig: defaultAutopilotConfig,
       updateIntervalMs,
       isRestartWaiting: async () => this.isRestartWaiting,
@@ -225,7 +225,7 @@ class Cluster {
     });
     return {
       name,
-      id: `id-${name}`,
+      id: idOf(name),
       address: addressOf(name),
       consensus,
       store,
@@ -248,7 +248,7 @@ class Cluster {
 
   /** Starts servers together and waits for the first leader. */
   async start(...names: readonly string[]): Promise<TestServer> {
-    const bootstrap = names.map((name) => ({ id: `id-${name}`, address: addressOf(name), voter: true }));
+    const bootstrap = names.map((name) => ({ id: idOf(name), address: addressOf(name), voter: true }));
     for (const name of names) await this.add(name, bootstrap);
     await this.until(() => this.leading() !== undefined, "somebody leads");
     const leader = must(this.leading(), "somebody leads");
@@ -281,6 +281,10 @@ class Cluster {
     this.servers.splice(this.servers.indexOf(server), 1);
     this.gossip.set("failed", server.name, { status: "failed" });
   }
+}
+
+function idOf(name: string): string {
+  return `11111111-0000-4000-8000-${name.slice(1).padStart(12, "0")}`;
 }
 
 function addressOf(name: string): string {
@@ -325,14 +329,14 @@ describe("three servers", () => {
     await cluster.pass(15_000);
     const joinedMs = cluster.clock.monotonicMs();
     await cluster.add("n4");
-    await cluster.until(() => idsOf(leader).includes("id-n4"), "it is in the configuration");
-    expect(votersOf(leader)).toEqual(["id-n1", "id-n2", "id-n3"]);
+    await cluster.until(() => idsOf(leader).includes(idOf("n4")), "it is in the configuration");
+    expect(votersOf(leader)).toEqual([idOf("n1"), idOf("n2"), idOf("n3")]);
     await cluster.until(() => cluster.passing(leader, "n4"), "it is in the catalog");
-    await cluster.until(() => votersOf(leader).includes("id-n4"), "it has a vote");
+    await cluster.until(() => votersOf(leader).includes(idOf("n4")), "it has a vote");
     // Not earlier, and at the first update after that.
     const tookMs = cluster.clock.monotonicMs() - joinedMs;
     expect(tookMs).toBeWithin(10_000, 10_000 + 2 * updateIntervalMs);
-    expect(leader.autopilot.view?.servers.get("id-n4")).toMatchObject({ healthy: true, name: "n4" });
+    expect(leader.autopilot.view?.servers.get(idOf("n4"))).toMatchObject({ healthy: true, name: "n4" });
   });
 
   test("keep a Consul server out while stored data has a field that it would drop", async () => {
@@ -348,26 +352,29 @@ describe("three servers", () => {
     );
     await cluster.add("n4");
     await cluster.pass(5_000);
-    expect(idsOf(leader)).not.toContain("id-n4");
+    expect(idsOf(leader)).not.toContain(idOf("n4"));
     await settled(
       cluster.clock,
       propose(leader.consensus, deregisterCommand, DeregisterRequest.make({ Node: "x" })),
     );
-    await cluster.until(() => idsOf(leader).includes("id-n4"), "it is in the configuration");
+    await cluster.until(() => idsOf(leader).includes(idOf("n4")), "it is in the configuration");
   });
 
   test("reject a server of another cluster until its state is wiped", async () => {
     const leader = await cluster.start("n1", "n2", "n3");
-    const other = [{ id: "id-n4", address: addressOf("n4"), voter: true }];
+    const other = [{ id: idOf("n4"), address: addressOf("n4"), voter: true }];
     const fourth = await cluster.add("n4", other);
     await cluster.until(() => isLeading(fourth.consensus), "the other cluster has a leader");
     await cluster.pass(40_000);
-    expect(idsOf(leader)).toEqual(["id-n1", "id-n2", "id-n3"]);
-    expect(idsOf(fourth)).toEqual(["id-n4"]);
+    expect(idsOf(leader)).toEqual([idOf("n1"), idOf("n2"), idOf("n3")]);
+    expect(idsOf(fourth)).toEqual([idOf("n4")]);
     await cluster.kill(fourth);
     cluster.network.heal(fourth.address);
     await cluster.add("n4");
-    await cluster.until(() => idsOf(leader).includes("id-n4"), "the emptied server is in the configuration");
+    await cluster.until(
+      () => idsOf(leader).includes(idOf("n4")),
+      "the emptied server is in the configuration",
+    );
   });
 
   test("mark a dead server critical and remove it, but never a second one", async () => {
@@ -606,7 +613,7 @@ describe("going back to an older server", () => {
       ]);
       await coordinate(leader);
     }
-    expect(idsOf(leader)).not.toContain("id-n4");
+    expect(idsOf(leader)).not.toContain(idOf("n4"));
   });
 
   test("a namespace keeps the server out until it is deleted, and the report does not name it", async () => {

@@ -80,15 +80,23 @@ describe("reconciliation actions for a member", () => {
     ["a client that is registered", client, ""],
     ["a client that was failed", { node, gossipCheck: check("critical") }, "register"],
     ["a node that others registered", { node }, "register"],
-    ["a client that moved", { ...client, node: { ...node, Address: "10.0.0.9" } }, "register"],
-    ["a node without an id", { ...client, node: { ...node, ID: "" } }, "register"],
-    ["a machine in place of another", { ...client, node: { ...node, ID: "id-9" } }, "register register"],
+    ["a client that moved", { ...client, node: { ...node, Address: "10.0.0.9" } }, "updateNode register"],
+    ["a node without an id", { ...client, node: { ...node, ID: "" } }, "updateNode register"],
+    [
+      "a machine in place of another",
+      { ...client, node: { ...node, ID: "id-9" } },
+      "register updateNode register",
+    ],
     [
       "a machine in place of one that failed",
       { node: { ...node, ID: "id-9" }, gossipCheck: check("critical") },
-      "register",
+      "updateNode register",
     ],
-    ["a machine in place of what others registered", { node: { ...node, ID: "id-9" } }, "register"],
+    [
+      "a machine in place of what others registered",
+      { node: { ...node, ID: "id-9" } },
+      "updateNode register",
+    ],
     ["a client that was a server", { ...client, serverService: service }, "deregister"],
     [
       "a client with a service that its users call consul",
@@ -156,15 +164,15 @@ test("a new server is registered from its tags", () => {
         Status: "passing",
         Output: "Agent alive and reachable",
       },
-      SkipNodeUpdate: false,
+      SkipNodeUpdate: true,
     },
   });
 });
 
-test("a registered node keeps its metadata and addresses", () => {
-  const known = { ...node, TaggedAddresses: { lan: "10.0.0.1" } };
-  const [register] = memberActions(facts({ node: known, gossipCheck: check("critical") }));
-  expect(register).toMatchObject({ request: { NodeMeta: { a: "b" }, TaggedAddresses: { lan: "10.0.0.1" } } });
+test("a moved node keeps the fields that its agent wrote", () => {
+  const known = { ...node, TaggedAddresses: { wan: "192.0.2.1" }, Locality: { Region: "r", Zone: "z" } };
+  const [update] = memberActions(facts({ node: { ...known, Address: "10.0.0.9" } }));
+  expect(update).toEqual({ kind: "updateNode", node: { ...known, Datacenter: "dc1" } });
 });
 
 test("a failed member changes only its check", () => {
@@ -183,10 +191,11 @@ test("a replacement node takes over the name but none of the old node's data", (
   const duties = memberActions(facts({ node: former, gossipCheck: check("passing") }));
   expect(duties).toMatchObject([
     { request: { Node: "n1", ID: "id-9", SkipNodeUpdate: true, Check: { Status: "critical" } } },
+    { node: { Node: "n1", ID: "id-1", Address: "10.0.0.1" } },
     { request: { Node: "n1", ID: "id-1", Address: "10.0.0.1", Check: { Status: "passing" } } },
   ]);
   expect(duties[1]).toMatchObject({
-    request: { TaggedAddresses: null, NodeMeta: { "consul-version": "1.9.0" } },
+    node: { TaggedAddresses: null, Meta: { "consul-version": "1.9.0" } },
   });
 });
 

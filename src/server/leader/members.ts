@@ -9,7 +9,7 @@ import type { Member, MemberStatus } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import { parseServer, unsyncedTag, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
-import { DeregisterRequest, HealthCheck, RegisterRequest, type Node } from "../../wire/structs/catalog.ts";
+import { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 
 const gossipCheckName = "Serf Health Status";
@@ -40,6 +40,9 @@ export interface MemberFacts {
 export type MemberAction =
   | { readonly kind: "joinServer"; readonly id: string; readonly address: string }
   | { readonly kind: "removeServer"; readonly id: string }
+  /** A check-and-set on the node's `ModifyIndex`. */
+  | { readonly kind: "updateNode"; readonly node: Node }
+  /** Creates a missing node, but never changes an existing one. */
   | { readonly kind: "register"; readonly request: RegisterRequest; readonly because: string }
   | { readonly kind: "deregister"; readonly request: DeregisterRequest; readonly because: string }
   /** Only logs a message. */
@@ -101,7 +104,7 @@ function aliveActions(facts: MemberFacts): MemberAction[] {
   const service = server === undefined ? undefined : serverService(facts.member, server);
   const actions = server === undefined ? clientActions(facts) : joinActions(facts, server);
   if (isRegistered(facts, service) || awaitsSync(facts)) return actions;
-  return [...actions, ...takeoverActions(facts), registration(facts, service)];
+  return [...actions, ...takeoverActions(facts), ...nodeActions(facts), registration(facts, service)];
 }
 
 /** A failed node stays failed until its restarted agent has replaced the check results from before. */
@@ -184,21 +187,39 @@ function isRegistered(
   { member, node, serverService: known, gossipCheck }: MemberFacts,
   service: NodeService | undefined,
 ): boolean {
-  if (node === undefined || node.Address !== member.address) return false;
-  if (node.ID === "" && (member.tags["id"] ?? "") !== "") return false;
-  if (isReplaced(member, node)) return false;
+  if (node === undefined || isOutdated(member, node)) return false;
   if (service !== undefined && (known?.Port !== service.Port || !isSameValue(known.Meta, service.Meta))) {
     return false;
   }
   return gossipCheck?.Status === "passing";
 }
 
+function isOutdated(member: Member, node: Node): boolean {
+  const gainsId = node.ID === "" && (member.tags["id"] ?? "") !== "";
+  return node.Address !== member.address || gainsId || isReplaced(member, node);
+}
+
+/** Returns the fields that a node has until its agent's first sync. */
+function initialFields({ member, ownNode }: MemberFacts): NonNullable<MemberFacts["ownNode"]> {
+  const build = /\d+\.\d+\.\d+/.exec(member.tags["build"] ?? "")?.[0] ?? "";
+  return ownNode ?? { TaggedAddresses: null, NodeMeta: { "consul-version": build } };
+}
+
+/** Updates the ID and the address. The other fields belong to the agent, whose own write may already be in the log. */
+function nodeActions(facts: MemberFacts): MemberAction[] {
+  const { member, node, datacenter: Datacenter } = facts;
+  if (node === undefined || !isOutdated(member, node)) return [];
+  const { TaggedAddresses, NodeMeta: Meta } = initialFields(facts);
+  // Do not carry over data from a replaced node of the same name.
+  const base = isReplaced(member, node)
+    ? Node.make({ TaggedAddresses, Meta, ModifyIndex: node.ModifyIndex })
+    : node;
+  const identity = { Datacenter, Node: member.name, ID: member.tags["id"] ?? "", Address: member.address };
+  return [{ kind: "updateNode", node: { ...base, ...identity } }];
+}
+
 function registration(facts: MemberFacts, service: NodeService | undefined): MemberAction {
   const { member, datacenter } = facts;
-  // Do not carry over data from a replaced node of the same name.
-  const node = facts.node === undefined || isReplaced(member, facts.node) ? undefined : facts.node;
-  const build = /\d+\.\d+\.\d+/.exec(member.tags["build"] ?? "")?.[0] ?? "";
-  const fresh = facts.ownNode ?? { TaggedAddresses: null, NodeMeta: { "consul-version": build } };
   const request = RegisterRequest.make({
     Datacenter: datacenter,
     Node: member.name,
@@ -206,8 +227,8 @@ function registration(facts: MemberFacts, service: NodeService | undefined): Mem
     Address: member.address,
     Service: service ?? null,
     Check: gossipCheck(member.name, "passing"),
-    TaggedAddresses: node === undefined ? fresh.TaggedAddresses : node.TaggedAddresses,
-    NodeMeta: node === undefined ? fresh.NodeMeta : node.Meta,
+    ...initialFields(facts),
+    SkipNodeUpdate: true,
   });
   return { kind: "register", request, because: "member joined, marking health alive" };
 }

@@ -7,6 +7,8 @@ import { replicatedAdditions } from "../stored-additions.ts";
 import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
+import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
+import { TxnOp } from "../../wire/txn/structs.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { serversFormQuorum, type Consensus } from "../../ports/consensus.ts";
@@ -67,6 +69,9 @@ export interface ReconcilerDeps {
   readonly ownNode?: NonNullable<MemberFacts["ownNode"]>;
 }
 
+/** The last event of each member since a reconciliation began, by lowercase name. */
+type MemberChanges = ReadonlyMap<string, ReconcileTarget>;
+
 export class Reconciler {
   readonly #deps: ReconcilerDeps;
   /** Feature level with which each peer was admitted. Nothing that it lacks can be stored while it is known. */
@@ -86,28 +91,42 @@ export class Reconciler {
     const { pool, clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
     const members = pool.members();
+    using changes = watchMembers(pool);
+    const reconcile = (member: Member): Promise<boolean> =>
+      this.#reconcile({ member, reaped: false }, changes);
     let succeeded = true;
     // Servers are sequential, since Raft changes its configuration one server at a time.
     const servers = new Set(serverMembers(pool).map(({ member }) => member));
-    for (const member of servers) succeeded = (await this.reconcile({ member, reaped: false })) && succeeded;
+    for (const member of servers) succeeded = (await reconcile(member)) && succeeded;
     const clients = members.filter((member) => !servers.has(member));
-    succeeded =
-      (await this.#inBatches(clients, (member) => this.reconcile({ member, reaped: false }))) && succeeded;
-    succeeded = (await this.#reconcileUnknown(members, leaderForMs)) && succeeded;
+    succeeded = (await this.#inBatches(clients, reconcile)) && succeeded;
+    succeeded = (await this.#reconcileUnknown(members, changes, leaderForMs)) && succeeded;
     metrics.timer("leader.reconcile", clock.monotonicMs() - startMs);
     return succeeded;
   }
 
   /** Reconciles one member. Logs a failure and returns false. */
   async reconcile(target: ReconcileTarget): Promise<boolean> {
+    using changes = watchMembers(this.#deps.pool);
+    return await this.#reconcile(target, changes);
+  }
+
+  async #reconcile(target: ReconcileTarget, changes: MemberChanges): Promise<boolean> {
+    const { name } = target.member;
     const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
-    const done = await this.#executeAll(target.member.name, memberActions(this.#facts(target)));
+    const done = await this.#executeAll(name, () =>
+      memberActions(this.#facts(changes.get(name.toLowerCase()) ?? target)),
+    );
     metrics.timer("leader.reconcileMember", clock.monotonicMs() - startMs);
     return done;
   }
 
-  async #reconcileUnknown(members: readonly Member[], leaderForMs: number): Promise<boolean> {
+  async #reconcileUnknown(
+    members: readonly Member[],
+    changes: MemberChanges,
+    leaderForMs: number,
+  ): Promise<boolean> {
     const { store, datacenter, nodeName: ownName, clock, rememberMs } = this.#deps;
     const known = new Set(members.map(({ name }) => name.toLowerCase()));
     const listing = collectSliced(nodes.walk(store), (node) =>
@@ -115,13 +134,14 @@ export class Reconciler {
     );
     const unknown = await new SlicedResult(clock, listing).with((found) => found);
     return this.#inBatches(unknown, async ({ Node: name }) => {
+      if (changes.has(name.toLowerCase())) return true;
       const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
       if (node === undefined || gossipCheck === undefined || sameName(name, ownName)) return true;
       if (leaderForMs < discoveryGraceMs) return false;
       const offsetMs = this.#wallOffsets.get(gossipCheck) ?? clock.wallMs() - clock.monotonicMs();
       this.#wallOffsets.set(gossipCheck, offsetMs);
       const facts = { node, gossipCheck, datacenter, rememberMs, nowMs: clock.monotonicMs() + offsetMs };
-      return this.#executeAll(name, unknownNodeActions(facts));
+      return this.#executeAll(name, () => unknownNodeActions(facts));
     });
   }
 
@@ -159,10 +179,19 @@ export class Reconciler {
     };
   }
 
-  async #executeAll(name: string, actions: readonly MemberAction[]): Promise<boolean> {
+  /** Executes each step at most once. Plans again after each, because the catalog and gossip change meanwhile. */
+  async #executeAll(name: string, plan: () => readonly MemberAction[]): Promise<boolean> {
+    const done = new Set<string>();
     try {
-      for (const action of actions) await this.#do(name, action);
-      return true;
+      for (;;) {
+        const action = plan().find((one) => !done.has(stepOf(one)));
+        if (action === undefined) return true;
+        done.add(stepOf(action));
+        await this.#do(name, action).catch((error: unknown) => {
+          // A concurrent write may have made the step unnecessary.
+          if (plan().some((one) => stepOf(one) === stepOf(action))) throw error;
+        });
+      }
     } catch (error) {
       const text = messageOf(error);
       this.#deps.log.error("failed to reconcile member", { member: name, error: text });
@@ -211,6 +240,13 @@ export class Reconciler {
         return autopilot.addServer(action);
       case "removeServer":
         return autopilot.removeServer(action.id);
+      case "updateNode": {
+        log.info("member has a new address or ID, updating its node", { member });
+        const txn = catalogTxn([TxnOp.make({ Node: { Verb: "cas", Node: action.node } })]);
+        const [error] = (await propose(this.#deps.consensus, catalogTxnCommand, txn)).Errors ?? [];
+        if (error !== undefined) throw new RpcError(error.What);
+        return;
+      }
       case "register": {
         log.info(action.because, { member });
         const request = { ...stamped(action.request, this.#deps.clock.wallMs()), Stamp };
@@ -229,6 +265,19 @@ export class Reconciler {
         action satisfies never;
     }
   }
+}
+
+/** Identifies an action across the plans for one member. */
+function stepOf(action: MemberAction): string {
+  return "because" in action ? action.because : action.kind;
+}
+
+function watchMembers(pool: MemberPool): MemberChanges & Disposable {
+  const changes = new Map<string, ReconcileTarget>();
+  const listening = pool.onMember(({ kind, member }) => {
+    changes.set(member.name.toLowerCase(), { member, reaped: kind === "reap" });
+  });
+  return Object.assign(changes, { [Symbol.dispose]: () => listening[Symbol.dispose]() });
 }
 
 function bootstrapServers(pool: MemberPool): readonly string[] {

@@ -121,6 +121,19 @@ export class InstantConsensus implements Consensus {
   }
 }
 
+/** Simulates a write that is in the log, but not yet applied, when the leader reads the state. */
+export class RacingConsensus extends InstantConsensus {
+  /** Runs once, before the next proposal is applied. */
+  ahead: (() => unknown) | undefined;
+
+  override async propose(command: Uint8Array): Promise<unknown> {
+    const { ahead } = this;
+    this.ahead = undefined;
+    if (ahead !== undefined) await ahead();
+    return super.propose(command);
+  }
+}
+
 /** A gossip pool with one server. */
 export const testPool: MemberPool = soloPool({
   name: "server-1",

@@ -1,0 +1,92 @@
+import { expect, test } from "bun:test";
+import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { propose } from "../../fsm/propose.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
+import { getCheck, getNode } from "../../state/catalog/tables.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
+import { RacingConsensus, testContext, testPool, testServer } from "../testing/kit.ts";
+import { Reconciler } from "./reconciler.ts";
+
+const server = testPool.localMember();
+
+function leader(others: readonly Member[] = []) {
+  const store = new StateStore();
+  const consensus = new RacingConsensus(stateMachine(store));
+  const listeners = new Set<(event: MemberEvent) => void>();
+  const pool: MemberPool = {
+    ...testPool,
+    members: () => [server, ...others],
+    onMember: (listener) => {
+      listeners.add(listener);
+      return { [Symbol.dispose]: () => listeners.delete(listener) };
+    },
+  };
+  const register = (request: Partial<RegisterRequest>) =>
+    propose(consensus, registerCommand, RegisterRequest.make(request));
+  const reconcile = (duringJoin?: () => unknown) =>
+    new Reconciler({
+      ...testContext(store, consensus),
+      pool,
+      autopilot: { addServer: async () => void (await duringJoin?.()), removeServer: async () => undefined },
+      datacenter: "dc1",
+      nodeName: server.name,
+      rememberMs: 1_000,
+    }).reconcileAll(60_000);
+  return { store, consensus, listeners, register, reconcile };
+}
+
+const nodeAt = (Address: string) => ({
+  Node: server.name,
+  ID: testServer.id,
+  Address,
+  TaggedAddresses: { lan_ipv4: Address },
+});
+
+for (const moment of ["during the Raft change", "ahead in the log"])
+  test.each([
+    ["moved", nodeAt("10.0.0.9")],
+    ["replaced", { ...nodeAt("10.0.0.9"), ID: "11111111-0000-4000-8000-000000000009" }],
+    ["reconfigured", { ...nodeAt(server.address), TaggedAddresses: null }],
+    ["new", { Node: "other" }],
+  ])(`the sync of a %s server survives ${moment}`, async (_what, before) => {
+    const { store, consensus, register, reconcile } = leader();
+    await register(before);
+    const sync = () => register(nodeAt(server.address));
+    const isAhead = moment === "ahead in the log";
+    if (isAhead) consensus.ahead = sync;
+    expect(await reconcile(isAhead ? undefined : sync)).toBe(true);
+    expect(getNode(store, server.name)).toMatchObject(nodeAt(server.address));
+    expect(getCheck(store, server.name, "serfHealth")?.Status).toBe("passing");
+  });
+
+test("an update that loses to another write is retried on the new row", async () => {
+  const { store, consensus, register, reconcile } = leader();
+  const old = { ...nodeAt("10.0.0.9"), ID: "" };
+  await register(old);
+  consensus.ahead = () => register({ ...old, NodeMeta: { rack: "7" } });
+  expect([await reconcile(), await reconcile()]).toEqual([false, true]);
+  expect(getNode(store, server.name)).toMatchObject({
+    ID: testServer.id,
+    Address: server.address,
+    Meta: { rack: "7" },
+  });
+});
+
+test.each(["failed", "left", "unknown"] as const)(
+  "a client that was %s and returns during a round stays healthy",
+  async (status) => {
+    const member = { ...server, name: "web", tags: { role: "node", dc: "dc1" } };
+    const { store, listeners, register, reconcile } = leader(
+      status === "unknown" ? [] : [{ ...member, status }],
+    );
+    const Check = HealthCheck.make({ Node: "web", CheckID: "serfHealth", Status: "passing" });
+    await register({ Node: "web", Address: member.address, Check });
+    await reconcile(() => {
+      for (const listener of listeners) listener({ kind: "join", member });
+    });
+    expect(getCheck(store, "web", "serfHealth")).toMatchObject({ Status: "passing", ModifyIndex: 1 });
+    expect(listeners.size).toBe(0);
+  },
+);
