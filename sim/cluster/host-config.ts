@@ -18,7 +18,6 @@ const accessConfig = {
   acl: {
     enabled: true,
     default_policy: "deny",
-    tokens: { initial_management: managementSecret, agent: managementSecret },
   },
 };
 

@@ -1,4 +1,5 @@
 /** One host of a simulated cluster: its disk, its clock and its successive agent processes. */
+import { AgentTokens } from "../../src/agent/access/tokens.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import type { OpenMirrorSource } from "../../src/ports/mirror-source.ts";
@@ -14,7 +15,7 @@ import type { Rules } from "../../src/raft/core/rules.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import { Violation } from "../raft/checkers.ts";
 import { SimDisk } from "./disk.ts";
-import { simConfig } from "./host-config.ts";
+import { managementSecret, simConfig } from "./host-config.ts";
 import type { SimNetwork } from "./network.ts";
 import type { ClusterPlan } from "./plan.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
@@ -141,6 +142,7 @@ export class SimHost {
     const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000), wall: this.wallClock });
     const deps = {
       config: simConfig(this, plan),
+      tokens: new AgentTokens({ initial_management: managementSecret }),
       nodeId: this.id,
       version,
       net: network.netOf(process),

@@ -103,6 +103,7 @@ export class Agent {
     this.logs = deps.logs;
     this.registry = deps.registry;
     this.tokens = deps.tokens ?? new AgentTokens({});
+    this.tokens.onUpdate(() => this.#tokensChanged());
     this.access = deps.access;
     this.#log = deps.log;
     const { cacheRate: rate, queryTimes } = settings;
@@ -239,7 +240,7 @@ export class Agent {
         this.#nodeMeta = withBuiltinMeta({ ...this.settings, nodeMeta });
         this.#sync.setNodeMeta(this.#nodeMeta);
       }
-      if (tokens !== undefined && this.tokens.reload(tokens)) this.tokensChanged();
+      if (tokens !== undefined) this.tokens.reload(tokens, this.#log);
       applied?.();
     });
   }
@@ -264,7 +265,7 @@ export class Agent {
   }
 
   /** Repeats with the current tokens what the previous ones may have been denied. */
-  tokensChanged(): void {
+  #tokensChanged(): void {
     this.registrar.tokensChanged();
     this.serverUp();
   }

@@ -1,5 +1,5 @@
 /** The agent's settings, and its interface to the host process. */
-import type { TokenSecrets } from "./access/tokens.ts";
+import type { TokenSecrets } from "../domain/agent-tokens.ts";
 import type { QueryTimes } from "./cache/cache.ts";
 import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { StopVerdict } from "../wire/structs/quorum.ts";

@@ -73,7 +73,8 @@ test("settings pushed by servers apply unless local files override them", () => 
       TLS: { VerifyOutgoing: true, VerifyServerHostname: true, CipherSuites: "", MinVersion: "tls13" },
     }),
   );
-  const { config } = testLoad("-node=own", {}, { learned });
+  const { config, tokens } = testLoad("-node=own", {}, { learned });
+  expect(tokens).toEqual({ agent: "a", agent_recovery: "r" });
   expect(config.nodeName).toBe("own");
   expect(config.datacenter).toBe("dc7");
   expect(config.join.retryLan).toEqual(["10.0.0.1:8301"]);
@@ -83,7 +84,6 @@ test("settings pushed by servers apply unless local files override them", () => 
     downPolicy: "async-cache",
     defaultPolicy: "deny",
     keyListPolicy: true,
-    tokens: { agent: "a", agentRecovery: "r" },
   });
   expect(config.tls.internalRpc).toMatchObject({ minVersion: "TLSv1_3", verifyServerHostname: true });
 });

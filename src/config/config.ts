@@ -2,7 +2,8 @@
  * The agent's configuration after files, flags and environment are merged and validated.
  *
  * A single frozen value, passed down from the composition root. Times are in milliseconds and sizes in bytes. Disabled
- * options are `undefined`. `settings` holds every accepted key, including those without a typed field.
+ * options are `undefined`. `settings` holds every accepted key, including those without a typed field, except
+ * the agent's ACL tokens: those change while it runs, and are read from `AgentTokens`.
  */
 import type { ExternalChecksConfig } from "./external-checks.ts";
 import type { CertificateMonitoring } from "../domain/certificate-expiry.ts";
@@ -238,17 +239,6 @@ export interface ChecksConfig {
   readonly reapIntervalMs: number;
 }
 
-export interface AclTokensConfig {
-  readonly initialManagement: string | undefined;
-  readonly default: string | undefined;
-  readonly agent: string | undefined;
-  readonly agentRecovery: string | undefined;
-  readonly replication: string | undefined;
-  readonly dns: string | undefined;
-  readonly configFileRegistration: string | undefined;
-}
-
-/** Every token is a secret. */
 export interface AclConfig {
   readonly enabled: boolean;
   readonly defaultPolicy: "allow" | "deny";
@@ -259,7 +249,6 @@ export interface AclConfig {
   readonly tokenReplication: boolean;
   readonly keyListPolicy: boolean;
   readonly tokenPersistence: boolean;
-  readonly tokens: AclTokensConfig;
 }
 
 export interface HttpConfig {

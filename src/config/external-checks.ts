@@ -5,8 +5,6 @@ import { durationMsAtLeast, nonEmpty, readCidrs, type BuildContext } from "./rea
 
 export interface ExternalChecksConfig {
   readonly enabled: boolean;
-  /** "" selects the agent's token. */
-  readonly token: string;
   /** Folded names, starting with the default namespace. */
   readonly namespaces: readonly string[];
   /** CIDR blocks. If empty, all but the agent's own host and metadata services. */
@@ -52,7 +50,6 @@ export function buildExternalChecks(context: BuildContext): ExternalChecksConfig
   const networks = "external_checks.allowed_networks";
   return {
     enabled: settings.bool("external_checks.enabled") === true,
-    token: settings.text("external_checks.token") ?? "",
     namespaces: readNamespaces(context),
     allowedNetworks: readCidrs(problems, settings.strings(networks), networks),
     includesResponseBody: settings.bool("external_checks.include_response_body") === true,

@@ -1,4 +1,5 @@
 /** Loads the configuration from files, flags and the environment. */
+import type { TokenSecrets } from "../domain/agent-tokens.ts";
 import { environmentValue } from "../lib/environment.ts";
 import { noArgs, type AgentArgs } from "./agent-flags.ts";
 import type { HostAddresses } from "./build/build-addresses.ts";
@@ -23,6 +24,7 @@ import {
   type ConfigReader,
   type ConfigSource,
 } from "./sources.ts";
+import { splitTokens } from "./build/tokens.ts";
 
 /** The version reported to clients. */
 export interface VersionInfo {
@@ -58,6 +60,8 @@ export interface ConfigSources extends ConfigHost {
 /** A validated configuration and its warnings. */
 export interface LoadedConfig {
   readonly config: Config;
+  /** Input for the agent's token store. `config` has none of them. */
+  readonly tokens: TokenSecrets;
   readonly warnings: readonly string[];
   /** Files and directories that it was read from, for watching. */
   readonly paths: readonly string[];
@@ -153,7 +157,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   for (const warning of args.warnings) problems.warn(warning);
   const found = findSources(sources.reader, args.configPaths, args.configFormat);
   for (const warning of found.warnings) problems.warn(warning);
-  const settings = new Settings(mergeSources(sources, found.sources, problems));
+  const { tokens, rest } = splitTokens(mergeSources(sources, found.sources, problems));
+  const settings = new Settings(rest);
   const context: BuildContext = { settings, problems, network: sources.network };
   const config = buildConfig(context, {
     hostname: sources.hostname,
@@ -164,7 +169,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   checkHost(context, sources, config);
   problems.throwIfAny();
   freezeDeep(config);
-  return { config, warnings: problems.warnings, paths: args.configPaths };
+  return { config, tokens, warnings: problems.warnings, paths: args.configPaths };
 }
 
 /** Like `loadConfig`, but also rejects service and check definitions that the agent could not register. */

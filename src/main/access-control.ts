@@ -1,10 +1,11 @@
 /** Builds the ACL components from the configuration: settings, agent tokens and token resolution. */
-import { AgentTokens, type TokenSecrets } from "../agent/access/tokens.ts";
+import { AgentTokens } from "../agent/access/tokens.ts";
 import type { Access, AccessSettings } from "../acl/access.ts";
 import { RecordedAccess } from "../acl/recorded-access.ts";
 import { AclRecorder } from "../acl/recorder.ts";
 import { RemoteAccess } from "../acl/remote-access.ts";
 import type { Config } from "../config/config.ts";
+import type { TokenSecrets } from "../domain/agent-tokens.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Retention } from "../lib/retention/retention.ts";
@@ -27,23 +28,11 @@ export function accessSettings(config: Config): AccessSettings | undefined {
   };
 }
 
-/** Returns the configured tokens under their API names. */
-export function configuredTokens({ acl: { tokens } }: Config): TokenSecrets {
-  return {
-    default: tokens.default ?? "",
-    agent: tokens.agent ?? "",
-    agent_recovery: tokens.agentRecovery ?? "",
-    replication: tokens.replication ?? "",
-    dns: tokens.dns ?? "",
-    config_file_service_registration: tokens.configFileRegistration ?? "",
-  };
-}
-
 /** Loads the agent's tokens, including persisted ones. */
-export async function openTokens(config: Config, log: Log): Promise<AgentTokens> {
+export async function openTokens(config: Config, configured: TokenSecrets, log: Log): Promise<AgentTokens> {
   const isPersisted = config.acl.tokenPersistence && config.dataDir !== undefined;
   const tokens = new AgentTokens(
-    configuredTokens(config),
+    configured,
     isPersisted ? openPrivateFile(config.dataDir, "acl-tokens.json") : undefined,
   );
   await tokens.load(log);

@@ -35,9 +35,10 @@ import { notifyService, startWatchdog } from "../runtime/host/service-notify.ts"
 import { openSyslog, type Syslog } from "../runtime/logging/syslog.ts";
 import { LogHub, renderJsonLine, renderText } from "../runtime/logging/text-log.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
+import { openTokens } from "./access-control.ts";
 import { agentBanner } from "./agent-banner.ts";
 import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.ts";
-import { contentsOf, secretFilesOf, watchContents } from "./auto-reload.ts";
+import { AutoReload, secretFilesOf } from "./auto-reload.ts";
 import { configHost } from "./config-host.ts";
 import { requireServerSupport } from "../runtime/windows/system.ts";
 
@@ -124,6 +125,7 @@ class Session implements Disposable {
   #stdoutLines: LineBatcher | undefined;
   #logFile: LogFile | undefined;
   #syslog: Syslog | undefined;
+  #autoReload: AutoReload | undefined;
   #isReloadPending = false;
   #hasJoined = false;
   #end: (code: number) => void = () => undefined;
@@ -137,6 +139,7 @@ class Session implements Disposable {
 
   [Symbol.dispose](): void {
     this.#undo[Symbol.dispose]();
+    this.#autoReload?.[Symbol.dispose]();
     for (const sink of this.#levelSinks) sink[Symbol.dispose]();
   }
 
@@ -160,8 +163,8 @@ class Session implements Disposable {
     const ended = new Promise<number>((resolve) => (this.#end = resolve));
     // Installed first and removed last, so they cover the lifetime of the PID file.
     this.#onSignals(given);
-    const files = { args: this.#args, config: given };
-    const contents = given.autoReloadConfig ? contentsOf(files) : "";
+    if (given.autoReloadConfig)
+      this.#autoReload = new AutoReload({ args: this.#args, config: given }, systemClock);
     checkProtocol(given);
     const noSyslog = await this.#openSyslog(given);
     this.#openLogFile(given);
@@ -172,7 +175,7 @@ class Session implements Disposable {
     }
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
-    const { config, warnings } = this.#loaded;
+    const { config, tokens, warnings } = this.#loaded;
     const makeId = (): string => (config.hostNodeId ? hostNodeId() : undefined) ?? systemUuid();
     const nodeId =
       config.dataDir === undefined
@@ -187,11 +190,12 @@ class Session implements Disposable {
       this.#log.warn(warning);
     this.#process = await startAgentProcess({
       config,
+      tokens: await openTokens(config, tokens, this.#log),
       nodeId,
       build: this.#build,
       debugConfig: once(() => debugConfig(config, { nodeId })),
       logs: this.#logs,
-      secretFiles: () => secretFilesOf({ args: this.#args, config: this.#loaded.config }),
+      secretFiles: (current) => secretFilesOf({ args: this.#args, config: current }),
       ...(configured === undefined ? {} : { configured }),
       leave: () => this.#leave(),
       reload: () => this.#reload(),
@@ -211,13 +215,10 @@ class Session implements Disposable {
     if (this.#isReloadPending) this.#reloadNow();
     this.#undo.add(releaseMemoryWhenIdle(systemClock));
     this.#undo.add(startWatchdog(systemClock));
-    if (config.autoReloadConfig) {
-      const changed = (): void => {
-        this.#log.info("auto-reload: configuration files have changed");
-        this.#reloadNow();
-      };
-      this.#undo.add(watchContents(files, contents, changed));
-    }
+    this.#autoReload?.start(() => {
+      this.#log.info("auto-reload: configuration files have changed");
+      this.#reloadNow();
+    });
     await Promise.race([this.#process.serving, ended]);
     // Launchers and test containers for Consul wait for this exact message.
     this.#log.info("Consul agent running!");
@@ -327,7 +328,9 @@ class Session implements Disposable {
     const waiting = restartWarnings(config, next.config);
     for (const warning of [...next.warnings, ...idle, ...waiting]) this.#log.warn(warning);
     this.#logFile?.reopen();
-    await running.reload(next.config, this.#prepareLogs(next.config));
+    // Also if the reload fails: a certificate that is missing may be written next.
+    this.#autoReload?.follow(next.config);
+    await running.reload(next, this.#prepareLogs(next.config));
     this.#log.info("Configuration reloaded");
   }
 

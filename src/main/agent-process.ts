@@ -6,6 +6,7 @@ import type { AgentTokens } from "../agent/access/tokens.ts";
 import { noFiles } from "../agent/files.ts";
 import type { CheckIo } from "../agent/checks/io.ts";
 import type { Config } from "../config/config.ts";
+import type { LoadedConfig } from "../config/load.ts";
 import { exposureOf } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { allRoutes } from "../http/all-routes.ts";
@@ -36,7 +37,6 @@ import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import { AgentTls } from "../runtime/tls/agent-tls.ts";
 import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text-log.ts";
-import { configuredTokens, openTokens } from "./access-control.ts";
 import { createAgentHost } from "./agent-host.ts";
 import { agentReload, agentSettings } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
@@ -59,12 +59,13 @@ import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 
 export interface AgentProcessDeps {
   readonly config: Config;
+  readonly tokens: AgentTokens;
   readonly nodeId: string;
   readonly build: BuildInfo;
   debugConfig(): JsonObject;
   readonly logs: LogHub;
   /** Lists the files that may contain secrets. */
-  secretFiles(): readonly string[];
+  secretFiles(config: Config): readonly string[];
   /** The `auto_config` response, already merged into `config`. */
   readonly configured?: AutoConfigResponse;
   /** Handles a leave requested over HTTP. Resolves once the agent has left the cluster, and then stops it. */
@@ -86,7 +87,7 @@ export interface AgentProcess {
    * Applies reloadable settings, and calls `applied` in the same tick. Rejects, changing nothing, if definitions,
    * watches or certificates are invalid.
    */
-  reload(config: Config, applied: () => void): Promise<void>;
+  reload(loaded: LoadedConfig, applied: () => void): Promise<void>;
   /** Leaves the cluster gracefully. Call `stop` afterwards. Never rejects. */
   leave(): Promise<void>;
   stop(): Promise<void>;
@@ -113,20 +114,19 @@ async function startCore(
   const { registry } = telemetry;
   const rng = systemRng();
   const tls = new AgentTls(config, log.named("tlsutil"));
-  const { configured } = deps;
+  const { configured, tokens } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
-  const tokens = await openTokens(config, log);
   const { dataDir } = config;
   const files = dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
   const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
   const isUnsynced = await startsUnsynced(config, files);
-  const core = await openCore(deps, { log, registry, rng, tls, tokens, retention, isUnsynced });
+  const core = await openCore(deps, { log, registry, rng, tls, retention, isUnsynced });
   try {
     const { consensus, access } = core;
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
-    tokens.onChange(() => permits?.revokeAll());
+    tokens.onUpdate(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
     const servers = ClusterLevel.ofServers(core.pools.lan, config.datacenter);
     const agent = createAgent({
@@ -180,16 +180,16 @@ async function startCore(
 
 /** Starts the server or client core. */
 async function openCore(
-  { config, configured, nodeId, build, failed, ended }: AgentProcessDeps,
+  { config, tokens, configured, nodeId, build, failed, ended }: AgentProcessDeps,
   base: Pick<Assembly, "log" | "rng" | "tls" | "retention"> & {
     readonly registry: Telemetry["registry"];
-    readonly tokens: AgentTokens;
     readonly isUnsynced: boolean;
   },
 ): Promise<AgentCore> {
   const coreDeps = {
     ...base,
     config,
+    tokens,
     nodeId,
     version: build.compatibleVersion,
     net: systemNet,
@@ -241,7 +241,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const ending = new AbortController();
   const election = core.firstElection;
   const serving = election?.over ?? Promise.resolve();
-  const watches = createAgentWatches({ app: heldApp(app, election?.over), config, log, clock: systemClock });
+  const watches = createAgentWatches({ app: heldApp(app, election?.over), config, log, agent });
   const watching = watchServers(core, () => {
     agent.serverUp();
     watches.serverUp();
@@ -267,7 +267,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
       random: (limit) => rng.below(limit),
     });
     election?.start();
-    watches.replace(config.watches, configuredTokens(config).default);
+    watches.replace(config.watches);
     external.prepareReload(config)();
   } catch (error) {
     await closeListeners();
@@ -324,20 +324,21 @@ interface Reloadable {
 }
 
 /** Reads and validates the whole configuration before it applies any of it. */
-async function applyReload(next: Config, running: Reloadable, applied: () => void): Promise<void> {
+async function applyReload(loaded: LoadedConfig, running: Reloadable, applied: () => void): Promise<void> {
   const { agent } = running;
+  const next = loaded.config;
   const prepared = [
     running.tls.prepareReload(next),
     running.certificates.prepareReload(next),
     running.listeners.http.prepareReload(next),
     running.listeners.grpc.prepareReload(next),
     running.reporting.prepareReload(next),
-    running.watches.prepareReload(next.watches, configuredTokens(next).default),
+    running.watches.prepareReload(next.watches),
     running.external.prepareReload(next),
   ];
   // The callback runs only if the definitions are valid. It runs in the agent's reload queue, so the later of two
   // overlapping reloads wins for all components.
-  await agent.reload(agentReload(next), () => {
+  await agent.reload(agentReload(loaded), () => {
     running.permits?.revokeAll();
     applied();
     for (const apply of prepared) apply();
@@ -364,7 +365,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
       ...createQuorumRoutes(agentGuard(agent), core.quorum),
       ...createSecurityRoutes(agentGuard(agent), () =>
-        exposureOf(current.config, hostExposure(config.dataDir, deps.secretFiles())),
+        exposureOf(current.config, hostExposure(config.dataDir, deps.secretFiles(current.config))),
       ),
     ],
     context: {

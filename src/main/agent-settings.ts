@@ -2,7 +2,7 @@
 import type { AgentReload, AgentSettings } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
-import { configuredTokens } from "./access-control.ts";
+import type { LoadedConfig } from "../config/load.ts";
 import { cacheRate } from "./cache-rate.ts";
 
 const rangeOf = (min: number | undefined, max: number | undefined): AgentSettings["sidecarPorts"] =>
@@ -45,13 +45,13 @@ export function agentSettings(config: Config, nodeId: string, build: BuildInfo):
   };
 }
 
-export function agentReload(config: Config): AgentReload {
+export function agentReload({ config, tokens }: LoadedConfig): AgentReload {
   const { services, checks, nodeMeta, checksConfig } = config;
   return {
     services,
     checks,
     nodeMeta,
     discardOutput: checksConfig.discardOutput,
-    tokens: configuredTokens(config),
+    tokens,
   };
 }

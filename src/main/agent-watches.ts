@@ -3,6 +3,7 @@
  * listen address.
  */
 import { renderExchangeFailure } from "../client/http/transport-text.ts";
+import type { Agent } from "../agent/agent.ts";
 import { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { HttpClient } from "../client/http/http-client.ts";
 import type { ClientSettings } from "../client/http/settings.ts";
@@ -11,7 +12,6 @@ import { watchSource } from "../client/watch/watch-source.ts";
 import type { Config } from "../config/config.ts";
 import type { App } from "../http/app.ts";
 import type { HttpBody, HttpResponse } from "../http/types.ts";
-import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Watch } from "../domain/watches/watch-spec.ts";
 import { orAborted } from "../lib/async/or-aborted.ts";
@@ -23,14 +23,15 @@ export interface AgentWatchOptions {
   readonly app: App;
   readonly config: Config;
   readonly log: Log;
-  readonly clock: Clock;
+  readonly agent: Pick<Agent, "clock" | "tokens">;
 }
 
 /** Creates the watches without starting them. */
-export function createAgentWatches({ app, config, log, clock }: AgentWatchOptions): AgentWatches {
+export function createAgentWatches({ app, config, log, agent }: AgentWatchOptions): AgentWatches {
   const transport = localTransport(app);
   return new AgentWatches({
-    clock,
+    clock: agent.clock,
+    tokens: agent.tokens,
     log,
     io: systemCheckIo(),
     shell: userShell(process.env, defaultShell),

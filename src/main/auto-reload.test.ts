@@ -1,24 +1,34 @@
 import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseAgentArgs } from "../config/agent-flags.ts";
 import { testLoad } from "../config/testing/kit.ts";
-import { contentsOf } from "./auto-reload.ts";
+import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { AutoReload } from "./auto-reload.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "auto-reload-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test.each(["https", "internal_rpc", "grpc"])("the files of tls.%s are watched", (stanza) => {
-  const paths = Object.fromEntries(
-    ["cert_file", "key_file", "ca_file"].map((key) => [key, join(folder, `${stanza}-${key}`)]),
-  );
-  const { config } = testLoad("-server -config-file f.json", { "f.json": { tls: { [stanza]: paths } } });
-  const files = { args: parseAgentArgs([]), config };
-  for (const path of Object.values(paths)) {
-    writeFileSync(path, "old");
-    const before = contentsOf(files);
-    writeFileSync(path, "new");
-    expect(contentsOf(files)).not.toBe(before);
-  }
-});
+const load = (tls: object) => testLoad("-server -config-file f.json", { "f.json": { tls } }).config;
+
+test.each(["https", "internal_rpc", "grpc"])(
+  "watches the files of tls.%s that a reload names",
+  async (stanza) => {
+    const files = Object.fromEntries(
+      ["cert_file", "key_file", "ca_file"].map((key) => [key, join(folder, `${stanza}-${key}`)]),
+    );
+    const ca_path = join(folder, stanza);
+    mkdirSync(ca_path);
+    const clock = new ManualClock();
+    let changes = 0;
+    using watching = new AutoReload({ args: parseAgentArgs([]), config: load({}) }, clock);
+    watching.start(() => (changes += 1));
+    watching.follow(load({ [stanza]: { ...files, ca_path } }));
+    for (const [at, path] of [...Object.values(files), join(ca_path, "ca.pem")].entries()) {
+      writeFileSync(path, "new");
+      await clock.pass(12_000);
+      expect(changes).toBe(at + 1);
+    }
+  },
+);

@@ -20,13 +20,19 @@ interface AgentDeps {
 
 export class ExternalChecks implements Disposable {
   readonly #deps: AgentDeps;
-  /** The settings of the running monitor, as JSON. */
-  #settings = "";
+  /** The configuration of the running monitor. */
+  #config: Config | undefined;
   #tls: TlsMaterial = {};
   #stop = new AbortController();
+  readonly #followingToken: Disposable;
 
   constructor(deps: AgentDeps) {
     this.#deps = deps;
+    // A waiting query would keep what the old token may read.
+    this.#followingToken = deps.agent.tokens.onChange(
+      ({ externalChecks }) => externalChecks,
+      () => this.#restart(),
+    );
   }
 
   /** Returns a function that applies the configuration. Throws if a certificate cannot be read. */
@@ -36,19 +42,24 @@ export class ExternalChecks implements Disposable {
     return () => {
       this.#tls = tls;
       // An unrelated reload keeps the counts and timers of the running checks.
-      if (JSON.stringify(settings) === this.#settings) return;
-      this.#settings = JSON.stringify(settings);
-      this.#stop.abort();
-      this.#stop = new AbortController();
-      if (!settings.enabled) return;
-      this.#run(config, this.#stop.signal).catch((error: unknown) =>
-        this.#deps.log.error("external checks stopped", { error: messageOf(error) }),
-      );
+      if (JSON.stringify(settings) === JSON.stringify(this.#config?.externalChecks)) return;
+      this.#config = config;
+      this.#restart();
     };
   }
 
   [Symbol.dispose](): void {
+    this.#followingToken[Symbol.dispose]();
     this.#stop.abort();
+  }
+
+  #restart(): void {
+    this.#stop.abort();
+    this.#stop = new AbortController();
+    if (this.#config?.externalChecks.enabled !== true) return;
+    this.#run(this.#config, this.#stop.signal).catch((error: unknown) =>
+      this.#deps.log.error("external checks stopped", { error: messageOf(error) }),
+    );
   }
 
   async #run(
@@ -71,7 +82,7 @@ export class ExternalChecks implements Disposable {
       config,
       nodeName,
       datacenter,
-      token: () => config.token || agent.tokens.agent,
+      token: () => agent.tokens.externalChecks,
       io,
       icmp: icmpWithFallback(icmpEcho, io, log),
       resolve: hostAddresses,

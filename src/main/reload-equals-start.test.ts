@@ -4,13 +4,12 @@ import fc from "fast-check";
 import type { CheckIo } from "../agent/checks/io.ts";
 import { FakeCatalog, MemoryFiles, testAgent, testSettings, type TestAgent } from "../agent/testing/kit.ts";
 import { AgentWatches } from "../agent/watches/agent-watches.ts";
-import type { Config } from "../config/config.ts";
+import type { LoadedConfig } from "../config/load.ts";
 import { testLoad } from "../config/testing/kit.ts";
 import { silentLog } from "../lib/log.ts";
 import type { CheckKind } from "../wire/definitions/check-kinds.ts";
 import { ServiceDefinition } from "../wire/definitions/service.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
-import { configuredTokens } from "./access-control.ts";
 import { agentReload } from "./agent-settings.ts";
 
 const kinds: Record<Exclude<CheckKind, "">, (host: string, interval: string) => object> = {
@@ -83,8 +82,8 @@ const configuration = fc
     checks: single === null ? [] : [{ ...single[0], name: "single", service_id: single[1] }],
   }));
 
-const load = (file: object): Config =>
-  testLoad("-config-file f.json", { "f.json": { ...file, enable_local_script_checks: true } }).config;
+const load = (file: object): LoadedConfig =>
+  testLoad("-config-file f.json", { "f.json": { ...file, enable_local_script_checks: true } });
 
 /** Holds the queries of remote aliases and of watches open. */
 class Servers extends FakeCatalog {
@@ -115,7 +114,7 @@ class World {
     return world;
   }
 
-  constructor(config: Config) {
+  constructor({ config, tokens }: LoadedConfig) {
     const fail =
       (kind: string) =>
       (probe: unknown): Promise<never> => {
@@ -145,8 +144,9 @@ class World {
     const settings = { definitions: config, nodeMeta: config.nodeMeta, checks };
     this.#parts = testAgent({ settings, io, catalog: this.#servers, files: this.#files });
     const { agent, clock } = this.#parts;
-    agent.tokens.reload(configuredTokens(config));
+    agent.tokens.reload(tokens, silentLog);
     this.#watches = new AgentWatches({
+      tokens: agent.tokens,
       clock,
       io,
       log: silentLog,
@@ -156,21 +156,18 @@ class World {
         read: (_, signal) => this.#servers.hold(signal, [one.spec, one.token || agent.tokens.user]),
       }),
     });
-    this.#watches.replace(config.watches, configuredTokens(config).default);
+    this.#watches.replace(config.watches);
   }
 
   async reload(file: object): Promise<void> {
     await this.#parts.clock.pass(1_000);
-    const config = load(file);
-    await this.#parts.agent.reload(
-      agentReload(config),
-      this.#watches.prepareReload(config.watches, configuredTokens(config).default),
-    );
+    const loaded = load(file);
+    await this.#parts.agent.reload(agentReload(loaded), this.#watches.prepareReload(loaded.config.watches));
   }
 
   async register(given: object): Promise<void> {
     const definition = ServiceDefinition.fromJson(
-      JSON.parse(JSON.stringify(load({ service: given }).services[0])),
+      JSON.parse(JSON.stringify(load({ service: given }).config.services[0])),
       "",
     );
     await this.#parts.agent.registrar.registerService(definition, { token: "", replaceExistingChecks: true });

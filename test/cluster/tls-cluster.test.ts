@@ -1,6 +1,5 @@
 /** Clusters with TLS between agents: migration and admission. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { generateKeyPairSync, sign } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +8,7 @@ import { testAuthority, type IssuedFiles } from "../../src/runtime/tls/testing/a
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
 import { get, outputs, put, voters } from "../../tools/harness/server-cluster.ts";
 import { loopbackNetwork } from "../../tools/harness/test-network.ts";
+import { jwtIssuer } from "../support/jwt-issuer.ts";
 
 const slowMs = 900_000;
 const writePauseMs = 100;
@@ -92,20 +92,6 @@ class Agents {
   }
 }
 
-/** Returns a JWT issuer and its public key. */
-function tokens(): { readonly publicKey: string; readonly issue: (claims: object) => string } {
-  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString("base64url");
-  return {
-    publicKey: publicKey.export({ type: "spki", format: "pem" }).toString(),
-    issue: (claims) => {
-      const text = `${encode({ alg: "ES256" })}.${encode(claims)}`;
-      const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });
-      return `${text}.${signature.toString("base64url")}`;
-    },
-  };
-}
-
 test.concurrent(
   "a cluster moves to TLS and back while a client writes, and loses no write",
   async () => {
@@ -164,7 +150,7 @@ test.concurrent(
     await using cluster = new Cluster(loopbackNetwork(5));
     const agents = new Agents(cluster);
     const waitOptions = { explain: () => outputs(agents.all)() };
-    const { publicKey, issue } = tokens();
+    const { publicKey, issue } = jwtIssuer();
     const encrypt = Buffer.alloc(32, 7).toString("base64");
     const management = crypto.randomUUID();
     const nowSeconds = Math.floor(Date.now() / 1000);

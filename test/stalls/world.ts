@@ -1,4 +1,5 @@
 /** A server with a real Raft node, the leader's routines and all HTTP routes, on a `StepLoop`. */
+import { AgentTokens } from "../../src/agent/access/tokens.ts";
 import { pause } from "../../src/lib/async/pause.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import type { SnapshotMetadata } from "../../src/raft/core/entry.ts";
@@ -81,8 +82,10 @@ export class World {
 
   async start(): Promise<void> {
     const { clock } = this.loop;
+    const { config, tokens } = testLoad("-dev -node=server -config-file=/a.json", { "/a.json": settings });
     const server = await startServer({
-      config: testLoad("-dev -node=server -config-file=/a.json", { "/a.json": settings }).config,
+      config,
+      tokens: new AgentTokens(tokens),
       nodeId: this.#uuid(),
       version: "1.16.4",
       clock,

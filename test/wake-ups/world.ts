@@ -118,7 +118,7 @@ export class World {
   /** Runs what a new leader writes, and the routines that follow writes. */
   async start(): Promise<void> {
     const { context } = this;
-    await new AclMaintenance({ context, log: silentLog, initialManagement: rootSecret }).start();
+    await new AclMaintenance({ context, log: silentLog, initialManagement: () => rootSecret }).start();
     await new VirtualIpFlags(context, silentLog).start();
     healthRecording(context, silentLog).start();
     gatewayBinding(context, silentLog).start();

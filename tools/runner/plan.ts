@@ -12,6 +12,7 @@ const slowPrefixes: readonly string[] = [
   "test/docs/manual",
   "test/etcd/",
   "test/windows/",
+  "test/rotation/",
 ];
 
 /** These start no process, but each runs seeded inputs for many seconds. */

@@ -28,7 +28,7 @@ test("a token set through the API overrides the configured one across restart an
     expect(statSync(file).mode & 0o777).toBe(0o600);
     const second = new AgentTokens({ agent: "configured" }, openPrivateFile(folder, "acl-tokens.json"));
     await second.load(silentLog);
-    second.reload({ agent: "another" });
+    second.reload({ agent: "another" }, silentLog);
     expect(second.agent).toBe("set");
   });
 });
@@ -60,4 +60,35 @@ test("reads legacy names and a byte order mark, and leaves an invalid file untou
     expect(others.user).toBe("configured");
     expect(readFileSync(file, "utf8")).toBe("{");
   });
+});
+
+test.each([
+  { steps: "file:b", volatile: "b", persisted: "b" },
+  { steps: "file:", volatile: "", persisted: "" },
+  { steps: "api:b file:a", volatile: "b", persisted: "b" },
+  { steps: "api:b file:", volatile: "b", persisted: "b" },
+  { steps: "api:b file:c", volatile: "c", persisted: "b" },
+  { steps: "file:b api:c file:b", volatile: "c", persisted: "c" },
+  { steps: "api: file:a", volatile: "", persisted: "" },
+  { steps: "api:b api: file:c", volatile: "c", persisted: "c" },
+])("a configured token after $steps", async ({ steps, volatile, persisted }) => {
+  const seen = [];
+  for (const file of [undefined, { read: async () => undefined, write: async () => undefined }]) {
+    const tokens = new AgentTokens({ agent: "a" }, file);
+    let notified = tokens.agent;
+    tokens.onChange(
+      ({ agent }) => agent,
+      () => (notified = tokens.agent),
+    );
+    for (const [source, agent = ""] of steps.split(" ").map((step) => step.split(":"))) {
+      if (source === "api") await tokens.set("agent", agent);
+      else tokens.reload({ agent }, silentLog);
+    }
+    seen.push(tokens.agent, notified);
+  }
+  expect(seen).toEqual([volatile, volatile, persisted, persisted]);
+});
+
+test("the API cannot set the initial management token", () => {
+  expect(new AgentTokens({}).kindNamed("initial_management")).toBeUndefined();
 });

@@ -1,26 +1,17 @@
 /**
- * The agent's ACL token store.
+ * The only source of an agent's ACL tokens. Consumers read a token at each use, and those that wait follow `onChange`.
  *
- * Tokens set through the HTTP API override configured ones, and survive a restart with `acl.enable_token_persistence`.
- * Source: Consul's agent/token.
+ * A persisted token overrides the configuration, as in Consul's agent/token. Otherwise the latest change wins: a token
+ * from the HTTP API holds until a reload brings another value that is not empty.
  */
+import { tokenKinds, type TokenKind, type TokenSecrets } from "../../domain/agent-tokens.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { PrivateFile } from "../files.ts";
 import { parseJsonDocument } from "../../wire/schema/json-document.ts";
 
-/** Names used in `/v1/agent/token/…` and in the token file. */
-const tokenKinds = [
-  "default",
-  "agent",
-  "agent_recovery",
-  "replication",
-  "config_file_service_registration",
-  "dns",
-] as const;
-export type TokenKind = (typeof tokenKinds)[number];
-
-export type TokenSecrets = Readonly<Partial<Record<TokenKind, string>>>;
+/** Kinds that `/v1/agent/token/…` and the token file do not have. */
+const configuredOnly: readonly TokenKind[] = ["initial_management", "external_checks"];
 
 /** Legacy token names. */
 const oldNames: ReadonlyMap<string, TokenKind> = new Map([
@@ -32,7 +23,7 @@ const oldNames: ReadonlyMap<string, TokenKind> = new Map([
 ]);
 
 function kindNamed(name: string): TokenKind | undefined {
-  return oldNames.get(name) ?? tokenKinds.find((kind) => kind === name);
+  return oldNames.get(name) ?? tokenKinds.find((kind) => kind === name && !configuredOnly.includes(kind));
 }
 
 export class AgentTokens {
@@ -40,7 +31,7 @@ export class AgentTokens {
   #configured: TokenSecrets;
   /** Tokens set through the API. "" masks a configured token. */
   #fromApi: TokenSecrets = {};
-  readonly #listeners = new Set<(kind: TokenKind) => void>();
+  readonly #listeners = new Set<() => void>();
 
   /** Without a file, tokens set over HTTP last as long as the process. */
   constructor(configured: TokenSecrets, file?: PrivateFile) {
@@ -57,10 +48,7 @@ export class AgentTokens {
       log.warn("unable to load persisted tokens", { error: messageOf(error) });
     }
     for (const kind of tokenKinds) {
-      if (this.#fromApi[kind] === undefined || (this.#configured[kind] ?? "") === "") continue;
-      log.warn(
-        `"${kind}" token present in both the configuration and persisted token store, using the persisted token`,
-      );
+      if (this.#isPersisted(kind) && (this.#configured[kind] ?? "") !== "") warnOverridden(log, kind);
     }
   }
 
@@ -89,6 +77,11 @@ export class AgentTokens {
     return this.of("dns") || this.user;
   }
 
+  /** Token for the monitor of external checks. */
+  get externalChecks(): string {
+    return this.of("external_checks") || this.agent;
+  }
+
   /** Resolves a current or legacy token name. */
   kindNamed(name: string): TokenKind | undefined {
     return kindNamed(name);
@@ -97,23 +90,54 @@ export class AgentTokens {
   /** Rejects if the token cannot be persisted. It takes effect regardless. */
   async set(kind: TokenKind, secret: string): Promise<void> {
     this.#fromApi = { ...this.#fromApi, [kind]: secret };
-    for (const listener of this.#listeners) listener(kind);
+    this.#notify();
     const persisted = Object.entries(this.#fromApi).filter(([, text]) => text !== "");
     await this.#file?.write(JSON.stringify(Object.fromEntries(persisted)));
   }
 
-  /** Replaces the configured tokens. Returns true if that changes a token in use. */
-  reload(configured: TokenSecrets): boolean {
+  /** Replaces the configured tokens. Warns of a new value that a persisted token overrides. */
+  reload(configured: TokenSecrets, log: Log): void {
     const before = tokenKinds.map((kind) => this.of(kind));
+    for (const kind of tokenKinds) {
+      const secret = configured[kind] ?? "";
+      if (secret === "" || secret === this.#configured[kind]) continue;
+      const { [kind]: fromApi, ...others } = this.#fromApi;
+      if (!this.#isPersisted(kind)) this.#fromApi = others;
+      else if (fromApi !== secret) warnOverridden(log, kind);
+    }
     this.#configured = configured;
-    return tokenKinds.some((kind, at) => this.of(kind) !== before[at]);
+    if (tokenKinds.some((kind, at) => this.of(kind) !== before[at])) this.#notify();
   }
 
-  /** Calls `listener` whenever a token is set through the API. */
-  onChange(listener: (kind: TokenKind) => void): Disposable {
+  /** Calls `listener` when a reload changes a token, and whenever the API sets one: its permissions may be new. */
+  onUpdate(listener: () => void): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }
+
+  /** Calls `listener` when the token that `select` returns has another value. */
+  onChange(select: (tokens: AgentTokens) => string, listener: () => void): Disposable {
+    let known = select(this);
+    return this.onUpdate(() => {
+      if (select(this) === known) return;
+      known = select(this);
+      listener();
+    });
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
+  }
+
+  #isPersisted(kind: TokenKind): boolean {
+    return this.#file !== undefined && (this.#fromApi[kind] ?? "") !== "";
+  }
+}
+
+function warnOverridden(log: Log, kind: TokenKind): void {
+  log.warn(
+    `"${kind}" token present in both the configuration and persisted token store, using the persisted token`,
+  );
 }
 
 /** Throws `DecodeError`. */

@@ -17,7 +17,10 @@ class World extends LeaseWorld {
   /** The monitors that probed each target. */
   readonly probes = new Map<string, Set<string>>();
 
-  async monitor(nodeName: string, settings: Partial<typeof defaults> = {}): Promise<AbortController> {
+  async monitor(
+    nodeName: string,
+    { token = "", ...settings }: Partial<typeof defaults & { token: string }> = {},
+  ): Promise<AbortController> {
     await this.agentIs(nodeName, "passing");
     const probe = (target: string): boolean => {
       this.probes.set(target, (this.probes.get(target) ?? new Set<string>()).add(nodeName));
@@ -33,7 +36,7 @@ class World extends LeaseWorld {
     const config = { ...defaults, ...settings };
     const { rpc, clock } = this;
     const rest = { log: silentLog, metrics: noMetrics, outputBytesMax: 4096, outputIntervalMs: 300_000 };
-    const local = { config, nodeName, datacenter: "dc1", token: () => config.token, rpc, io, icmp, clock };
+    const local = { config, nodeName, datacenter: "dc1", token: () => token, rpc, io, icmp, clock };
     void runMonitor({ ...local, ...rest, resolve: async (host) => [host], random: () => 0 }, stop.signal);
     return stop;
   }

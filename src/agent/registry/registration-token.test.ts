@@ -19,7 +19,6 @@ async function rotate({ agent, catalog, clock }: TestAgent, suffix: string): Pro
     agent.tokens.set("default", `default-${suffix}`),
     agent.tokens.set("config_file_service_registration", `file-${suffix}`),
   ]);
-  agent.tokensChanged();
   await clock.pass(10);
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { AgentTokens } from "../access/tokens.ts";
 import type { Log, LogFields } from "../../lib/log.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { WatchCursor, WatchSource } from "../../domain/watches/watch-plan.ts";
@@ -87,6 +88,7 @@ class World {
   deps(): AgentWatchDeps {
     const output = { tail: new TextEncoder().encode("said"), bytesTotal: 9 };
     return {
+      tokens: new AgentTokens({}),
       clock: this.clock,
       log: this.#log(""),
       shell: ["/bin/sh", "-c"],

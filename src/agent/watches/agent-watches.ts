@@ -5,11 +5,13 @@ import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { runWatch, type WatchSource } from "../../domain/watches/watch-plan.ts";
 import { WatchSpecError, type Watch, type WatchParams } from "../../domain/watches/watch-spec.ts";
+import type { AgentTokens } from "../access/tokens.ts";
 import { callHandler, type HandlerDeps } from "./watch-handler.ts";
 import { readAgentWatches, type AgentWatch } from "./watch-stanza.ts";
 
 export interface AgentWatchDeps extends Omit<HandlerDeps, "stopped"> {
   readonly clock: Clock;
+  readonly tokens: Pick<AgentTokens, "user" | "onChange">;
   /** True if the agent has an HTTP listener. Consul's watches use it, so one is required. */
   readonly hasHttp: boolean;
   /** Opens a watch's data source, with its token and datacenter. */
@@ -25,22 +27,29 @@ export class AgentWatches implements Disposable {
   readonly #waiting = new Set<AbortController>();
   /** Abort controllers by stanza. A duplicate stanza runs twice. */
   #running: ReadonlyMap<string, AbortController> = new Map();
+  #stanzas: readonly WatchParams[] = [];
+  readonly #followingToken: Disposable;
 
   constructor(deps: AgentWatchDeps) {
     this.#deps = deps;
+    this.#followingToken = deps.tokens.onChange(
+      ({ user }) => user,
+      () => this.replace(this.#stanzas),
+    );
   }
 
   /**
    * Stops removed watches and starts new ones. Unchanged watches continue without rerunning their handlers. Throws
-   * `WatchSpecError` for an invalid stanza, leaving the old watches running. A watch without a token changes with
-   * `defaultToken`.
+   * `WatchSpecError` for an invalid stanza, leaving the old watches running. A watch without a token restarts when
+   * the default token changes.
    */
-  replace(stanzas: readonly WatchParams[], defaultToken = ""): void {
+  replace(stanzas: readonly WatchParams[]): void {
     const watches = this.#parse(stanzas);
+    this.#stanzas = stanzas;
     const before = new Map(this.#running);
     const running = new Map<string, AbortController>();
     for (const [at, watch] of watches.entries()) {
-      let key = stringifyExact([stanzas[at], watch.watch.token || defaultToken]);
+      let key = stringifyExact([stanzas[at], watch.watch.token || this.#deps.tokens.user]);
       while (running.has(key)) key += " again";
       const known = before.get(key);
       before.delete(key);
@@ -51,10 +60,10 @@ export class AgentWatches implements Disposable {
   }
 
   /** Validates the stanzas, and returns a function that calls `replace`. Throws `WatchSpecError`. */
-  prepareReload(stanzas: readonly WatchParams[], defaultToken = ""): () => void {
+  prepareReload(stanzas: readonly WatchParams[]): () => void {
     try {
       this.#parse(stanzas);
-      return () => this.replace(stanzas, defaultToken);
+      return () => this.replace(stanzas);
     } catch (error) {
       if (!(error instanceof WatchSpecError)) throw error;
       throw new WatchSpecError(`Failed reloading watches: ${error.message}`);
@@ -69,6 +78,7 @@ export class AgentWatches implements Disposable {
   /** Stops all watches, and kills their commands. */
   [Symbol.dispose](): void {
     this.#stopped.abort();
+    this.#followingToken[Symbol.dispose]();
     for (const running of this.#running.values()) running.abort();
     this.#running = new Map();
   }

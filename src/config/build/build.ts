@@ -82,15 +82,6 @@ function buildAcl(context: BuildContext): AclConfig {
     tokenReplication: settings.bool("acl.enable_token_replication") ?? false,
     keyListPolicy: settings.bool("acl.enable_key_list_policy") ?? false,
     tokenPersistence: settings.bool("acl.enable_token_persistence") ?? false,
-    tokens: {
-      initialManagement: nonEmpty(settings.text("acl.tokens.initial_management")),
-      default: nonEmpty(settings.text("acl.tokens.default")),
-      agent: nonEmpty(settings.text("acl.tokens.agent")),
-      agentRecovery: nonEmpty(settings.text("acl.tokens.agent_recovery")),
-      replication: nonEmpty(settings.text("acl.tokens.replication")),
-      dns: nonEmpty(settings.text("acl.tokens.dns")),
-      configFileRegistration: nonEmpty(settings.text("acl.tokens.config_file_service_registration")),
-    },
   };
 }
 

@@ -28,12 +28,12 @@ test("the agent and validate give the same warning for each ignored key, without
 
 test("the DNS token, key validation and the default for hostname verification take effect", () => {
   const defaults = { verify_server_hostname: true, ca_file: "ca.pem" };
-  const { config } = load({
+  const { config, tokens } = load({
     acl: { tokens: { dns: "d" } },
     disable_kv_key_validation: false,
     tls: { defaults },
   });
-  expect([config.acl.tokens.dns, config.http.rejectsKeyTraversal]).toEqual(["d", true]);
+  expect([tokens.dns, config.http.rejectsKeyTraversal]).toEqual(["d", true]);
   expect(config.tls.internalRpc).toMatchObject({ verifyServerHostname: true, verifyOutgoing: true });
   expect(config.tls.https).toMatchObject({ verifyServerHostname: false, verifyOutgoing: false });
   const overridden = load({ tls: { defaults, internal_rpc: { verify_server_hostname: false } } });

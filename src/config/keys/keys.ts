@@ -1,3 +1,4 @@
+import type { tokenKeys, TokenKind } from "../../domain/agent-tokens.ts";
 import type { KeyReload, KeyRow, KeyType, KeyDefault } from "./key-row.ts";
 import { agentKeys } from "./keys-agent.ts";
 import { clusterKeys } from "./keys-cluster.ts";
@@ -36,8 +37,11 @@ type Row =
   | (typeof externalKeys)[number]
   | (typeof newerKeys)[number];
 
-/** Paths of all keys of this JSON type. Reading a key as the wrong type does not compile. */
-export type KeyPath<Type extends KeyType> = Extract<Row, readonly [string, Type, ...unknown[]]>[0];
+/** Paths of the keys of this JSON type. Reading a key as the wrong type, or an agent's token, does not compile. */
+export type KeyPath<Type extends KeyType> = Exclude<
+  Extract<Row, readonly [string, Type, ...unknown[]]>[0],
+  (typeof tokenKeys)[TokenKind]
+>;
 
 /** A key table row with named fields. */
 export interface KeyInfo {

@@ -36,9 +36,6 @@ async function setToken(agent: Agent, request: RoutedRequest): Promise<HttpRespo
   const kind = agent.tokens.kindNamed(name);
   if (kind === undefined) throw new HttpError(404, `Token ${quoteGo(name)} is unknown`);
   await agent.tokens.set(kind, secret);
-  // A sync that was denied with the old token may succeed now.
-  if (kind === "default" || kind === "agent" || kind === "config_file_service_registration")
-    agent.tokensChanged();
   return done();
 }
 

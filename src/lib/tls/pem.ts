@@ -51,6 +51,13 @@ export function normalizePem(text: string): string {
   return blocks.length === 0 || blocks.includes(undefined) ? text : blocks.join("");
 }
 
+/** Returns each intact certificate of a bundle in canonical form. */
+export function splitCertificates(text: string): readonly string[] {
+  return pemSections(text).flatMap(({ label, bytes }) =>
+    label.endsWith("CERTIFICATE") && bytes !== undefined ? renderPem(label, bytes) : [],
+  );
+}
+
 function decodeBase64(base64: string): Uint8Array | undefined {
   if (base64.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/u.test(base64)) return undefined;
   const binary = atob(base64);

@@ -1,7 +1,9 @@
 /** Keeps a client agent's CA roots current, and renews its certificate before expiry and after a root rotation. */
+import type { AgentTokens } from "../../agent/access/tokens.ts";
 import { renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
 import type { Config } from "../../config/config.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
+import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -21,6 +23,7 @@ const lifeMinMs = 60_000;
 export interface RenewalDeps {
   readonly config: Config;
   readonly rpc: Rpc;
+  readonly tokens: Pick<AgentTokens, "agent" | "onUpdate">;
   readonly tls: Pick<AgentTls, "use">;
   readonly clock: Clock;
   readonly log: Log;
@@ -75,7 +78,17 @@ export async function followRoots(
       log[level]("the agent certificate has not been renewed yet, will retry", { error: messageOf(error) });
       return retryMs + deps.random(retryMs);
     },
+    wait: (delayMs) => pauseRetry(deps, delayMs, signal),
   });
+}
+
+/** Waits after a failed request for a certificate. A new token ends the wait, since the old one may be the cause. */
+export function pauseRetry(
+  { clock, tokens }: RenewalDeps,
+  delayMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  return pauseOrChange((wake) => tokens.onUpdate(wake), { clock, delayMs, signal });
 }
 
 function dueOf({ clock, random }: RenewalDeps, identity: AgentIdentity): number {

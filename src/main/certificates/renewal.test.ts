@@ -2,13 +2,22 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { AgentTokens } from "../../agent/access/tokens.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import type { Member, MemberPool } from "../../ports/members.ts";
+import { until } from "../../runtime/testing/until.ts";
 import type { IssuedTls } from "../../runtime/tls/agent-tls.ts";
+import { PushedAuthorities } from "../../runtime/tls/pushed-authorities.ts";
 import { connectCaRoots, connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
-import { AutoConfigResponse, pushedCertificate, pushedRoots } from "../../wire/structs/auto-config.ts";
+import {
+  AutoConfigResponse,
+  PushedConfig,
+  pushedCertificate,
+  pushedRoots,
+} from "../../wire/structs/auto-config.ts";
 import { CaRoot, IndexedCaRoots, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import { renewCertificates } from "./renewal.ts";
 
@@ -68,7 +77,9 @@ test("a certificate is renewed before expiry and on root rotation, and is persis
   const servers = new Servers();
   const { clock, rpc } = servers;
   let used: IssuedTls | undefined;
-  const tls = { use: (issued: IssuedTls): void => void (used = issued) };
+  const tls = { use: (issued: IssuedTls): void => void (used = issued), pushed: new PushedAuthorities() };
+  const lan = { members: () => [], onMember: () => ({ [Symbol.dispose]: () => undefined }) };
+  const tokens = new AgentTokens({});
   /** Advances time in steps until a new certificate is in use, and returns that time. */
   const another = async (before: string | undefined, stepMs: number): Promise<number> => {
     while (used === undefined || used.cert === before) await clock.pass(stepMs);
@@ -80,7 +91,10 @@ test("a certificate is renewed before expiry and on root rotation, and is persis
   });
   const beganMs = clock.wallMs();
   try {
-    using _renewing = renewCertificates({ config, rpc, tls, clock, log: silentLog, random: () => 0 }, first);
+    using _renewing = renewCertificates(
+      { config, rpc, tls, lan, tokens, clock, log: silentLog, random: () => 0 },
+      first,
+    );
     await another(undefined, 0);
     expect(used).toMatchObject({ cert: "leaf-1", key: "first" });
     expect((await another("leaf-1", 60_000)) - beganMs).toBeGreaterThanOrEqual(6 * hourMs);
@@ -96,4 +110,38 @@ test("a certificate is renewed before expiry and on root rotation, and is persis
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+});
+
+test("the stored response names the servers that have replaced the first ones", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "renewal-"));
+  const { config } = testLoad(`-node=n1 -data-dir=${folder}`);
+  const servers = new Servers();
+  const tags = { role: "consul", dc: "dc1", port: "8300", vsn: "2", build: "1.16.4" };
+  const server = (address: string, status: string) =>
+    ({ name: address, address, port: 8301, status, tags }) as unknown as Member;
+  let members = [server("10.0.0.1", "alive")];
+  let notify: Parameters<MemberPool["onMember"]>[0] = () => undefined;
+  const onMember: MemberPool["onMember"] = (listener) => {
+    notify = listener;
+    return { [Symbol.dispose]: () => undefined };
+  };
+  const { rpc, clock } = servers;
+  const tls = { use: () => undefined, pushed: new PushedAuthorities() };
+  const lan = { members: () => members, onMember };
+  using _renewing = renewCertificates(
+    { config, rpc, clock, tls, lan, tokens: new AgentTokens({}), log: silentLog, random: () => 0 },
+    AutoConfigResponse.make({
+      Config: PushedConfig.make({ Gossip: { Encryption: null, RetryJoinLAN: ["10.0.0.1:8301"] } }),
+      CARoots: pushedRoots(servers.roots()),
+      Certificate: pushedCertificate(servers.certificate()),
+    }),
+  );
+  const stored = (): string => readFileSync(join(folder, "auto-config.json"), "utf8");
+  await until("the first write", stored);
+  const member = server("10.0.0.2", "alive");
+  members = [server("10.0.0.1", "left"), member];
+  notify({ kind: "join", member });
+  await until("the new address", () => stored().includes("10.0.0.2:8301"), { timeoutMs: 20_000 });
+  expect(stored()).not.toContain("10.0.0.1");
+  rmSync(folder, { recursive: true, force: true });
 });

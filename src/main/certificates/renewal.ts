@@ -1,43 +1,76 @@
-/** Renews and persists an auto-config agent's certificate and CA roots. */
+/** Keeps an auto-config agent's stored response current: its certificate, the CAs and the servers to join. */
+import { Semaphore } from "../../lib/async/semaphore.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { MemberPool } from "../../ports/members.ts";
+import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { isServer, joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import { pushedCertificate, pushedRoots, type AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { certificateRequest, issuedTls, persistAutoConfig } from "../client/auto-config.ts";
 import { followRoots, type AgentIdentity, type RenewalDeps } from "./follow-roots.ts";
 
-/** Starts from the auto-config response and runs until disposed. */
-export function renewCertificates(deps: RenewalDeps, first: AutoConfigResponse): Disposable {
-  const ending = new AbortController();
-  followRoots(deps, identityOf(deps, first), ending.signal).catch((error: unknown) =>
-    deps.log.error("certificate renewal has stopped", { error: String(error) }),
-  );
-  return { [Symbol.dispose]: () => ending.abort() };
+export interface AutoConfigRenewalDeps extends RenewalDeps {
+  readonly tls: Pick<AgentTls, "use" | "pushed">;
+  readonly lan: Pick<MemberPool, "members" | "onMember">;
 }
 
-function identityOf(deps: RenewalDeps, first: AutoConfigResponse): AgentIdentity {
+/** Starts from the auto-config response and runs until disposed. */
+export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfigResponse): Disposable {
+  const { config, lan, log, tls } = deps;
   let known = first;
-  const use = async (next: AutoConfigResponse): Promise<void> => {
-    deps.tls.use(issuedTls(next));
-    await persistAutoConfig(deps.config, next);
+  const writer = new Semaphore(1);
+  const persist = (): Promise<void> => writer.run(() => persistAutoConfig(config, refreshed(deps, known)));
+  const use = (change: Partial<AutoConfigResponse>): Promise<void> => {
+    const next = { ...known, ...change };
+    tls.use(issuedTls(next));
     known = next;
+    return persist();
   };
-  return {
+  const identity: AgentIdentity = {
     activeRootId: () => known.CARoots?.ActiveRootID,
     validity: () => known.Certificate,
-    useRoots: (roots) => use({ ...known, CARoots: pushedRoots(roots) }),
-    renew: async (signal) => use({ ...known, Certificate: await renewed(deps, signal) }),
+    useRoots: (roots) => use({ CARoots: pushedRoots(roots) }),
+    renew: async (signal) => use({ Certificate: await renewed(deps, signal) }),
+  };
+  const ending = new AbortController();
+  followRoots(deps, identity, ending.signal).catch((error: unknown) =>
+    log.error("certificate renewal has stopped", { error: String(error) }),
+  );
+  const following = lan.onMember(({ kind, member }) => {
+    if ((kind !== "join" && kind !== "update") || !isServer(member)) return;
+    persist().catch((error: unknown) =>
+      log.warn("failed to store the servers to join", { error: messageOf(error) }),
+    );
+  });
+  return {
+    [Symbol.dispose]: () => {
+      ending.abort();
+      following[Symbol.dispose]();
+    },
+  };
+}
+
+/** Replaces the copies in a response that a restart must not trust. */
+function refreshed({ lan, tls }: AutoConfigRenewalDeps, known: AutoConfigResponse): AutoConfigResponse {
+  const { Config } = known;
+  // A failed server may be back at the next start.
+  const RetryJoinLAN = joinAddresses(lan.members().filter(({ status }) => status !== "left"));
+  return {
+    ...known,
+    ExtraCACertificates: tls.pushed.withoutConfigured(known.ExtraCACertificates),
+    ...(Config?.Gossip &&
+      RetryJoinLAN.length > 0 && { Config: { ...Config, Gossip: { ...Config.Gossip, RetryJoinLAN } } }),
   };
 }
 
 async function renewed(
-  { config, rpc }: RenewalDeps,
+  { config, rpc, tokens }: RenewalDeps,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse["Certificate"]> {
   const { key, request } = await certificateRequest(config);
-  const { settings, datacenter } = config;
-  const token = settings.text("acl.tokens.agent") ?? settings.text("acl.tokens.default") ?? "";
   const issued = await rpc.call(
     connectCaSign,
-    { Datacenter: datacenter, CSR: request, Token: token },
+    { Datacenter: config.datacenter, CSR: request, Token: tokens.agent },
     signal,
   );
   return { ...pushedCertificate(issued), PrivateKeyPEM: key };

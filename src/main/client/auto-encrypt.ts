@@ -7,12 +7,17 @@ import type { Router } from "../../agent/servers/router.ts";
 import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
-import { pause, waitForWake } from "../../lib/async/pause.ts";
+import { waitForWake } from "../../lib/async/pause.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { autoEncryptSign, type SignedResponse } from "../../wire/rpc/auto-encrypt-methods.ts";
 import { CaSignRequest } from "../../wire/structs/connect-ca.ts";
-import { followRoots, type AgentIdentity, type RenewalDeps } from "../certificates/follow-roots.ts";
+import {
+  followRoots,
+  pauseRetry,
+  type AgentIdentity,
+  type RenewalDeps,
+} from "../certificates/follow-roots.ts";
 import { certificateRequest } from "./auto-config.ts";
 
 const callTimeoutMs = 30_000;
@@ -37,7 +42,7 @@ export function autoEncryption(deps: AutoEncryptionDeps): Disposable {
 }
 
 async function keepCertified(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<void> {
-  const { clock, log, random } = deps;
+  const { log, random } = deps;
   const backoff = new Backoff(retryPolicy, addedJitter(random));
   while (!signal.aborted) {
     try {
@@ -47,7 +52,7 @@ async function keepCertified(deps: AutoEncryptionDeps, signal: AbortSignal): Pro
     } catch (error) {
       if (signal.aborted) return;
       log.error("the servers issued no certificate", { error: messageOf(error) });
-      await pause(clock, backoff.nextMs(), signal);
+      await pauseRetry(deps, backoff.nextMs(), signal);
     }
   }
 }
@@ -75,7 +80,7 @@ function identityOf(deps: AutoEncryptionDeps, first: Certified): AgentIdentity {
 }
 
 async function getCertificate(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<Certified> {
-  const { config, tls, net, clock, log, servers } = deps;
+  const { config, tls, net, clock, log, servers, tokens } = deps;
   const server = await firstServer(deps, signal);
   const { datacenter, settings } = config;
   const names = {
@@ -86,8 +91,7 @@ async function getCertificate(deps: AutoEncryptionDeps, signal: AbortSignal): Pr
   log.debug("making AutoEncrypt.Sign RPC", { addr: hostPort(server.rpc) });
   try {
     const connection = await tls.connectUncertified(net, server.rpc, { timeoutMs: callTimeoutMs });
-    const token = settings.text("acl.tokens.agent") ?? settings.text("acl.tokens.default") ?? "";
-    const request = CaSignRequest.make({ Datacenter: datacenter, CSR: made.request, Token: token });
+    const request = CaSignRequest.make({ Datacenter: datacenter, CSR: made.request, Token: tokens.agent });
     const reply = await callOnce(connection, clock, {
       method: autoEncryptSign,
       request,

@@ -20,8 +20,8 @@ import type { SurveyDeps } from "../../server/quorum/survey.ts";
 import type { AutoConfigResponse } from "../../wire/structs/auto-config.ts";
 import { clientAccess, withRecorder } from "../access-control.ts";
 import type { AgentCore } from "../agent-core.ts";
-import { autoEncryption } from "./auto-encrypt.ts";
-import { renewCertificates } from "../certificates/renewal.ts";
+import { autoEncryption, type AutoEncryptionDeps } from "./auto-encrypt.ts";
+import { renewCertificates, type AutoConfigRenewalDeps } from "../certificates/renewal.ts";
 import { trackServerFailures } from "../gossip/follow-members.ts";
 import { openLanPool, type PoolDeps } from "../gossip/pools.ts";
 import { lazyGrpcCaller } from "../grpc-caller.ts";
@@ -75,14 +75,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     random,
   });
   const rpc = withWriteGate(ungated, { pool: lan, datacenter: config.datacenter });
-  const certifying =
-    tls !== undefined && config.settings.bool("auto_encrypt.tls") === true
-      ? autoEncryption({ config, rpc, tls, net: bound, servers: router, clock, log, random })
-      : undefined;
-  const renewing =
-    tls !== undefined && deps.configured !== undefined
-      ? renewCertificates({ config, rpc, tls, clock, log, random }, deps.configured)
-      : undefined;
+  const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, lan, log, random });
   return {
     rpc,
     ...withRecorder(clientAccess(deps, rpc), clock),
@@ -101,12 +94,22 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     },
     leave: () => leave(lan, log),
     close: async () => {
-      for (const part of [certifying, renewing, replicas, router, following]) part?.[Symbol.dispose]();
+      for (const part of [certifying, replicas, router, following]) part?.[Symbol.dispose]();
       pool.close();
       grpc.close();
       await lan.shutdown();
     },
   };
+}
+
+/** Starts `auto_config`'s renewals or `auto_encrypt`, which exclude each other. */
+function keepCertified(
+  deps: ClientCoreDeps & Omit<AutoEncryptionDeps & AutoConfigRenewalDeps, "tls">,
+): Disposable | undefined {
+  const { config, configured, tls } = deps;
+  if (tls === undefined) return undefined;
+  if (configured !== undefined) return renewCertificates({ ...deps, tls }, configured);
+  return config.settings.bool("auto_encrypt.tls") === true ? autoEncryption({ ...deps, tls }) : undefined;
 }
 
 function trackReplicas(

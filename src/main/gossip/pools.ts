@@ -42,8 +42,7 @@ export interface PoolDeps {
   readonly rng: Rng;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** The agent's tokens; absent in tests. */
-  readonly tokens?: AgentTokens;
+  readonly tokens: AgentTokens;
 }
 
 /** Opens the LAN pool. Rejects if the address cannot be bound or a file cannot be read. */

@@ -5,9 +5,8 @@ import { toBase64 } from "../../lib/bytes/base64.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { hostPort } from "../../lib/net.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { serverMembers } from "../../server/known-servers.ts";
+import { joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { aclTokenSet } from "../../wire/rpc/acl-methods.ts";
 import { connectCaRoots, connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import { RpcError, type Rpc } from "../../wire/rpc/method.ts";
@@ -38,7 +37,7 @@ export async function configurationFor(
 ): Promise<AutoConfigResponse> {
   const { config, rpc, tls, lan } = deps;
   const { datacenter, primaryDatacenter, gossip } = config;
-  const { verifyOutgoing, verifyServerHostname, cipherSuites, minVersion } = config.tls.internalRpc;
+  const { verifyOutgoing, verifyServerHostname, cipherSuites, minVersion } = tls.rules;
   const key = lan.primaryKey;
   const pushed = PushedConfig.make({
     Datacenter: datacenter,
@@ -54,9 +53,7 @@ export async function configurationFor(
               VerifyIncoming: gossip.verifyIncoming,
               VerifyOutgoing: gossip.verifyOutgoing,
             },
-      RetryJoinLAN: serverMembers(lan)
-        .filter(({ member }) => member.status === "alive")
-        .map(({ member }) => hostPort({ host: member.address, port: member.port })),
+      RetryJoinLAN: joinAddresses(lan.members().filter(({ status }) => status === "alive")),
     },
     TLS: {
       VerifyOutgoing: verifyOutgoing,

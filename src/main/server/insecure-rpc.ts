@@ -60,6 +60,6 @@ async function sign({ config, rpc, tls }: InsecureRpcDeps, request: CaSignReques
     ConnectCARoots: roots,
     ManualCARoots: [...tls.authorities],
     GossipKey: "",
-    VerifyServerHostname: config.tls.internalRpc.verifyServerHostname,
+    VerifyServerHostname: tls.rules.verifyServerHostname,
   };
 }

@@ -124,6 +124,7 @@ export function runLeader(
   const leading = consensus.onLeadership((isLeading) => {
     if (!isLeading) access.stop();
   });
+  const following = followTokens(deps, { context, access });
   return {
     peerStreams,
     reload: (next) => {
@@ -135,18 +136,33 @@ export function runLeader(
       );
     },
     [Symbol.dispose]: () => {
-      reporting[Symbol.dispose]();
-      duties[Symbol.dispose]();
-      leading[Symbol.dispose]();
+      for (const part of [reporting, duties, leading, ...following]) part[Symbol.dispose]();
       for (const work of background) work.stop();
       access.stop();
     },
   };
 }
 
+/** Applies new tokens at once. Replication may be backing off, or waiting on a query with the old token. */
+function followTokens(
+  { tokens }: ServerDeps,
+  { context, access }: Pick<LeaderDeps, "context" | "access">,
+): readonly Disposable[] {
+  const replicate = (): void => {
+    for (const loop of Object.values(context.roundRequests ?? {})) void loop.request();
+  };
+  return [
+    tokens.onChange(() => tokens.of("replication"), replicate),
+    tokens.onChange(
+      () => tokens.of("initial_management"),
+      () => access.initialTokenChanged(),
+    ),
+  ];
+}
+
 /** Builds the routines that replicate config entries and federation states between datacenters. */
 function replicationRoutines(deps: ServerDeps, context: LeaderDeps["context"]): readonly LeaderRoutine[] {
-  const token = (): string => deps.tokens?.of("replication") ?? "";
+  const token = (): string => deps.tokens.of("replication");
   return [
     ...entryRoutines(context, { token, log: deps.log.named("leader.replication.config") }),
     legacyIntentionReplication(context, deps.log.named("leader.replication.intentions"), token),
@@ -190,7 +206,7 @@ export function openAclMaintenance(
   context: RootContext,
 ): AclMaintenance {
   const log = all.named("leader.acl");
-  const { initialManagement } = config.acl.tokens;
+  const initialManagement = (): string => tokens.of("initial_management");
   const { primary, aclReplication: report } = context;
   if (primary === undefined || report === undefined)
     return new AclMaintenance({ context, log, initialManagement });
@@ -201,7 +217,7 @@ export function openAclMaintenance(
     primary,
     primaryDatacenter: config.primaryDatacenter,
     withTokens: config.acl.tokenReplication,
-    token: () => tokens?.of("replication") ?? "",
+    token: () => tokens.of("replication"),
   });
   return new AclMaintenance({ context, log, initialManagement, copy });
 }

@@ -1,4 +1,5 @@
 /** Tests two single-server clusters, peered over real loopback ports. */
+import { AgentTokens } from "../../agent/access/tokens.ts";
 import { Retention } from "../../lib/retention/retention.ts";
 import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -52,6 +53,7 @@ async function openCluster(datacenter: string, grpcTls: object = {}): Promise<Te
   const rng = systemRng();
   const deps = { config, clock: systemClock, log: silentLog, metrics: noMetrics };
   const core = await startServerCore({
+    tokens: new AgentTokens({}),
     ...deps,
     nodeId: systemUuid(),
     version: "1.16.4",

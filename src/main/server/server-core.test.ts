@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { AgentTokens } from "../../agent/access/tokens.ts";
 import { freePortRun } from "../../../tools/harness/free-ports.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -28,6 +29,7 @@ test("a starting server refuses RPC connections, so that callers can retry their
     },
   };
   const core = await startServerCore({
+    tokens: new AgentTokens({}),
     config,
     net,
     clock: systemClock,

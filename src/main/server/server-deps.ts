@@ -37,8 +37,7 @@ export interface ServerDeps {
   readonly metrics: Metrics;
   /** The agent's budget for retained reads. Default: one of the server's own. */
   readonly retention?: Retention;
-  /** The agent's tokens; absent in tests. */
-  readonly tokens?: AgentTokens;
+  readonly tokens: AgentTokens;
   /** Access to the gossip pools and other servers. Absent for a standalone server. */
   readonly cluster?: ServerCluster;
   /** Replaces Raft. */

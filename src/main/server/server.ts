@@ -208,7 +208,7 @@ function openAuthority(
   const { config, tokens } = deps;
   // Simulated hosts have no keys.
   if (!config.connectEnabled || deps.host !== undefined) return undefined;
-  const token = (): string => tokens?.of("replication") ?? "";
+  const token = (): string => tokens.of("replication");
   const primary = rpc && primaryLink(config.primaryDatacenter, rpc, token);
   return new ServerCa({ ...deps, ...state, primary });
 }

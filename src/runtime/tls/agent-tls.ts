@@ -15,6 +15,7 @@ import type { TlsMaterial } from "../checks/tls.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { secureClient } from "./handshakes.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
+import { PushedAuthorities } from "./pushed-authorities.ts";
 import { RpcAcceptor } from "./rpc-acceptor.ts";
 
 /** TLS material from auto-encrypt or auto-config, in PEM. */
@@ -65,6 +66,7 @@ interface Current {
 
 export class AgentTls implements RpcTls {
   readonly #log: Log;
+  readonly pushed = new PushedAuthorities();
   #config: Config;
   #given: DynamicTls = { issued: undefined, clientAuthorities: [] };
   #current: Current;
@@ -79,15 +81,17 @@ export class AgentTls implements RpcTls {
     this.#config = config;
     this.#log = log;
     this.#current = prepare(config, this.#given);
+    this.pushed.recordConfigured(this.authorities);
   }
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
   prepareReload(config: Config): () => void {
     const { material } = prepare(config, this.#given);
     return () => {
-      // A certificate may have been issued in the meantime.
-      this.#current = prepare(config, this.#given, material);
       this.#config = config;
+      this.pushed.recordConfigured(material.ca ?? []);
+      // A certificate may have been issued in the meantime.
+      this.#setDynamic(this.#given, material);
     };
   }
 
@@ -101,6 +105,11 @@ export class AgentTls implements RpcTls {
   /** Also accepts agents with a certificate from these CAs, in PEM. */
   trustClients(clientAuthorities: readonly string[]): void {
     this.#setDynamic({ ...this.#given, clientAuthorities });
+  }
+
+  /** The `tls.internal_rpc` settings of the last reload. */
+  get rules(): TlsProtocolConfig {
+    return this.#current.rules;
   }
 
   get isRequired(): boolean {
@@ -194,8 +203,14 @@ export class AgentTls implements RpcTls {
     });
   }
 
-  #setDynamic(given: DynamicTls): void {
-    this.#current = prepare(this.#config, given);
+  /** Reads no file: an operator may be halfway through replacing them. */
+  #setDynamic({ issued, clientAuthorities }: DynamicTls, material = this.#current.material): void {
+    const serverAuthorities = [
+      ...(material.ca ?? []),
+      ...this.pushed.withoutConfigured(issued?.serverAuthorities ?? []),
+    ];
+    const given = { issued: issued && { ...issued, serverAuthorities }, clientAuthorities };
+    this.#current = prepare(this.#config, given, material);
     this.#given = given;
   }
 
@@ -307,7 +322,7 @@ interface CallFacts {
 }
 
 function callsOf({ rules, material, isIssued, issued }: CallFacts): Current["calls"] {
-  const ca = authoritiesOf(material.ca, issued?.serverAuthorities ?? []);
+  const ca = authoritiesOf(issued?.serverAuthorities ?? material.ca, []);
   // An issued certificate overrides the configured one.
   const pair = issued ?? material;
   const isSecure = rules.verifyOutgoing || issued !== undefined;

@@ -10,6 +10,7 @@ import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../..
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
@@ -26,8 +27,8 @@ import { TokenReaper } from "./token-reaper.ts";
 export interface AclMaintenanceDeps {
   readonly context: RootContext;
   readonly log: Log;
-  /** The secret of the configured initial management token. */
-  readonly initialManagement: string | undefined;
+  /** Returns the secret of the configured initial management token, or "". */
+  readonly initialManagement: () => string;
   /** ACL replication; absent in the primary datacenter. */
   readonly copy?: Pick<AclReplicator, "start" | "stop">;
 }
@@ -37,6 +38,8 @@ export class AclMaintenance {
   readonly #reaper: TokenReaper | undefined;
   /** Counts `stop` calls, to detect a loss of leadership during `start`. */
   #ends = 0;
+  /** The latest write of the initial token in this leadership. Two at once could give a secret two tokens. */
+  #initialWrite: Promise<void> | undefined;
 
   constructor(deps: AclMaintenanceDeps) {
     this.#deps = deps;
@@ -57,7 +60,9 @@ export class AclMaintenance {
     const ends = this.#ends;
     if (isPrimary(context)) {
       for (const policy of builtInPolicies) await this.#writePolicy(policy);
-      await this.#writeInitialToken();
+      const writing = this.#writeInitialToken();
+      if (ends === this.#ends) this.#initialWrite = writing;
+      await writing;
       await this.#writeAnonymousToken();
     }
     if (ends === this.#ends) this.#deps.copy?.start();
@@ -67,9 +72,19 @@ export class AclMaintenance {
     if (ends === this.#ends) this.#reaper?.start();
   }
 
+  /** Creates the initial management token that a reload has brought, if this server leads the primary datacenter. */
+  initialTokenChanged(): void {
+    this.#initialWrite = this.#initialWrite
+      ?.then(() => this.#writeInitialToken())
+      .catch((error: unknown) =>
+        this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) }),
+      );
+  }
+
   /** Safe to call without `start`. */
   stop(): void {
     this.#ends += 1;
+    this.#initialWrite = undefined;
     this.#reaper?.stop();
     this.#deps.copy?.stop();
   }
@@ -87,9 +102,10 @@ export class AclMaintenance {
   }
 
   async #writeInitialToken(): Promise<void> {
-    const { context, log, initialManagement: SecretID } = this.#deps;
+    const { context, log, initialManagement } = this.#deps;
     const { store, consensus } = context;
-    if (SecretID === undefined) return;
+    const SecretID = initialManagement();
+    if (SecretID === "") return;
     if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
     if (findTokenBySecret(store, SecretID) !== undefined) return;
     const Description = "Initial Management Token";

@@ -1,6 +1,6 @@
 /** Parses the Serf tags that agents advertise. Source: protocol reference, gossip-serf section 9. */
 import type { Member } from "../../ports/members.ts";
-import type { NetAddress } from "../../lib/net.ts";
+import { hostPort, type NetAddress } from "../../lib/net.ts";
 
 /** Marks a Proconsul agent. Consul treats `ft_` tags that it does not know as unknown features. */
 export const proconsulFeatureTag = "ft_proconsul";
@@ -63,6 +63,11 @@ export interface Feature {
 
 export function isServer(member: Member): boolean {
   return parseServer(member) !== undefined;
+}
+
+/** Returns the gossip addresses of the servers among `members`, as `retry_join` takes them. */
+export function joinAddresses(members: readonly Member[]): readonly string[] {
+  return members.filter(isServer).map(({ address, port }) => hostPort({ host: address, port }));
 }
 
 /** Returns the error message for a key with a TTL in a mixed cluster. */

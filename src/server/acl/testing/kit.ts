@@ -66,7 +66,7 @@ export class AclWorld {
     this.maintenance = new AclMaintenance({
       context: this.context,
       log: silentLog,
-      initialManagement: rootSecret,
+      initialManagement: () => rootSecret,
     });
   }
 
