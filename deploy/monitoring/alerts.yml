@@ -149,6 +149,13 @@ groups:
         annotations:
           summary: "the newest verified backup of {{ $labels.datacenter }} is too old"
 
+      - alert: ProconsulRegistrationsDenied
+        expr: consul_agent_registrations_denied > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the servers refuse the tokens of services or checks at {{ $labels.instance }}"
+
       - alert: ProconsulACLReplicationLag
         # Only the leader replicates, and an index of 0 marks a Consul that never has. The range bridges the pauses
         # between retries, in which the gauge may expire.

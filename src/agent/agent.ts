@@ -62,6 +62,8 @@ export interface AgentDeps {
   readonly userEvents?: UserEventPool;
   /** Called after each full sync that reached the servers. */
   readonly onFullSync?: () => void;
+  /** See `DeniedRowsDeps`. */
+  readonly onDenied?: ((isDenied: boolean) => void) | undefined;
   /** Tests whether a server would revive this node before its first sync. Default: none would. */
   readonly ignoresUnsynced?: (() => boolean) | undefined;
   /** The agent's budget. Defaults to a separate one. */
@@ -137,6 +139,7 @@ export class Agent {
       intervalMs: settings.syncIntervalMs,
       tokens: this.tokens,
       onFullSync: deps.onFullSync,
+      onDenied: deps.onDenied,
       access: deps.access,
       ignoresUnsynced: deps.ignoresUnsynced ?? (() => false),
       resume: (checks, held) => this.registrar.resume(checks, held),

@@ -12,8 +12,7 @@ import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { Access } from "../acl/access.ts";
 import type { Clock } from "../lib/clock.ts";
 import { messageOf } from "../lib/errors.ts";
-import type { Log, LogFields } from "../lib/log.ts";
-import type { Metrics } from "../lib/metrics.ts";
+import type { LogFields } from "../lib/log.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
 import { isTransient } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
@@ -27,10 +26,11 @@ import {
   type CatalogCopy,
   type NodeFacts,
 } from "./catalog-comparison.ts";
+import { DeniedRows, type DeniedRowsDeps } from "./denied-rows.ts";
 import { FirstSync, lastResults } from "./first-sync.ts";
 import { OlderServerFallback } from "./older-servers.ts";
-import type { CheckRow, LocalState, Row, ServiceRow } from "./registry/local-state.ts";
-import { checkToken, registrationToken, type OwnTokens } from "./registry/registration-token.ts";
+import type { CheckRow, Row, ServiceRow } from "./registry/local-state.ts";
+import { checkToken, registrationToken } from "./registry/registration-token.ts";
 import { sameRecord } from "./same.ts";
 import {
   catchDenied,
@@ -49,18 +49,11 @@ const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
 const serverUpMs = 3_000;
 
-export interface AntiEntropyDeps {
+export interface AntiEntropyDeps extends DeniedRowsDeps {
   readonly rpc: Rpc;
-  /** Sends the writes. */
-  readonly updates: Rpc;
   readonly clock: Clock;
   readonly random: (limit: number) => number;
-  readonly log: Log;
-  readonly metrics: Metrics;
-  readonly state: LocalState;
-  readonly node: NodeFacts;
   readonly intervalMs: number;
-  readonly tokens: OwnTokens;
   /** A synced service may belong to a new namespace with the name of a deleted one, whose tokens are still cached. */
   readonly access?: Pick<Access, "expire"> | undefined;
   /** See `FirstSyncDeps`. */
@@ -83,6 +76,7 @@ interface Waiter {
 export class AntiEntropy {
   readonly #deps: AntiEntropyDeps;
   readonly #fallback: OlderServerFallback;
+  readonly #denied: DeniedRows;
   #node: NodeFacts;
   /** A write of this full sync failed for lack of a server. Refusals do not count, since they may never end. */
   #isInterrupted = false;
@@ -110,6 +104,7 @@ export class AntiEntropy {
   constructor(deps: AntiEntropyDeps) {
     this.#deps = deps;
     this.#fallback = new OlderServerFallback({ rpc: deps.updates, log: deps.log });
+    this.#denied = new DeniedRows(deps);
     this.#node = deps.node;
   }
 
@@ -219,6 +214,7 @@ export class AntiEntropy {
 
   async #syncFull(wanted: "changes" | "full"): Promise<boolean> {
     this.#refused = new WeakSet();
+    this.#denied.retry();
     try {
       await this.#compare();
     } catch (error) {
@@ -302,7 +298,10 @@ export class AntiEntropy {
         : this.#attempt(serviceAttempt, { service }, () => this.#track(row, this.#syncService(service, row))),
     );
     if (!sent) arrived = false;
-    return (await this.#sendChecks(checks)) && arrived;
+    if (!(await this.#sendChecks(checks))) arrived = false;
+    if (await this.#denied.report(() => this.#stopped)) return arrived;
+    this.#isInterrupted = true;
+    return false;
   }
 
   /** Selects either the node checks, or all others: service checks and catalog-only entries. */
@@ -408,7 +407,8 @@ export class AntiEntropy {
     if (row.value?.Namespace && refusal === undefined)
       this.#deps.access?.expire?.(row.value.Namespace, token);
     if (state.services.get(id) === row) row.inSync = true;
-    for (const [checkId, check] of batchedChecks) if (state.checks.get(checkId) === check) markSynced(check);
+    for (const [checkId, check] of batchedChecks)
+      if (state.checks.get(checkId) === check) markSynced(check, refusal);
     return refusal;
   }
 
@@ -430,7 +430,7 @@ export class AntiEntropy {
         return sendWithService();
       });
     });
-    if (state.checks.get(id) === row) markSynced(row);
+    if (state.checks.get(id) === row) markSynced(row, refusal);
     return refusal;
   }
 

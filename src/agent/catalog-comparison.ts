@@ -45,6 +45,7 @@ const unknownRow: ServiceRow & CheckRow = {
   criticalSinceMs: undefined,
   deferred: undefined,
   hasOutput: false,
+  hasResult: false,
   hasMoved: false,
 };
 

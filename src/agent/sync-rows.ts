@@ -1,6 +1,7 @@
 /** Sends the rows of an anti-entropy pass, and marks them. */
 import { forEachConcurrent } from "../lib/async/for-each-concurrent.ts";
 import type { CheckRow } from "./registry/local-state.ts";
+import type { Denial } from "./sync-attempts.ts";
 
 /** Concurrent RPCs per pass. The servers commit them in one batch. */
 const callsMax = 8;
@@ -32,9 +33,10 @@ export async function sendEach<T>(
   return arrived;
 }
 
-export function markSynced(row: CheckRow): void {
+export function markSynced(row: CheckRow, denial: Denial): void {
   row.inSync = true;
-  row.syncError = undefined;
+  row.syncError = denial?.message;
+  row.isReported = false;
   row.hasMoved = false;
   row.deferred?.[Symbol.dispose]();
   row.deferred = undefined;

@@ -42,7 +42,7 @@ const routes = [
   ...allRoutes(agent),
   ...createProfileRoutes(profiles),
   ...createExternalCheckRoutes(agent, () => "consul-esm/"),
-  ...createQuorumRoutes((_, handle) => handle, {
+  ...createQuorumRoutes(agent, {
     diagnose: async () => QuorumDiagnosis.zero,
     readiness: async () => ({ Ready: true, Reason: "" }),
     requestStop: async () => StopVerdict.zero,

@@ -49,7 +49,7 @@ import { cacheRate } from "./cache-rate.ts";
 import { openClientListeners, type ClientListeners } from "./listeners/listeners.ts";
 import { dnsDomains } from "./listeners/dns.ts";
 import { joinPools } from "./gossip/join-pools.ts";
-import { announceSynced, startsUnsynced } from "./gossip/unsynced.ts";
+import { startsUnsynced, syncAnnouncers } from "./gossip/unsynced.ts";
 import { openUpdateSequencer } from "./update-sequencer.ts";
 import { ProcessProfiles } from "./process-profiles.ts";
 import { reportProcess } from "./process-metrics.ts";
@@ -143,7 +143,7 @@ async function startCore(
       registry,
       retention,
       userEvents: core.pools.lan,
-      onFullSync: () => announceSynced(core.pools.lan, log),
+      ...syncAnnouncers(core.pools.lan, log),
       ignoresUnsynced: () => !servers.supports(featureLevels.unsyncedTag),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
@@ -363,7 +363,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { reado
       ...createProfileRoutes(profiles, agentGuard(agent)),
       ...openMetricsProxy(() => current.config, log, allResourcesGuard(agent)),
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
-      ...createQuorumRoutes(agentGuard(agent), core.quorum),
+      ...createQuorumRoutes(agent, core.quorum),
       ...createSecurityRoutes(agentGuard(agent), () =>
         exposureOf(current.config, hostExposure(config.dataDir, deps.secretFiles(current.config))),
       ),

@@ -44,6 +44,7 @@ const unreadFields = new Set(["AllowNotModifiedResponse", "Upstreams", "Upstream
 
 /** Proconsul extensions. */
 const ownMethods = new Set([
+  "Catalog.FailCheck",
   ...["Write", "Delete", "List", "Services", "Admit"].map((name) => `Namespace.${name}`),
   "KVS.ApplyBatch",
   "KVS.Find",

@@ -294,6 +294,19 @@ tests:
           - exp_labels: { severity: critical, datacenter: dc1 }
             exp_annotations: { summary: "the newest verified backup of dc1 is too old" }
 
+  - name: denied registrations
+    interval: 1m
+    input_series:
+      - { series: 'consul_agent_registrations_denied{instance="a"}', values: "0x10 2x20 0x10" }
+    alert_rule_test:
+      - { eval_time: 13m, alertname: ProconsulRegistrationsDenied, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ProconsulRegistrationsDenied
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations: { summary: "the servers refuse the tokens of services or checks at a" }
+      - { eval_time: 35m, alertname: ProconsulRegistrationsDenied, exp_alerts: [] }
+
   - name: different data
     interval: 1m
     input_series:

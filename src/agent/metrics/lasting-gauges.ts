@@ -9,6 +9,7 @@ export const lastingGauges: ReadonlySet<string> = new Set([
   "xds.server.streams",
   "xds.server.streamsUnauthenticated",
   "xds.server.idealStreamsMax",
+  "agent.registrations.denied",
   "cache.entries_count",
   "leaf-certs.entries_count",
   "external_checks.running",

@@ -32,6 +32,10 @@ export interface CheckRow extends Row<HealthCheck> {
   deferred: Disposable | undefined;
   /** False until a result has supplied output since the check was registered. */
   readonly hasOutput: boolean;
+  /** False while the status is only the initial one. */
+  hasResult: boolean;
+  /** True if the failure was sent with the agent token since the last denied sync. */
+  isReported?: boolean;
   /** True while the catalog may have the check under another service than `value` says. */
   hasMoved: boolean;
 }
@@ -209,6 +213,7 @@ export class LocalState {
       criticalSinceMs,
       deferred: undefined,
       hasOutput: false,
+      hasResult: before?.hasResult === true && this.check(id)?.Status === check.Status,
       hasMoved: before !== undefined && (before.hasMoved || before.value?.ServiceID !== check.ServiceID),
     };
     this.setCheckRow(id, row);
@@ -250,6 +255,11 @@ export class LocalState {
   updateCheck(id: string, status: string, output: string): void {
     const row = this.#checks.get(id);
     if (row?.value === undefined || row.deleted) return;
+    if (!row.hasResult) {
+      row.hasResult = true;
+      // A denied check is reported even if this result only confirms its initial status.
+      if (row.syncError !== undefined) this.#deps.changed();
+    }
     const shown = this.discardOutput ? "" : output;
     if (row.value.Status === status && row.value.Output === shown) return;
     const criticalSinceMs =

@@ -1,13 +1,19 @@
 import { expect, test } from "bun:test";
 import { allowAll } from "../../acl/authorizer.ts";
 import { testAccess } from "../../acl/testing/kit.ts";
-import { ServiceDefinition } from "../../wire/definitions/service.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { localRegistration } from "../mesh/registrations.ts";
 import { addService, MemoryFiles, testAgent, type TestAgent } from "../testing/kit.ts";
 
-const gateway = (Name: string, Token = ""): ServiceDefinition =>
-  ServiceDefinition.make({ Name, Kind: "mesh-gateway", Port: 443, Token });
+const gateway = (Name: string, Token = "") =>
+  ({
+    Name,
+    Kind: "mesh-gateway",
+    Port: 443,
+    Token,
+    Weights: { Passing: 1, Warning: 1 },
+    Checks: [],
+  }) as const;
 
 /** Replaces all tokens, and makes the agent send every row again. */
 async function rotate({ agent, catalog, clock }: TestAgent, suffix: string): Promise<void> {

@@ -91,8 +91,11 @@ export class Writer {
     const { Status, Output } = last !== undefined && keepsResult(last, given) ? last : given;
     const check = { ...given, Node: settings.nodeName, Status, Output };
     state.putCheck(check, { token, fromConfig: source === "config", isDamaged });
-    if (type === undefined) this.#stopRunner(id);
-    else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
+    if (type === undefined) {
+      this.#stopRunner(id);
+      // Without a runner, this status is the check's only result.
+      state.updateCheck(id, Status, Output);
+    } else this.#startRunner({ checkId: id, type, token, isRequested: source === "api" });
     const isReplaced = last !== undefined && (last.Type !== given.Type || last.ServiceID !== given.ServiceID);
     if (isReplaced) this.ttlFiles.remove(id);
     if (last === undefined || isReplaced) this.#awaitTtlFile(id);

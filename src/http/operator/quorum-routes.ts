@@ -1,4 +1,5 @@
 /** `/v1/agent/diagnose`, `ready` and `may-stop`. The agent authorizes them, so its recovery token works. */
+import type { Agent } from "../../agent/agent.ts";
 import type { QuorumService } from "../../agent/settings.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quorumApi } from "../../wire/api/quorum.ts";
@@ -10,18 +11,21 @@ import {
   replicationPausedKind,
   StopVerdict,
 } from "../../wire/structs/quorum.ts";
+import { agentGuard, requestAuthorizer } from "../agent/agent-acl.ts";
 import { tokenOf } from "../read-params.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
-import { routesOf, type Guard } from "../table-routes.ts";
+import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { withDeniedRegistrations } from "./denied-registrations.ts";
 
 const durationMaxMs = 600_000;
 const defaultHoldMs = 60_000;
 const namedObjectsMax = 40;
 
-export function createQuorumRoutes(guard: Guard, quorum: QuorumService): readonly Route[] {
+export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonly Route[] {
   const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
-    const diagnosis = await quorum.diagnose();
+    const authorizer = await requestAuthorizer(agent, request);
+    const diagnosis = withDeniedRegistrations(await quorum.diagnose(), agent.members(), authorizer);
     const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);
     const names = paused === undefined ? "" : await describePausedObjects(request, context);
     const Findings =
@@ -52,7 +56,7 @@ export function createQuorumRoutes(guard: Guard, quorum: QuorumService): readonl
         PUT: (request) => mayStop(request, "reserve"),
       },
     },
-    guard,
+    agentGuard(agent),
   );
 }
 

@@ -69,7 +69,7 @@ const deregister = endpoint({
  * Returns the consensus for one request, which checks its sequence number as each command joins the log. A request may
  * propose several, and a later update can arrive between them, or while a namespace wraps a large one.
  */
-function inSequence(server: ServerContext, { sequence, scope }: Caller): ServerContext["consensus"] {
+export function inSequence(server: ServerContext, { sequence, scope }: Caller): ServerContext["consensus"] {
   if (sequence === undefined) return server.consensus;
   const { consensus, clock, updateOrder } = server.unbound ?? server;
   const checked: ServerContext["consensus"] = {

@@ -39,6 +39,7 @@ import { sortByDistance, sourceOf } from "./near.ts";
 import { servicesOfAnyGateway } from "../mesh/gateway-services.ts";
 import { virtualIpOf } from "../../state/mesh/virtual-ips.ts";
 import { catalogWriteEndpoints } from "./catalog-writes.ts";
+import { failCheckEndpoint } from "./fail-check.ts";
 import { nodeServiceEndpoints } from "./node-services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
@@ -307,6 +308,7 @@ const virtualIp = endpoint({
 
 export const catalogEndpoints: readonly AnyEndpoint[] = [
   ...catalogWriteEndpoints,
+  failCheckEndpoint,
   nodes,
   services,
   serviceNodes,

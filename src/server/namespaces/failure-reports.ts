@@ -39,7 +39,11 @@ function hasOnly(
   return checks.length > 0 && checks.every(matches);
 }
 
-function isWorse(scope: Scope, node: string, { CheckID, Status }: HealthCheck): boolean {
+export function isWorse(
+  scope: Scope,
+  node: string,
+  { CheckID, Status }: Pick<HealthCheck, "CheckID" | "Status">,
+): boolean {
   const stored = getOwnCheck(scope, node, CheckID);
   return stored !== undefined && bySeverity.indexOf(Status) > bySeverity.indexOf(stored.Status);
 }

@@ -21,12 +21,13 @@ function authorizerOf(rules: string): Authorizer {
 
 export class RulesWorld {
   readonly store = new StateStore();
+  readonly consensus = new InstantConsensus(stateMachine(this.store));
   /** Names of the events that reached gossip. */
   readonly events: string[] = [];
   readonly server: Server;
 
   constructor() {
-    const context = testContext(this.store, new InstantConsensus(stateMachine(this.store)));
+    const context = testContext(this.store, this.consensus);
     const gossip = gossipEndpoints({
       events: { userEvent: (name) => void this.events.push(name) },
       keyrings: { lan: soloKeyringPool("server-1") },

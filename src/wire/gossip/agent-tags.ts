@@ -8,6 +8,9 @@ export const proconsulFeatureTag = "ft_proconsul";
 /** Marks an agent with checks from its start until its first sync. The catalog may have their old results meanwhile. */
 export const unsyncedTag = "unsynced";
 
+/** Marks an agent while the servers refuse the token of one of its services or checks. */
+export const syncDeniedTag = "sync_denied";
+
 /** Values of `proconsulFeatureTag`: the lowest level at which a server applies each feature. */
 export const featureLevels = {
   keyTtl: 1,

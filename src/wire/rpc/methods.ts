@@ -119,6 +119,15 @@ export const catalogDeregister = write("Catalog.Deregister", {
   },
   tenancy: "namespace",
 });
+/** A Proconsul extension. */
+export const catalogFailCheck = write("Catalog.FailCheck", {
+  request: catalog.FailCheckRequest,
+  reply: Empty,
+  access: {
+    custom: { reason: "The rules apply to the stored spelling of the node.", permissions: ["node:write"] },
+  },
+  tenancy: "namespace",
+});
 export const catalogDatacenters = local("Catalog.ListDatacenters", {
   request: DatacentersRequest,
   reply: list(str),

@@ -97,6 +97,19 @@ export const deregistrationMembers = {
 export const DeregisterRequest = struct("DeregisterRequest", deregistrationMembers);
 export type DeregisterRequest = Infer<typeof DeregisterRequest>;
 
+/** The failure of a stored check. The service's ID and name must match, and are "" for a check of the node. */
+export const FailCheckRequest = struct("FailCheckRequest", {
+  Datacenter: str,
+  Node: str,
+  CheckID: str,
+  ServiceID: str,
+  ServiceName: str,
+  Status: str,
+  Output: str,
+  Token: field(str, { json: null }),
+});
+export type FailCheckRequest = Infer<typeof FailCheckRequest>;
+
 /** A service instance with its node, and the checks of both. */
 export const CheckServiceNode = struct("CheckServiceNode", {
   Node: ptr(Node),
