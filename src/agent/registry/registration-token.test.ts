@@ -22,8 +22,8 @@ async function rotate({ agent, catalog, clock }: TestAgent, suffix: string): Pro
   catalog.checks.clear();
   await Promise.all([
     agent.tokens.set("agent", `agent-${suffix}`),
-    agent.tokens.set("default", `default-${suffix}`),
     agent.tokens.set("config_file_service_registration", `file-${suffix}`),
+    agent.tokens.set("default", `default-${suffix}`),
   ]);
   await clock.pass(10);
 }
