@@ -1,7 +1,9 @@
 import { describe, expect, test } from "bun:test";
+import { orAborted } from "../lib/async/or-aborted.ts";
 import { silentLog } from "../lib/log.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { rejection } from "../lib/testing/rejection.ts";
+import type { Outage } from "../ports/server-outage.ts";
 import { RpcConnectionError } from "../wire/rpc/error-text.ts";
 import { PermissionDeniedError, RpcError, type Rpc } from "../wire/rpc/method.ts";
 import { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
@@ -24,13 +26,20 @@ class Servers {
   /** Only the leader has the token. */
   isLate = false;
   roles: AclRole[] = [];
+  hasLeader = true;
+  /** If set, every RPC waits for it. */
+  gate: PromiseWithResolvers<void> | undefined;
+  /** If set, it is reported after a wait of 100 ms. */
+  outage: Outage | undefined;
   readonly access: RemoteAccess;
 
   constructor(settings: Partial<AccessSettings> = {}) {
     const rpc: Rpc = {
-      call: async (method, request) => {
+      call: async (method, request, signal) => {
         const { AllowStale } = request as { readonly AllowStale: boolean };
         this.requests.push(`${method.name}${AllowStale ? "" : " of the leader"}`);
+        if (this.gate !== undefined) await orAborted(this.gate.promise, signal);
+        if (!this.hasLeader && !AllowStale) throw new RpcError("No cluster leader");
         if (this.failure !== undefined) throw this.failure;
         if (this.known === undefined || (this.isLate && AllowStale))
           throw PermissionDeniedError.relayed("ACL not found");
@@ -44,6 +53,7 @@ class Servers {
     const { settings: defaults } = testAccess(() => mayOnly(() => false));
     this.access = new RemoteAccess({
       rpc,
+      outages: { watch: (report) => this.clock.after(100, () => this.outage && report(this.outage)) },
       clock: this.clock,
       log: silentLog,
       role: "client",
@@ -127,5 +137,56 @@ describe("while no server can be reached", () => {
     servers.clock.advance(30_000);
     const outsider = (await servers.access.authorizer("another")).may("key:read", "k");
     expect({ known: await servers.may("key:read"), new: outsider }).toEqual(expected);
+  });
+});
+
+describe("while a lookup waits", () => {
+  /** Returns servers that hold all RPCs, and a cached token whose TTL has ended. */
+  async function holding(outage: Outage | undefined, servers = new Servers()): Promise<Servers> {
+    await servers.may("key:read");
+    servers.clock.advance(30_000);
+    return Object.assign(servers, { outage, gate: Promise.withResolvers<void>() });
+  }
+
+  /** Returns the token's permission after 100 ms. */
+  async function outcome({ access, clock }: Servers, secret = "secret"): Promise<string> {
+    let result = "waits";
+    access.authorizer(secret).then(
+      (found) => (result = found.may("key:write", "k") ? "all" : found.may("key:read", "k") ? "own" : "none"),
+      () => (result = "refused"),
+    );
+    await clock.pass(100);
+    return result;
+  }
+
+  test.each([
+    ["extend-cache", "unreachable", "own", "waits"],
+    ["extend-cache", "stalled", "own", "waits"],
+    ["extend-cache", undefined, "waits", "waits"],
+    ["async-cache", "unreachable", "own", "waits"],
+    ["allow", "unreachable", "all", "all"],
+    ["allow", "stalled", "own", "waits"],
+    ["deny", "unreachable", "waits", "waits"],
+    ["deny", "stalled", "waits", "waits"],
+  ] as const)("%s, %s: a cached token: %s, another: %s", async (downPolicy, outage, ...expected) => {
+    const servers = await holding(outage, new Servers({ downPolicy }));
+    expect([await outcome(servers), await outcome(servers, "another")]).toEqual(expected.slice(0, 2));
+  });
+
+  describe.each(["unreachable", "stalled"] as const)("for %s servers", (outage) => {
+    test("a deletion applies within a second of their return, even without a leader", async () => {
+      const servers = await holding(outage);
+      expect(await outcome(servers)).toBe("own");
+      Object.assign(servers, { known: undefined, hasLeader: false });
+      servers.gate?.resolve();
+      await servers.clock.pass(1_000);
+      expect(await outcome(servers)).toBe("refused");
+    });
+
+    test("a token that expires meanwhile is refused", async () => {
+      const servers = new Servers();
+      servers.known = { ...token, ExpirationTime: BigInt(servers.clock.wallMs() + 30_050) * 1_000_000n };
+      expect(await outcome(await holding(outage, servers))).toBe("refused");
+    });
   });
 });

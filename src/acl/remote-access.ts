@@ -12,6 +12,7 @@ import { messageOf } from "../lib/errors.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import type { Log } from "../lib/log.ts";
 import { Retention } from "../lib/retention/retention.ts";
+import type { OutageSource } from "../ports/server-outage.ts";
 import { aclTokenRead } from "../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, type Rpc } from "../wire/rpc/method.ts";
 import { AclTokenGetRequest, type AclTokenResponse } from "../wire/structs/acl-requests.ts";
@@ -27,6 +28,8 @@ import { SlicedResult } from "../lib/async/sliced-result.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
+  /** Ends the wait for a lookup early, unless `down_policy` would deny everything. */
+  readonly outages?: OutageSource;
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: AccessSettings;
@@ -39,6 +42,8 @@ export interface RemoteAccessDeps {
 const disabledMs = 30_000;
 /** In a secondary datacenter `down_policy` applies after this time without an answer; a late one is still cached. */
 const primaryTimeoutMs = 5000;
+/** Refused connections cost little time, so the servers are asked again soon. */
+const unreachableTtlMs = 1000;
 
 interface CacheEntry {
   readonly authorizer: Authorizer;
@@ -72,7 +77,7 @@ export class RemoteAccess implements Access {
     const secret = normalizeSecret(given);
     const known = this.#cache.get(secret);
     if (known === undefined) return undefined;
-    if (known.expiresMs !== null && known.expiresMs <= clock.wallMs()) throw unknownToken();
+    this.#requireUnexpired(known);
     if (known.generation !== this.#generation) return undefined;
     if (clock.monotonicMs() >= known.validUntilMs) {
       if (this.settings.downPolicy !== "async-cache") return undefined;
@@ -82,7 +87,16 @@ export class RemoteAccess implements Access {
   }
 
   async authorizer(given: string): Promise<Authorizer> {
-    return this.authorizerNow(given) ?? (await this.#lookUp(normalizeSecret(given)));
+    const cached = this.authorizerNow(given);
+    if (cached !== undefined) return cached;
+    const secret = normalizeSecret(given);
+    const authorizer = await this.#lookUp(secret);
+    this.#requireUnexpired(this.#cache.get(secret));
+    return authorizer;
+  }
+
+  #requireUnexpired(known: CacheEntry | undefined): void {
+    if ((known?.expiresMs ?? Infinity) <= this.#deps.clock.wallMs()) throw unknownToken();
   }
 
   /**
@@ -100,20 +114,31 @@ export class RemoteAccess implements Access {
         this.#cache.set(secret, { ...known, generation: this.#generation - 1 });
   }
 
-  /** Concurrent callers share one lookup, and its fallback once it has timed out. */
+  /** Concurrent callers share one lookup, and its fallback once it has timed out or the servers have stalled. */
   #lookUp(secret: string): Promise<Authorizer> {
     const lookups = this.#lookups;
     const running = lookups.get(secret);
     if (running !== undefined) return running;
-    const { clock, settings } = this.#deps;
+    const { clock, settings, outages } = this.#deps;
     const { promise, resolve, reject } = Promise.withResolvers<Authorizer>();
     const timeout =
       settings.datacenter === settings.primaryDatacenter
         ? undefined
         : clock.after(primaryTimeoutMs, () => resolve(this.#fallback(secret, "the request timed out")));
-    void this.#fetch(secret)
+    const abandoning = new AbortController();
+    const watch = outages?.watch((outage) => {
+      if (settings.downPolicy === "deny") return;
+      const known = this.#cache.get(secret);
+      // A stall grants nothing new, and the lookup goes on: its result applies as soon as a server responds.
+      if (outage === "stalled") {
+        if (known !== undefined) resolve(known.authorizer);
+      } else if (known !== undefined || settings.downPolicy === "allow" || settings.defaultPolicy === "allow")
+        abandoning.abort();
+    });
+    void this.#fetch(secret, abandoning.signal)
       .finally(() => {
         timeout?.[Symbol.dispose]();
+        watch?.[Symbol.dispose]();
         lookups.delete(secret);
       })
       .then(resolve, reject);
@@ -123,11 +148,12 @@ export class RemoteAccess implements Access {
     return promise;
   }
 
-  async #fetch(secret: string): Promise<Authorizer> {
+  /** Aborting `signal` applies `down_policy` without further retries. */
+  async #fetch(secret: string, signal: AbortSignal): Promise<Authorizer> {
     const { clock, log, settings, role } = this.#deps;
     const generation = this.#generation;
     try {
-      const reply = await this.#read(secret);
+      const reply = await this.#read(secret, signal);
       const work = resolved(reply, settings);
       const isLong = reply.Token !== null && hasLongRules(reply.Token, expandedLookup(reply));
       const found = isLong ? await new SlicedResult(clock, work).done() : completeWork(work);
@@ -139,6 +165,7 @@ export class RemoteAccess implements Access {
         this.#cache.delete(secret);
         throw error instanceof ForeignTokenError || hasCode(error, codes.rulesLimit) ? error : unknownToken();
       }
+      if (signal.aborted) return this.#fallback(secret, "no server is reachable", unreachableTtlMs);
       const text = messageOf(error);
       if (role === "server" || !hasCode(error, codes.aclDisabled)) return this.#fallback(secret, text);
       log.debug("ACLs disabled on servers, will retry", { retry_interval: `${disabledMs / 1000}s` });
@@ -148,7 +175,7 @@ export class RemoteAccess implements Access {
   }
 
   /** Asks any server first. The leader confirms a miss, and answers after an invalidation: followers may lag. */
-  async #read(secret: string): Promise<AclTokenResponse> {
+  async #read(secret: string, signal: AbortSignal): Promise<AclTokenResponse> {
     const { rpc, settings, role } = this.#deps;
     const request = AclTokenGetRequest.make({
       Datacenter: role === "server" ? settings.primaryDatacenter : settings.datacenter,
@@ -159,23 +186,30 @@ export class RemoteAccess implements Access {
       KnowsNamespaces: true,
     });
     const isInvalidated = (this.#cache.get(secret)?.generation ?? this.#generation) !== this.#generation;
+    if (isInvalidated) return rpc.call(aclTokenRead, request, signal);
     try {
-      if (!isInvalidated) return await rpc.call(aclTokenRead, { ...request, AllowStale: true });
-    } catch (error) {
-      if (!(error instanceof PermissionDeniedError)) throw error;
+      return await rpc.call(aclTokenRead, { ...request, AllowStale: true }, signal);
+    } catch (miss) {
+      if (!(miss instanceof PermissionDeniedError)) throw miss;
+      // The miss stands unless the leader corrects it, so that an outage revives no deleted token. After a stall,
+      // the shared lookup holds the cached authorizer too.
+      if (this.#cache.get(secret) !== undefined) this.#lookups.delete(secret);
+      this.#cache.delete(secret);
+      return rpc.call(aclTokenRead, request, signal).catch((error: unknown) => {
+        throw error instanceof PermissionDeniedError ? error : miss;
+      });
     }
-    return rpc.call(aclTokenRead, request);
   }
 
   /** Applies `down_policy`. A cached authorizer gets another TTL, so that not every request waits for a timeout. */
-  #fallback(secret: string, error: string): Authorizer {
+  #fallback(secret: string, error: string, ttlMsMax = Infinity): Authorizer {
     const { log, settings } = this.#deps;
     log.error("Error resolving token", { error });
     const { downPolicy, defaultPolicy, keyListPolicy } = settings;
     const isFixed = downPolicy === "allow" || downPolicy === "deny";
     const known = this.#cache.get(secret);
     if (known !== undefined && !isFixed) {
-      this.#store(secret, { ...known, generation: this.#generation });
+      this.#store(secret, { ...known, generation: this.#generation }, ttlMsMax);
       return known.authorizer;
     }
     return ruleAuthorizer({
@@ -186,10 +220,10 @@ export class RemoteAccess implements Access {
     });
   }
 
-  #store(secret: string, found: Omit<CacheEntry, "validUntilMs">): void {
+  #store(secret: string, found: Omit<CacheEntry, "validUntilMs">, ttlMsMax = Infinity): void {
     const { token, policy, role } = this.settings.ttlMs;
     const validUntilMs =
-      this.#deps.clock.monotonicMs() + Math.min(token, policy, found.hasRoles ? role : Infinity);
+      this.#deps.clock.monotonicMs() + Math.min(ttlMsMax, token, policy, found.hasRoles ? role : Infinity);
     this.#cache.set(secret, { ...found, validUntilMs });
   }
 }

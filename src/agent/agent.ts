@@ -6,6 +6,7 @@ import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { SoloEventPool, type UserEventPool } from "../ports/user-events.ts";
+import type { OutageSource } from "../ports/server-outage.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { AgentTokens } from "./access/tokens.ts";
 import { AgentCache } from "./cache/cache.ts";
@@ -42,6 +43,8 @@ export interface AgentDeps {
   readonly rpc: Rpc;
   /** Sends the writes of anti-entropy; see `UpdateSequencer`. Default: `rpc`, without sequence numbers. */
   readonly updates?: Rpc;
+  /** Absent on a server. */
+  readonly outages?: OutageSource | undefined;
   /** Default: no tokens. */
   readonly tokens?: AgentTokens;
   /** Resolves tokens. Absent if ACLs are disabled. */
@@ -158,6 +161,7 @@ export class Agent {
       access: deps.access,
       tokens: this.tokens,
       cache: this.cache,
+      outages: deps.outages,
       caughtUp: () => this.#sync.caughtUp(),
     });
     const alone = new SoloEventPool();

@@ -3,14 +3,13 @@ import { AgentTokens } from "../agent/access/tokens.ts";
 import type { Access, AccessSettings } from "../acl/access.ts";
 import { RecordedAccess } from "../acl/recorded-access.ts";
 import { AclRecorder } from "../acl/recorder.ts";
-import { RemoteAccess } from "../acl/remote-access.ts";
+import { RemoteAccess, type RemoteAccessDeps } from "../acl/remote-access.ts";
 import type { Config } from "../config/config.ts";
 import type { TokenSecrets } from "../domain/agent-tokens.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { openPrivateFile } from "../runtime/data/private-file.ts";
-import type { Rpc } from "../wire/rpc/method.ts";
 
 /** Returns `undefined` if ACLs are disabled. */
 export function accessSettings(config: Config): AccessSettings | undefined {
@@ -52,11 +51,21 @@ export interface Accessible {
 }
 
 /** Creates a client agent's token resolver, which queries the servers. */
-export function clientAccess({ config, clock, log, retention }: AccessDeps, rpc: Rpc): Accessible {
+export function clientAccess(
+  { config, clock, log, retention }: AccessDeps,
+  servers: Pick<RemoteAccessDeps, "rpc" | "outages">,
+): Accessible {
   const settings = accessSettings(config);
   if (settings === undefined) return {};
   return {
-    access: new RemoteAccess({ rpc, clock, log: log.named("acl"), settings, role: "client", retention }),
+    access: new RemoteAccess({
+      ...servers,
+      clock,
+      log: log.named("acl"),
+      settings,
+      role: "client",
+      retention,
+    }),
   };
 }
 

@@ -7,6 +7,7 @@ import type { Consensus } from "../ports/consensus.ts";
 import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
 import type { SnapshotService } from "../rpc/service.ts";
 import type { QuorumService } from "../server/quorum/server-quorum.ts";
+import type { OutageSource } from "../ports/server-outage.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
 
@@ -20,6 +21,8 @@ export interface FirstElection {
 /** Common interface of the server and client cores. */
 export interface AgentCore {
   readonly rpc: Rpc;
+  /** Clients only. */
+  readonly outages?: OutageSource;
   readonly snapshots: SnapshotService;
   /** Resolves tokens. Absent if ACLs are disabled. */
   readonly access?: Access;

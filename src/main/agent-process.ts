@@ -132,6 +132,7 @@ async function startCore(
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
+      outages: core.outages,
       updates: await openUpdateSequencer(config, { rpc: core.rpc, servers, log }),
       tokens,
       ...(access === undefined ? {} : { access: new AgentAccess(access, tokens) }),

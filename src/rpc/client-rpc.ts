@@ -31,6 +31,7 @@ import { isServerFailure, type ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
+import { OutageProbe } from "./failover/outage-probe.ts";
 import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
@@ -76,6 +77,7 @@ interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "
 }
 
 export class ClientRpc implements Rpc {
+  readonly outages: OutageProbe;
   readonly #deps: ClientRpcDeps;
   readonly #indexes: IndexVerifier;
   readonly #monitor: ServerMonitor;
@@ -88,6 +90,12 @@ export class ClientRpc implements Rpc {
       alternatives: () => deps.servers.servers,
       onSilent: (server, responder) => this.#replace(server, responder),
       callerCount: () => deps.nodeCount?.() ?? 0,
+    });
+    this.outages = new OutageProbe({
+      pool: deps.pool,
+      clock: deps.clock,
+      servers: () => deps.servers.servers,
+      responseTimeoutMs: (server) => this.#monitor.responseTimeoutMs(server),
     });
   }
 

@@ -36,19 +36,18 @@ import {
   type CheckRequest,
 } from "./requests.ts";
 import type { OwnTokens } from "./registration-token.ts";
+import { awaitCatalog, type ReportWaitDeps } from "./report-wait.ts";
 import { restore, type RestoreDeps } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf, type Growth } from "./admission.ts";
-import { type LocalName, qualifiedId } from "../../domain/qualified-name.ts";
+import { type LocalName, type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
 
-export interface RegistrarDeps extends Omit<WriterDeps, "defaults" | "userToken"> {
+export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */
   readonly access: Access | undefined;
   readonly tokens: OwnTokens;
   readonly cache: Pick<AgentCache, "follow">;
-  /** Resolves when the servers have every change up to the call, or could not be reached. */
-  readonly caughtUp: () => Promise<void>;
 }
 
 /** Selects the namespace of a call's IDs. */
@@ -417,8 +416,9 @@ export class Registrar {
     }
   }
 
-  #awaitReport(checkId: string): void {
-    const arrived = Promise.all([this.#writer.ttlFiles.pending(checkId), this.#deps.caughtUp()]);
+  #awaitReport(checkId: QualifiedId): void {
+    const synced = awaitCatalog(this.#deps, this.#writer.runners.ttl(checkId)?.ttlMs ?? 0);
+    const arrived = Promise.all([this.#writer.ttlFiles.pending(checkId), synced]);
     const acknowledged: Promise<void> = arrived.then(() => {
       if (this.#reports.get(checkId) === acknowledged) this.#reports.delete(checkId);
     });

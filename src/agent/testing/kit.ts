@@ -2,6 +2,7 @@
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { noMetrics, type Metrics } from "../../lib/metrics.ts";
+import type { OutageSource } from "../../ports/server-outage.ts";
 import { RpcError, type Rpc, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { Node as NodeCodec } from "../../wire/structs/catalog.ts";
@@ -174,6 +175,7 @@ export interface TestAgentOptions {
   /** Default: always 0. */
   readonly random?: (limit: number) => number;
   readonly metrics?: Metrics;
+  readonly outages?: OutageSource;
   /** Default: ACLs disabled. */
   readonly access?: Access;
 }
@@ -187,6 +189,7 @@ export function testAgent(options: TestAgentOptions = {}): TestAgent {
     leafTools: () => Promise.reject(new RpcError("no certificates in this test")),
     settings: { ...testSettings, ...options.settings },
     rpc: catalog,
+    outages: options.outages,
     clock,
     random: options.random ?? (() => 0),
     uuid: () => `00000000-0000-0000-0000-${String((uuidCount += 1)).padStart(12, "0")}`,

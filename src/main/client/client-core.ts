@@ -78,7 +78,8 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const certifying = keepCertified({ ...deps, rpc, net: bound, servers: router, lan, log, random });
   return {
     rpc,
-    ...withRecorder(clientAccess(deps, rpc), clock),
+    outages: ungated.outages,
+    ...withRecorder(clientAccess(deps, { rpc, outages: ungated.outages }), clock),
     snapshots: routedSnapshots(
       new SnapshotClient({ pool, clock, archiveBytesMax, silenceMs: snapshotSilenceMs }),
       (transfer) => ungated.transfer(transfer),
