@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { runSeedsUntil, testSeed, testSeeds } from "../../test/support/seed.ts";
 import keptSeeds from "../seeds.json" with { type: "json" };
 import { mutations } from "./mutations.ts";
+import { runPeersFileSeed } from "./peers-file.ts";
 import { runRaftSeed } from "./run.ts";
 
 /** `npm run sim` runs a thousand. */
@@ -28,6 +29,13 @@ test(`${seedCount} seeds pass, and do something`, () => {
   expect(sum.reads).toBeGreaterThan(20 * seedCount);
   expect(sum.leaders).toBeGreaterThan(2 * seedCount);
 }, 600_000);
+
+test.each([...testSeeds(seedCount)])(
+  "the configuration of a single peers.json reaches all survivors, seed %d",
+  (seed) => {
+    expect(() => runPeersFileSeed(seed)).not.toThrow();
+  },
+);
 
 test("a seed replays identically", () => {
   const play = (): string[] => {

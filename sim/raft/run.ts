@@ -81,7 +81,10 @@ export function runRaftSeed(seed: number, o: { rules?: Rules; log?: (line: strin
 }
 
 /** Advances time until `holds` and returns the elapsed time. */
-function waitUntil(o: { world: World; timeoutMs: number; what: string }, holds: () => boolean): number {
+export function waitUntil(
+  o: { world: World; timeoutMs: number; what: string },
+  holds: () => boolean,
+): number {
   const startMs = o.world.nowMs;
   while (!holds()) {
     const waitedMs = o.world.nowMs - startMs;

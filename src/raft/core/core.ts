@@ -339,21 +339,16 @@ export class RaftCore {
     if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term)) {
       return this.#enterTerm(message.term);
     }
+    if (message.kind !== "requestVoteResponse") return this.#leading?.receive(requestId, message);
     const voter = this.#voteRequests.get(requestId);
-    if (message.kind === "requestVoteResponse") {
-      if (
-        voter !== undefined &&
-        (message.granted || message.provisional) &&
-        message.term === this.#state.term
-      )
-        this.#recordVote(voter, !message.granted);
-      return;
-    }
-    this.#leading?.receive(requestId, message);
+    if (voter === undefined || this.#state.membership.isMisdirected(voter, message.header)) return;
+    if ((message.granted || message.provisional) && message.term === this.#state.term)
+      this.#recordVote(voter, !message.granted);
   }
 
   #handlePreVoteResponse(requestId: number, message: RequestPreVoteResponse): void {
     const voter = this.#voteRequests.get(requestId) ?? this.#previousPreVotes.get(requestId);
+    if (voter !== undefined && this.#state.membership.isMisdirected(voter, message.header)) return;
     if (message.granted || message.provisional) {
       if (voter !== undefined && this.#election?.kind === "preVote")
         this.#recordVote(voter, !message.granted);

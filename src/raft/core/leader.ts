@@ -14,7 +14,7 @@ import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
 import { entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
-import { changedConfiguration } from "./membership.ts";
+import { changedConfiguration, recoveredConfigurationIndex } from "./membership.ts";
 import type { RaftResponse } from "./messages.ts";
 import { reachedByMajority } from "./quorum.ts";
 import { ReadIndexQueue } from "./reads.ts";
@@ -41,6 +41,8 @@ export class LeaderState {
   readonly #reads = new ReadIndexQueue();
   /** Index of this term's no-op entry. Committing it also commits all entries of earlier terms. */
   readonly #termStart: LogIndex;
+  /** The first entry was gone at the election, so nothing shows that a configuration of that index came from it. */
+  readonly #mayBeRecovered: boolean;
   #restore: Restore | undefined;
 
   /**
@@ -51,6 +53,7 @@ export class LeaderState {
     this.#state = state;
     this.#replicator = new Replicator(state);
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
+    this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
     this.#termStart = logIndex(state.log.lastIndex + 1);
     this.#append({ type: entryType.noop, data: nothing });
   }
@@ -183,6 +186,7 @@ export class LeaderState {
     this.#maybeCommit();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
     if (!this.#leaderLeaseHolds()) return "leaseExpired";
+    this.#replicateRecoveredConfiguration();
     if (this.#restore === undefined) this.#transfer.offer();
     this.#transfer.advance();
     this.#confirmReads();
@@ -230,6 +234,19 @@ export class LeaderState {
     if (this.#transfer.isStuck) return this.#state.isDiskFull ? "diskFull" : "diskHangs";
     if (this.#transfer.isInProgress) return "transferInProgress";
     return this.#restore === undefined ? undefined : "restoreInProgress";
+  }
+
+  /**
+   * Appends a configuration that `peers.json` may have forced, since followers without the file still count the lost
+   * voters (R19). The entry's index records that this is done, so a restart or a truncation needs no other state.
+   */
+  #replicateRecoveredConfiguration(): void {
+    const { membership, commitIndex, rules, codec } = this.#state;
+    const { configuration, index: configurationIndex } = membership.latest;
+    if (!this.#mayBeRecovered || configurationIndex !== recoveredConfigurationIndex) return;
+    if (this.#refusalReason() !== undefined) return;
+    if (rules.mayChangeConfiguration({ commitIndex, configurationIndex, termStart: this.#termStart }))
+      this.#append({ type: entryType.configuration, data: codec.encode(configuration) });
   }
 
   #append({ type, data, extensions }: Proposal): void {

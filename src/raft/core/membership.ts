@@ -8,10 +8,14 @@
  * Source: Ongaro 2014, §4.1.
  */
 import { assert, unreachable } from "../../lib/assert.ts";
-import type { LogIndex } from "../../domain/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { ConfigurationChange } from "./effects.ts";
 import type { Configuration, Server, ServerId } from "./entry.ts";
+import type { Header } from "./messages.ts";
 import type { Rules } from "./rules.ts";
+
+/** Nominal index of a configuration that `peers.json` forced, as in hashicorp/raft. No log entry holds it. */
+export const recoveredConfigurationIndex = logIndex(1);
 
 /** A configuration and its log index; 0 if there is none. */
 export interface IndexedConfiguration {
@@ -71,6 +75,14 @@ export class Membership {
   /** Looks up a server by ID. O(servers). */
   find(id: ServerId): Server | undefined {
     return this.#latest.configuration.servers.find((server) => server.id === id);
+  }
+
+  /**
+   * Reports whether another member answered a request for `to`, because it has moved to that address. Its response would
+   * count twice (R20). A new server on the address has no vote of its own, and counts as in hashicorp/raft.
+   */
+  isMisdirected(to: ServerId, { id }: Header): boolean {
+    return id !== undefined && id !== to && this.find(id) !== undefined;
   }
 
   /** Looks up a server by address, for peers that send no ID. O(servers). */

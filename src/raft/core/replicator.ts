@@ -95,7 +95,8 @@ export class Replicator {
   receive(requestId: number, message: RaftResponse): boolean {
     const sent = this.#take(requestId);
     if (sent === undefined) return false;
-    if (message.kind === "appendEntriesResponse") this.#handleAppendResponse(requestId, sent, message);
+    if (this.#state.membership.isMisdirected(sent.to, message.header)) this.#failed(sent);
+    else if (message.kind === "appendEntriesResponse") this.#handleAppendResponse(requestId, sent, message);
     else if (message.kind === "installSnapshotResponse") this.#handleSnapshotResponse(sent, message.success);
     else this.#failed(sent);
     return true;

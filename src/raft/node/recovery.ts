@@ -11,7 +11,7 @@ import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { type StateMachine, completeCommand } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex, type LogIndex } from "../../domain/log-index.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import { LogChains } from "../../domain/checksums/log-checksums.ts";
 import {
   entryType,
@@ -20,6 +20,7 @@ import {
   type SnapshotEnd,
   type SnapshotMetadata,
 } from "../core/entry.ts";
+import { recoveredConfigurationIndex } from "../core/membership.ts";
 import { ChunkAssembler } from "./chunking.ts";
 import type { LogStore } from "./log-store.ts";
 import { parsePeersJson } from "./peers-json.ts";
@@ -27,9 +28,6 @@ import { RaftDataError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { entriesAfter, lastConfiguration, logStart } from "./stored-log.ts";
-
-/** Nominal log index of the recovered configuration. */
-const configurationIndex = logIndex(1);
 
 /** Access to the `peers.json` file. */
 export interface PeersFile {
@@ -128,7 +126,10 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
   if (last.index > end.index || last.term > end.term)
     throw new RaftDataError("recovery failed: the log is newer than the plan in recovery.json");
   planned?.record(end.index, configuration);
-  await snapshots.write({ ...end, configuration, configurationIndex }, machine.snapshot());
+  await snapshots.write(
+    { ...end, configuration, configurationIndex: recoveredConfigurationIndex },
+    machine.snapshot(),
+  );
   // Also ends a repair, since the operator has chosen this log.
   const { term: ownTerm, votedFor } = store.hardState;
   const hardState =
