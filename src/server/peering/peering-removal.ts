@@ -43,14 +43,15 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
   const { context, streams } = deps;
   const { clock, consensus, settings, store } = context;
   const { ID, Name, Partition, State } = peering;
-  // Wait for in-flight imports, or their data would be left behind.
-  streams.delete(ID);
-  await streams.settled(ID);
   // Stop if the peering was re-established with a new token, since it imports the same data again.
   const isOver = (): boolean => {
     const present = getPeeringById(store, ID).value;
     return signal.aborted || present === undefined || isPeeringLive(present);
   };
+  if (isOver()) return;
+  // Wait for in-flight imports, or their data would be left behind.
+  streams.delete(ID);
+  await streams.settled(ID);
   const nodes = await runSliced(clock, collectNodes(store.peer(Name), null));
   for (let at = 0; at < nodes.length && !isOver(); at += batchMax) {
     const Ops = nodes.slice(at, at + batchMax).map(({ Node: name, PeerName }) => {

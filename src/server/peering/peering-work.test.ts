@@ -412,3 +412,27 @@ test("a deletion waits for the import of a stream that has already ended", async
   west.work.stop();
   east.work.stop();
 });
+
+test("a peering that is established again during the removal of another keeps its stream", async () => {
+  const world = await World.open([one]);
+  const { east, west, lines } = world;
+  const other = await west.cluster.link("a");
+  await west.cluster.register({ PeerName: "a" });
+  await write(west, { ...other, State: peeringState.terminated });
+  const row = Peering.make({ ...getPeering(west.cluster.store, "east").value });
+  await write(west, { ...row, State: peeringState.terminated });
+  lines.listeners.set(one, east.work);
+  east.work.start();
+  west.work.start();
+  await write(
+    west,
+    row,
+    SecretsWriteRequest.make({ PeerID: row.ID, Establish: { ActiveStreamSecret: secret } }),
+  );
+  await world.pass(0);
+  await world.pass(1_000);
+  expect(getPeering(east.cluster.store, "west").value?.State).not.toBe(peeringState.terminated);
+  expect(west.tracker.stateOf(row.ID)?.isConnected).toBe(true);
+  west.work.stop();
+  east.work.stop();
+});

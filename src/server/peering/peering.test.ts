@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { replaceState } from "../../state/testing/replace-state.ts";
 import { mayOnly, testAccess } from "../../acl/testing/kit.ts";
 import { proposeCa } from "../../fsm/mesh/ca-commands.ts";
-import { peeringTerminate } from "../../fsm/peering/peering-commands.ts";
+import { peeringDelete, peeringTerminate, trustBundleWrite } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { peeringState } from "../../domain/peering-state.ts";
 import { secondNs } from "../../lib/duration.ts";
@@ -19,7 +19,7 @@ import {
   PeeringReadRequest,
   TrustBundleListRequest,
 } from "../../wire/peering/requests.ts";
-import type { Peering } from "../../wire/peering/structs.ts";
+import { PeeringTrustBundle, type Peering } from "../../wire/peering/structs.ts";
 import { parsePeeringToken, renderPeeringToken, type PeeringToken } from "../../wire/peering/token.ts";
 import * as methods from "../../wire/peering/methods.ts";
 import { CaRoot } from "../../wire/structs/connect-ca.ts";
@@ -53,7 +53,11 @@ interface World {
 }
 
 /** Opens a cluster with this ID and one server with a known address. */
-async function open(clusterId: string, more: Partial<RootContext> = {}): Promise<World> {
+async function open(
+  clusterId: string,
+  more: Partial<RootContext> = {},
+  duringExchange?: () => Promise<unknown>,
+): Promise<World> {
   const cluster = await TestCluster.open(clusterId);
   const { store, consensus } = cluster;
   await proposeCa(consensus, {
@@ -67,6 +71,7 @@ async function open(clusterId: string, more: Partial<RootContext> = {}): Promise
     dialer: {
       exchangeSecret: async (_, secret) => {
         shown.push(secret);
+        await duringExchange?.();
         return "99999999-0000-4000-8000-000000000001";
       },
     },
@@ -319,4 +324,23 @@ test("a token request waits for the CA, up to the hold timeout", async () => {
   machine.restore(initialized);
   await clock.pass(100);
   expect((await waiting).ServerAddresses).toHaveLength(1);
+});
+
+test("a peering that is deleted during the exchange of its secret stays deleted", async () => {
+  const west: World = await open("west", {}, async () => {
+    await west.server.call(methods.peeringDelete, PeeringDeleteRequest.make({ Name: "east" }));
+    await propose(west.cluster.consensus, peeringDelete, { ...peeringDelete.codec.zero, Name: "east" });
+  });
+  const token = await (await open("east")).token("west");
+  expect(await rejection(west.establish("east", token))).toThrow("deleted or replaced");
+  expect(await west.read("east")).toBeNull();
+});
+
+test("roots that arrive during the exchange of a secret are kept", async () => {
+  const bundle = PeeringTrustBundle.make({ PeerName: "east", RootPEMs: ["rotated\n"] });
+  const west: World = await open("west", {}, () =>
+    propose(west.cluster.consensus, trustBundleWrite, { PeeringTrustBundle: bundle }),
+  );
+  await west.establish("east", await (await open("east")).token("west"));
+  expect((await west.read("east"))?.PeerCAPems).toEqual(bundle.RootPEMs);
 });

@@ -97,8 +97,14 @@ const establish = peeringEndpoint({
     // working peering that is being given a new token.
     await writePeering(server, { Peering: peering });
     const ActiveStreamSecret = await deps.dialer.exchangeSecret(peering, token.EstablishmentSecret);
+    // Meanwhile an operator may have deleted or replaced the peering, and its stream may have brought new addresses.
+    const present = getPeeringById(caller.scope, peering.ID).value;
+    if (present?.PeerID !== peering.PeerID || present.State === peeringState.deleting)
+      throw new RpcError(
+        "failed to write peering: it was deleted or replaced while it was being established",
+      );
     await writePeering(server, {
-      Peering: { ...peering, State: peeringState.establishing },
+      Peering: { ...present, State: peeringState.establishing },
       SecretsRequest: SecretsWriteRequest.make({ PeerID: peering.ID, Establish: { ActiveStreamSecret } }),
     });
     return {};

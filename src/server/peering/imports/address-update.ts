@@ -1,4 +1,5 @@
 /** Validates the server addresses received from a peer. */
+import { peeringState } from "../../../domain/peering-state.ts";
 import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { parseHostPort } from "../../../lib/net.ts";
@@ -19,5 +20,6 @@ export function readServerAddresses(peering: Peering, message: Uint8Array): Peer
   const wrong = PeerServerAddresses.find((address) => parseHostPort(address) === undefined);
   if (wrong !== undefined) throw new RpcError(`${quoteGo(wrong)} is not a valid server address`);
   const isKnown = isSameValue(peering.PeerServerAddresses, PeerServerAddresses);
-  return isKnown ? undefined : { ...peering, PeerServerAddresses };
+  // An undefined state keeps the stored one, which a termination ahead in the log may change.
+  return isKnown ? undefined : { ...peering, PeerServerAddresses, State: peeringState.undefined };
 }
