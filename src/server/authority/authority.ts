@@ -129,7 +129,7 @@ export class CaManager {
   #change(generation: number, work: () => Promise<Signing | undefined> | undefined): Promise<void> {
     const change = this.#lastChange.then(async () => {
       if (generation !== this.#generation) return;
-      const next = await work();
+      const next = await this.#deps.caStore.fenced(this.#ending.signal, work);
       if (next === undefined) return;
       if (generation !== this.#generation) {
         next.provider.stop();
@@ -152,7 +152,7 @@ export class CaManager {
     const { log } = this.#deps;
     try {
       await this.#renew(generation);
-      await this.#pruneRoots();
+      await this.#change(generation, () => this.#pruneRoots());
     } catch (error) {
       if (generation === this.#generation)
         log.error("error renewing intermediate certs", { error: messageOf(error) });
@@ -184,7 +184,7 @@ export class CaManager {
     );
   }
 
-  async #pruneRoots(): Promise<void> {
+  async #pruneRoots(): Promise<undefined> {
     const { caStore, clock, log } = this.#deps;
     const { index, roots } = caStore.roots();
     const { leafTtlMs } = commonSettings({ ...caStore.config()?.Config, SkipValidate: true });

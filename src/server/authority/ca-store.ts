@@ -1,7 +1,8 @@
 /** The leader's access to the replicated CA state. */
+import { assert } from "../../lib/assert.ts";
 import { proposeCa, proposeCaLeaf } from "../../fsm/mesh/ca-commands.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import type { Consensus } from "../../ports/consensus.ts";
+import { NotLeaderError, type Consensus } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { normalized } from "../../wire/schema/free-form.ts";
@@ -24,9 +25,24 @@ export interface CaStoreDeps {
 /** Writes reject with a Raft proposal error, or with `CaError` if the FSM refuses them. */
 export class CaStore {
   readonly #deps: CaStoreDeps;
+  #fence: AbortSignal | undefined;
 
   constructor(deps: CaStoreDeps) {
     this.#deps = deps;
+  }
+
+  /**
+   * Runs one change at a time, whose writes reject with `NotLeaderError` once `leadership` aborts. A provider can take
+   * long, and a restore or another leader may meanwhile replace all that the change has read.
+   */
+  async fenced<T>(leadership: AbortSignal, change: () => T | Promise<T>): Promise<T> {
+    assert(this.#fence === undefined, "changes of the CA are serialized");
+    this.#fence = leadership;
+    try {
+      return await change();
+    } finally {
+      this.#fence = undefined;
+    }
   }
 
   config(): CaConfiguration | undefined {
@@ -86,6 +102,7 @@ export class CaStore {
   }
 
   async #propose(request: Partial<CaRequest>): Promise<unknown> {
+    if (this.#fence?.aborted === true) throw new NotLeaderError();
     const { Config } = request;
     const origin =
       Config && !hasRefusedChange(this.config()?.Config ?? {}, Config.Config ?? {}) ? "copy" : "input";

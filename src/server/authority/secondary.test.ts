@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { spawnSync } from "node:child_process";
 import { CaFixture } from "../../../test/support/ca-fixture.ts";
 import { haveProgram } from "../../../tools/harness/needs.ts";
+import { NotLeaderError } from "../../ports/consensus.ts";
 import { until } from "../../runtime/testing/until.ts";
 import type { IssuedCert } from "../../wire/structs/connect-ca.ts";
 
@@ -72,4 +73,20 @@ test("an intermediate certificate is renewed at half its lifetime", async () => 
   await until("the expected state", () => other.caStore.activeRoot()?.SigningKeyID !== first);
   expect(other.caStore.roots().roots.length).toBe(1);
   other.authority.stop();
+});
+
+test("a change that outlasts its leadership does not overwrite a later configuration", async () => {
+  const { link } = new CaFixture();
+  const slow = { during: async (): Promise<void> => undefined };
+  const signIntermediate = (request: string) => slow.during().then(() => link.signIntermediate(request));
+  const other = new CaFixture({}, { datacenter: "dc2", primary: { ...link, signIntermediate } });
+  await other.ready();
+  const Config = { LeafCertTTL: "5h" };
+  slow.during = () => {
+    other.authority.stop();
+    return other.caStore.setConfig({ ...other.caStore.config()!, Config });
+  };
+  const outcome = await other.configure({ PrivateKeyBits: 384 }).catch((error: unknown) => error);
+  expect(other.caStore.config()?.Config).toEqual(Config);
+  expect(outcome).toBeInstanceOf(NotLeaderError);
 });
