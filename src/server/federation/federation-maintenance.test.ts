@@ -9,11 +9,14 @@ import type { JsonObject } from "../../wire/schema/codec.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { FederationStateQuery } from "../../wire/structs/federation-state.ts";
+import { FederationState, FederationStateQuery } from "../../wire/structs/federation-state.ts";
 import { catalogEndpoints } from "../catalog/catalog.ts";
 import { federationStateEndpoints } from "./federation-state.ts";
+import { readFederationStates } from "../../state/mesh/federation-states.ts";
+import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
+import type { RootContext } from "../context.ts";
 import { Server } from "../server.ts";
-import { InstantConsensus, testContext } from "../testing/kit.ts";
+import { InstantConsensus, RacingConsensus, testContext } from "../testing/kit.ts";
 import { federationRoutines } from "./federation-maintenance.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
@@ -57,4 +60,21 @@ test("each datacenter knows the mesh gateways of all", async () => {
   const requested = FederationStateQuery.make({ TargetDatacenter: "dc2", Datacenter: "dc1" });
   const { State } = await branch.call(federationStateGet, requested);
   expect(State).toMatchObject({ Datacenter: "dc1", MeshGateways: [{ Service: { ID: "gate" } }] });
+});
+
+test("a datacenter that returns while another is pruned keeps its state", async () => {
+  const [store, clock] = [new StateStore(), new ManualClock()];
+  const consensus = new RacingConsensus(stateMachine(store));
+  for (const Datacenter of ["dc2", "dc3"])
+    await proposeFederationState(consensus, { Op: "upsert", State: FederationState.make({ Datacenter }) });
+  const known: string[] = [];
+  const otherDatacenters = { byDistance: (): readonly string[] => known } as NonNullable<
+    RootContext["otherDatacenters"]
+  >;
+  const context = { ...testContext(store, consensus), clock, otherDatacenters };
+  for (const work of federationRoutines({ context, log: silentLog, token: () => "" })) work.start();
+  await clock.pass(1);
+  consensus.ahead = () => known.push("dc3");
+  await clock.pass(3_600_000);
+  expect(readFederationStates(store).value.map(({ Datacenter }) => Datacenter)).toEqual(["dc1", "dc3"]);
 });

@@ -116,9 +116,10 @@ function pruning({ context, log }: FederationDeps): LeaderRoutine {
     for (;;) {
       await pause(clock, pruningMs, signal);
       if (signal.aborted) return;
-      const known = new Set([settings.datacenter, ...(otherDatacenters?.byDistance() ?? [])]);
       try {
         for (const State of readFederationStates(store).value) {
+          // A datacenter may have returned during the previous deletion.
+          const known = new Set([settings.datacenter, ...(otherDatacenters?.byDistance() ?? [])]);
           if (known.has(State.Datacenter)) continue;
           log.info("pruning stale federation state", { datacenter: State.Datacenter });
           await proposeFederationState(consensus, { Op: "delete", State });
