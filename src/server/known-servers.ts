@@ -22,9 +22,21 @@ export function serverMembers(pool: Pick<MemberPool, "members">): ServerMember[]
   });
 }
 
+/** Returns the server with this Raft ID. A renamed server has one ID under two names, and the alive member wins. */
+export function serverById(
+  pool: Pick<MemberPool, "members" | "servers">,
+  id: string,
+): ServerMember | undefined {
+  // Runs for each Raft request, so it skips the client agents and parses only the matching servers.
+  const matching = (pool.servers?.() ?? pool.members()).filter(({ tags }) => tags["id"] === id);
+  const found = serverMembers({ members: () => matching });
+  return found.find(({ member }) => nodeStatusOf(member.status) === "alive") ?? found[0];
+}
+
 /** Reports whether gossip shows the server with this Raft ID as Consul. An unknown server is not. */
 export function runsConsul(pool: Pick<MemberPool, "members">, id: string): boolean {
-  return serverMembers(pool).some(({ member, info }) => info.id === id && featureLevelOf(member) === 0);
+  const server = serverById(pool, id);
+  return server !== undefined && featureLevelOf(server.member) === 0;
 }
 
 /** Converts a server member for autopilot. */

@@ -3,7 +3,6 @@ import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
-import { hostPort } from "../../lib/net.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { NetTransport } from "../../raft/node/transport/net-transport.ts";
 import { callServer } from "../../rpc/call-server.ts";
@@ -21,7 +20,7 @@ import { memoryLimitBytes } from "../../runtime/host/system-facts.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { lostLogsCause } from "../../server/quorum/diagnosis.ts";
-import { runsConsul, serverMembers } from "../../server/known-servers.ts";
+import { runsConsul, serverMembers, serverById } from "../../server/known-servers.ts";
 import { handOver } from "../../server/leader/hand-over.ts";
 import { LeaderAbsence } from "../../server/leader/absence.ts";
 import { leaveServer } from "../../server/leader/leave.ts";
@@ -53,7 +52,7 @@ import {
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
-import { featureLevels, ownFeatureLevel, parseServer } from "../../wire/gossip/agent-tags.ts";
+import { featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
 import { checkRejoin } from "./rejoin.ts";
@@ -176,7 +175,7 @@ async function assemble(
 }
 
 function raftTransport({ net, clock, log, metrics }: ServerCoreDeps, lan: MemberPool): NetTransport {
-  const resolveAddress = (id: string): string | undefined => addressOf(lan, id);
+  const resolveAddress = (id: string): string | undefined => serverById(lan, id)?.address;
   const lacksPreVote = (id: string): boolean => runsConsul(lan, id);
   return new NetTransport({
     net,
@@ -354,16 +353,6 @@ function awaitServers(
     },
   });
   return [absence, bootstrap];
-}
-
-/** Returns a server's current RPC address according to gossip, or `undefined`. */
-function addressOf(pool: MemberPool, id: string): string | undefined {
-  // Runs for each Raft request, so it skips the client agents and parses only the matching server.
-  for (const member of pool.servers?.() ?? pool.members()) {
-    const info = member.tags["id"] === id ? parseServer(member) : undefined;
-    if (info !== undefined) return hostPort(info.rpc);
-  }
-  return undefined;
 }
 
 function leave(

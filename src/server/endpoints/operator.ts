@@ -18,7 +18,7 @@ import { initializeAutopilot } from "../leader/autopilot/autopilot-config.ts";
 import { healthReply, stateReply } from "../leader/autopilot/autopilot-reports.ts";
 import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
-import { serverMembers } from "../known-servers.ts";
+import { serverById } from "../known-servers.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { nodes, services, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 
@@ -26,13 +26,12 @@ const raftConfiguration = endpoint({
   method: methods.raftConfiguration,
   handle: async (server) => {
     const status = server.consensus.status();
-    const members = new Map(serverMembers(server.pool).map((one) => [one.address, one.member]));
     const view = server.autopilot.view;
     return {
       Index: status.configurationIndex,
       ExternalLog: describeExternalLog(status),
       Servers: status.servers.map((one) => {
-        const member = members.get(one.address);
+        const member = serverById(server.pool, one.id)?.member;
         return {
           ID: one.id,
           Node: member?.name ?? "(unknown)",
@@ -107,7 +106,11 @@ const getConfiguration = endpoint({
 
 const setConfiguration = endpoint({
   method: methods.autopilotSetConfiguration,
-  handle: async (server, request) => propose(server.consensus, autopilotCommand, request),
+  handle: async ({ consensus, initialAutopilot }, request, { scope }) => {
+    // The log cannot create the row conditionally, so a first leader's defaults could otherwise follow this write.
+    await initializeAutopilot({ consensus, scope }, initialAutopilot);
+    return propose(consensus, autopilotCommand, request);
+  },
 });
 
 const health = endpoint({

@@ -14,7 +14,7 @@ import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { quorumOf } from "./autopilot/autopilot-core.ts";
-import { serverMembers } from "../known-servers.ts";
+import { serverById, serverMembers } from "../known-servers.ts";
 
 const checkIntervalMs = 2_000;
 /** A normal election takes at most this long. */
@@ -173,7 +173,7 @@ export class LeaderAbsence implements Disposable {
 
   #nameOf(id: string | undefined): string | undefined {
     if (id === undefined) return undefined;
-    return serverMembers(this.#deps.pool).find(({ info }) => info.id === id)?.info.name;
+    return serverById(this.#deps.pool, id)?.info.name;
   }
 
   #age(nowMs: number): string {

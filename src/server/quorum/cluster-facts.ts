@@ -1,5 +1,6 @@
 /** Facts that the diagnosis and the restart interlock derive from a survey. Pure. */
 import type { ConfiguredServer, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import { areSameServers } from "../leader/autopilot/autopilot-core.ts";
 
 export type RespondingServer = SurveyedServer & { readonly Report: ServerReport };
 
@@ -37,7 +38,7 @@ export function newestLogFirst({ Report: a }: RespondingServer, { Report: b }: R
  * Its log must reach `committedIndex`.
  */
 export function voterProblem(
-  { ID, Gossip, Report, Error: error }: SurveyedServer,
+  { ID, Gossip, Report, Partial, Error: error }: SurveyedServer,
   leader: RespondingServer,
   committedIndex: number,
 ): string | undefined {
@@ -53,7 +54,21 @@ export function voterProblem(
     return hasOtherLog(Report, leader)
       ? "has a log that differs from the leader's"
       : `is catching up (at index ${Report.LastIndex} of ${leader.Report.LastIndex})`;
-  return undefined;
+  return countsOtherVoters({ Report, Partial }, leader) ? otherVotersProblem : undefined;
+}
+
+export const otherVotersProblem = "has a Raft configuration that differs from the leader's";
+
+/** Compares the voters of two configurations. A partial report has only the addresses of all peers. */
+export function countsOtherVoters(
+  server: Pick<RespondingServer, "Report" | "Partial">,
+  other: RespondingServer,
+): boolean {
+  const keysOf = ({ Configuration }: ServerReport): string[] =>
+    (Configuration ?? []).flatMap(({ ID, Address, Voter }) =>
+      server.Partial || other.Partial ? [Address] : Voter ? [ID] : [],
+    );
+  return other.Report.ExternalLog === "" && !areSameServers(keysOf(server.Report), keysOf(other.Report));
 }
 
 /** Tests if the checksums show that a server's log differs from the leader's, so that waiting does not help. */

@@ -3,7 +3,13 @@ import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import type { QuorumDiagnosis, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
 import { clockSkewFindings } from "./clock-skew.ts";
-import { clusterFacts, hasOtherLog, voterProblem, type ClusterFacts } from "./cluster-facts.ts";
+import {
+  clusterFacts,
+  hasOtherLog,
+  otherVotersProblem,
+  voterProblem,
+  type ClusterFacts,
+} from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
@@ -32,9 +38,10 @@ export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
     ...clockSkewFindings(facts),
-    // Other findings cover the voters that do not respond, cannot write or have another log.
+    // Other findings cover the voters that do not respond, cannot write or have another log or configuration.
     ...[...problems]
       .filter(([{ Report }]) => Report?.Disk === "" && !hasOtherLog(Report, leader))
+      .filter(([, problem]) => problem !== otherVotersProblem)
       .map(([{ Name }, problem]) =>
         finding("warning", "unhealthy-voter", [
           `${Name} ${problem}.`,

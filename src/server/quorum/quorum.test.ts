@@ -119,7 +119,10 @@ describe("diagnose", () => {
       ],
     ],
     ["warning", "not-a-member", [up("a", pair), up("b", pair), idle("c")]],
-    ["warning", "non-voter", [up("a", withNonVoter("ab", "c")), up("b"), up("c")]],
+    ["warning", "non-voter", ["a", "b", "c"].map((id) => up(id, withNonVoter("ab", "c")))],
+    ["warning", "configurations-differ", [up("a"), up("b", pair), up("c")]],
+    ["warning", "configurations-differ partial", [up("a"), up("b", pair, { Partial: true }), up("c")]],
+    ["passing", "replaced", [up("a"), up("b"), up("c"), down("d", { Address: addressOf("c") })]],
     ["passing", "non-voter", [up("a", withNonVoter("abc", "d")), up("b"), up("c"), up("d")]],
     [
       "critical",
@@ -357,4 +360,13 @@ test("survey finds servers in configurations, queries Consul's, and times out", 
     { ID: "a", Partial: false, Report: { Term: 2 } },
     { ID: "b", Partial: true, Report: { Role: "follower", LastIndex: 899, Configuration: voters("ab") } },
   ]);
+});
+
+test("a voter with another configuration adds no failure tolerance", () => {
+  expect(diagnose([up("a"), up("b", { Configuration: voters("abcdef") }), up("c")]).FailureTolerance).toBe(0);
+});
+
+test("the remedy for a replaced server names its member", () => {
+  const { Findings } = diagnose([up("a"), up("b"), up("c"), down("d", { Address: addressOf("c") })]);
+  expect(Findings?.[0]?.Remedy).toContain('"proconsul force-leave d"');
 });

@@ -3,7 +3,13 @@ import { isTlsFailure } from "../../domain/errors/match.ts";
 import { replicationPausedKind, type QuorumFinding, type SurveyedServer } from "../../wire/structs/quorum.ts";
 import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { tolerantVotersMin } from "../leader/autopilot/autopilot-core.ts";
-import { namesOf, newestLogFirst, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
+import {
+  countsOtherVoters,
+  namesOf,
+  newestLogFirst,
+  type ClusterFacts,
+  type RespondingServer,
+} from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { predatesRecovery } from "./recovery-marker.ts";
 
@@ -38,7 +44,12 @@ function lostEntriesFindings({ responding }: ClusterFacts): readonly QuorumFindi
   ];
 }
 
-function membershipFindings({ responding, leader, servers }: ClusterFacts): readonly QuorumFinding[] {
+function membershipFindings({
+  responding,
+  leader,
+  servers,
+  configuration,
+}: ClusterFacts): readonly QuorumFinding[] {
   const configured = responding.filter(({ Report }) => (Report.Configuration ?? []).length > 0);
   const votersOf = ({ Report }: RespondingServer): string[] =>
     (Report.Configuration ?? []).flatMap(({ ID, Voter }) => (Voter ? [ID] : []));
@@ -61,12 +72,17 @@ function membershipFindings({ responding, leader, servers }: ClusterFacts): read
         "Choose the cluster to keep, and save a snapshot of the other. Stop the other's servers, remove their raft directories, and start them without -bootstrap or -bootstrap-expect.",
       ]),
     ];
-  if (leader !== undefined || new Set(configured.filter((one) => !one.Partial).map(describe)).size < 2)
-    return [];
+  // A leader sends nothing to a server that it has removed.
+  const peers = configured.filter(
+    ({ ID }) => leader === undefined || configuration.some((one) => one.ID === ID),
+  );
+  if (!peers.some((a) => peers.some((b) => countsOtherVoters(a, b)))) return [];
   return [
     finding("warning", "configurations-differ", [
       `The servers have different Raft configurations. The voters are ${text}.`,
-      "The newest log wins once a quorum of its voters is running. Do not write peers.json on only some servers.",
+      leader !== undefined
+        ? 'A server that is catching up adopts the configuration of the leader. If this lasts, stop no server: run "proconsul operator raft transfer-leader -id=ID" for a server that got the right peers.json, or add a server.'
+        : "The newest log wins once a quorum of its voters is running. Do not write peers.json on only some servers.",
     ]),
   ];
 }
@@ -74,14 +90,19 @@ function membershipFindings({ responding, leader, servers }: ClusterFacts): read
 function missingFinding({ responding, configuration }: ClusterFacts, server: SurveyedServer): QuorumFinding {
   const { ID, Name, Address, Gossip, Error: error } = server;
   const successor = responding.find((one) => one.Address === Address);
+  // A lost server that has rejoined with an empty log is a member again.
+  const isMember = configuration.some((one) => one.ID === ID);
+  if (successor !== undefined && !isMember && Gossip !== "unknown")
+    return finding("info", "replaced", [
+      `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
+      `Run "proconsul force-leave ${Name}" to remove it from the members and the catalog.`,
+    ]);
   if (successor !== undefined)
     return finding("warning", "replaced", [
       `The server ${ID} at ${Address} was replaced by ${successor.Name}, which has the new ID ${successor.ID} and does not inherit its vote.`,
       "A leader replaces the entry by itself. Without one, restore the old data directory, or treat the old server as lost.",
     ]);
   const who = Name === Address ? `The server ${ID} at ${Address}` : `${Name} (${Address})`;
-  // A lost server that has rejoined with an empty log is a member again.
-  const isMember = configuration.some((one) => one.ID === ID);
   if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true))
     return finding("warning", "lost", [
       `${who} was declared lost in the recovery, and does not respond: ${error}.`,

@@ -192,7 +192,9 @@ async function fetchPartialReport(
   ]);
   const members = new Map(localMembers(deps).map(({ address, info }) => [address, info]));
   return ServerReport.make({
-    ...stats,
+    LastContact: stats.LastContact,
+    LastTerm: stats.LastTerm,
+    LastIndex: stats.LastIndex,
     ID: server.Gossip === "alive" ? server.ID : (members.get(server.Address)?.id ?? server.ID),
     Role: leader === "" ? "" : leader === server.Address ? "leader" : "follower",
     Leader: leader,

@@ -7,7 +7,12 @@ import type { ServerLogStats } from "../leader/autopilot/autopilot-core.ts";
 
 /** Builds this server's Status.RaftStats response. */
 export function raftStatsOf(status: ConsensusStatus): RaftStats {
-  return { LastContact: lastContactText(status), LastTerm: status.lastTerm, LastIndex: status.lastIndex };
+  return {
+    LastContact: lastContactText(status),
+    LastTerm: status.lastTerm,
+    LastIndex: status.lastIndex,
+    Voters: status.servers.flatMap(({ id, voter }) => (voter ? [id] : [])),
+  };
 }
 
 /**
@@ -22,10 +27,11 @@ export function lastContactText({
 }
 
 /** Parses another server's stats. "never" becomes 0, since the log position already shows the lag. */
-export function toLogStats({ LastContact, LastTerm, LastIndex }: RaftStats): ServerLogStats {
+export function toLogStats({ LastContact, LastTerm, LastIndex, Voters }: RaftStats): ServerLogStats {
   return {
     lastContactMs: (parseDuration(LastContact) ?? 0) / millisecondNs,
     lastTerm: LastTerm,
     lastIndex: LastIndex,
+    ...(Voters === null ? {} : { voterIds: Voters }),
   };
 }

@@ -1,7 +1,8 @@
 /** Status RPCs, which every server handles locally. Source: protocol reference, RPC section 8. */
 import type { Infer } from "../schema/codec.ts";
 import { int, str, uint } from "../schema/scalars.ts";
-import { struct } from "../schema/struct.ts";
+import { list } from "../schema/collections.ts";
+import { field, struct } from "../schema/struct.ts";
 import { ChecksumsRequest, ServerChecksums } from "../checksums/structs.ts";
 import { ServerReport, ServerReportRequest } from "../structs/quorum.ts";
 import { local } from "./method.ts";
@@ -9,7 +10,13 @@ import { local } from "./method.ts";
 const Empty = struct("Empty", {});
 
 /** A server's Raft progress. `LastContact` is a string such as `12ms`, `0` on the leader, or `never`. */
-export const RaftStats = struct("RaftStats", { LastContact: str, LastTerm: uint, LastIndex: uint });
+export const RaftStats = struct("RaftStats", {
+  LastContact: str,
+  LastTerm: uint,
+  LastIndex: uint,
+  /** A Proconsul extension: the IDs of the voters in its configuration. */
+  Voters: field(list(str), { omitEmptyJson: true, omitEmptyWire: true }),
+});
 export type RaftStats = Infer<typeof RaftStats>;
 
 export const statusPing = local("Status.Ping", {

@@ -70,7 +70,11 @@ function print(
     if (Remedy !== "") out(`  ${inline(Remedy)}`);
   }
   if (Servers.length === 0) return;
-  const nameAt = (address: string): string => Servers.find((one) => one.Address === address)?.Name ?? address;
+  // Raft records a vote by address, which a replaced server shares with its successor.
+  const nameAt = (address: string): string => {
+    const [only, other] = Servers.filter((one) => one.Address === address);
+    return only === undefined || other !== undefined ? address : only.Name;
+  };
   out("");
   table([
     ["Node", "Address", "Gossip", "Voter", "Role", "Term", "Voted For", "Last Index", "Last Term"],

@@ -52,6 +52,8 @@ export interface ServerLogStats {
   readonly lastContactMs: number;
   readonly lastTerm: number;
   readonly lastIndex: number;
+  /** The voters in its own configuration. Consul and older releases do not report them. */
+  readonly voterIds?: readonly string[];
 }
 
 /** A server in the Raft configuration, with its health. */
@@ -89,6 +91,7 @@ export interface ClusterInputs {
   readonly wallMs: WallMs;
   readonly settings: AutopilotSettings;
   readonly configuration: readonly ConsensusServer[];
+  readonly configurationIndex?: number;
   readonly known: ReadonlyMap<string, KnownServer>;
   /** Stats that arrived in time. Other servers keep their previous stats. */
   readonly stats: ReadonlyMap<string, ServerLogStats>;
@@ -104,7 +107,11 @@ export function nextView(previous: ClusterView | undefined, inputs: ClusterInput
   const views = inputs.configuration.map((server) => serverView(previous, inputs, server));
   const servers = new Map(views.map((view) => [view.id, view]));
   const voters = views.filter(({ state }) => state !== "non-voter");
-  const healthyVoters = voters.filter(({ healthy }) => healthy).length;
+  const ids = voters.map(({ id }) => id);
+  // A server that counts other voters may block an election. One that lacks the latest change is only lagging.
+  const agrees = ({ voterIds = ids, lastIndex }: ServerLogStats): boolean =>
+    lastIndex < (inputs.configurationIndex ?? 0) || areSameServers(voterIds, ids);
+  const healthyVoters = voters.filter(({ healthy, stats }) => healthy && agrees(stats)).length;
   return {
     firstStateMs: previous?.firstStateMs ?? inputs.nowMs,
     healthy: views.every(({ healthy }) => healthy),
@@ -118,6 +125,11 @@ export function nextView(previous: ClusterView | undefined, inputs: ClusterInput
     leader: views.find(({ state }) => state === "leader")?.id,
     voters: voters.sort(compareVoters).map(({ id }) => id),
   };
+}
+
+/** Compares two lists of distinct IDs or addresses, in any order. */
+export function areSameServers(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((one) => b.includes(one));
 }
 
 /** The fewest voters that survive a failure. */

@@ -32,7 +32,7 @@ import { deadServers, joinPlan, pruning, type PruneAction } from "./autopilot-pr
 import { selectVoters } from "./autopilot-voters.ts";
 import { roleWarnings } from "./autopilot-warnings.ts";
 import { IsolationDetector } from "../isolation.ts";
-import { nodeStatusOf, serverMembers, toKnownServer } from "../../known-servers.ts";
+import { nodeStatusOf, serverById, serverMembers, toKnownServer } from "../../known-servers.ts";
 import { raftStatsOf, toLogStats } from "../../telemetry/raft-stats.ts";
 import { StatsFetcher } from "./server-stats-fetcher.ts";
 import type { Scope } from "../../../state/store/scope.ts";
@@ -159,15 +159,17 @@ export class Autopilot implements Disposable {
    */
   async addServer(server: Pick<ConsensusServer, "id" | "address">): Promise<void> {
     const { consensus, log } = this.#deps;
+    await this.#refuseOtherCluster(server);
     const plan = joinPlan(consensus.status().servers, server, this.#settings());
     if (plan.kind === "none") return;
     if (plan.kind === "refuse") throw new JoinRefusedError(plan.why);
-    await this.#refuseOtherCluster(server);
     for (const id of plan.removeIds) {
       await consensus.removeServer(id);
       log.info("removed server with duplicate address", { id, address: server.address });
     }
-    await consensus.addServer(plan.add);
+    // Autopilot may have changed its suffrage during the removal.
+    const voter = consensus.status().servers.some((one) => one.id === server.id && one.voter);
+    await consensus.addServer({ ...plan.add, voter });
     if (this.#reconcileTimer !== undefined) await this.#exclusively(() => this.#prune());
   }
 
@@ -178,7 +180,7 @@ export class Autopilot implements Disposable {
   async #refuseOtherCluster({ id, address }: Pick<ConsensusServer, "id" | "address">): Promise<void> {
     const { consensus, pool } = this.#deps;
     const { servers } = consensus.status();
-    const info = serverMembers(pool).find((one) => one.info.id === id)?.info;
+    const info = serverById(pool, id)?.info;
     // With an external log, gossip admits only servers of the same log.
     if (info === undefined || servers.some((one) => one.id === id) || !serversFormQuorum(consensus.status()))
       return;
@@ -228,6 +230,7 @@ export class Autopilot implements Disposable {
       wallMs: clock.wallMs(),
       settings: this.#settings(),
       configuration: consensus.status().servers,
+      configurationIndex: consensus.status().configurationIndex,
       known,
       stats,
       leaderId,
@@ -331,9 +334,10 @@ export class Autopilot implements Disposable {
         return;
       case "promote":
         for (const server of change.replaced) await this.#demote(server);
-        for (const { id, address, name } of change.servers) {
-          // Removed by an operator during the previous promotion.
-          if (!consensus.status().servers.some((one) => one.id === id)) continue;
+        for (const { id, name } of change.servers) {
+          // It may have moved or been removed during the previous change.
+          const address = consensus.status().servers.find((one) => one.id === id)?.address;
+          if (address === undefined) continue;
           log.info("Promoting server", { id, address, name });
           await consensus.addServer({ id, address, voter: true });
         }
@@ -370,7 +374,12 @@ export class Autopilot implements Disposable {
     const raised = Math.max(settings.minQuorum, tolerantVotersMin);
     const keepsThird =
       removals(raised) < removals(settings.minQuorum) && (await this.#deps.isRestartWaiting?.()) === true;
-    for (const action of plan(keepsThird ? raised : settings.minQuorum)) await this.#execute(action);
+    const minQuorum = keepsThird ? raised : settings.minQuorum;
+    for (const action of plan(minQuorum)) {
+      // The server may have returned during the previous removal.
+      if (plan(minQuorum).some(({ id, kind }) => id === action.id && kind === action.kind))
+        await this.#execute(action);
+    }
   }
 
   async #execute(action: PruneAction): Promise<void> {

@@ -11,7 +11,7 @@ import { testPool } from "../../testing/kit.ts";
 
 const info = must(parseServer(testPool.localMember()), "the test's member is a server");
 const server = (id: string): ServerInfo => ({ ...info, id, name: `node-${id}` });
-const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7 };
+const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7, Voters: null };
 
 test("timely responses count, and a hanging server is queried only once", async () => {
   const clock = new ManualClock();
@@ -44,13 +44,19 @@ test("timely responses count, and a hanging server is queried only once", async 
 });
 
 test("last contact is formatted as a Go duration", () => {
-  const status = { lastTerm: 2, lastIndex: 9, role: "follower" } as ConsensusStatus;
+  const status = {
+    lastTerm: 2,
+    lastIndex: 9,
+    role: "follower",
+    servers: [] as ConsensusStatus["servers"],
+  } as ConsensusStatus;
   expect(raftStatsOf({ ...status, lastContactMs: 41.25 }).LastContact).toBe("41.25ms");
   expect(raftStatsOf({ ...status, lastContactMs: undefined }).LastContact).toBe("never");
   expect(raftStatsOf({ ...status, role: "leader", lastContactMs: 0 })).toEqual({
     LastContact: "0",
     LastTerm: 2,
     LastIndex: 9,
+    Voters: [],
   });
   expect(toLogStats({ ...response, LastContact: "never" }).lastContactMs).toBe(0);
   expect(toLogStats({ ...response, LastContact: "0" }).lastContactMs).toBe(0);

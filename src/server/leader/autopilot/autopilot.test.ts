@@ -1,0 +1,125 @@
+import { expect, spyOn, test } from "bun:test";
+import { stateMachine } from "../../../fsm/state-machine.ts";
+import { ManualClock } from "../../../lib/testing/manual-clock.ts";
+import type { ConsensusServer } from "../../../ports/consensus.ts";
+import type { Member } from "../../../ports/members.ts";
+import { defaultAutopilotConfig, getAutopilotConfig } from "../../../state/cluster/autopilot.ts";
+import { StateStore } from "../../../state/store/store.ts";
+import { autopilotSetConfiguration, raftConfiguration } from "../../../wire/rpc/methods.ts";
+import { AutopilotSetConfigRequest } from "../../../wire/structs/operator.ts";
+import { operatorEndpoints } from "../../endpoints/operator.ts";
+import { Server } from "../../server.ts";
+import { raftStatsOf } from "../../telemetry/raft-stats.ts";
+import { InstantConsensus, testContext, testPool, testServer } from "../../testing/kit.ts";
+import { initializeAutopilot } from "./autopilot-config.ts";
+import { Autopilot, type AutopilotDeps } from "./autopilot.ts";
+
+const self = testPool.localMember();
+const peer = (n: number, voter = true): ConsensusServer => ({
+  id: `id-${n}`,
+  address: `10.0.0.${n}:8300`,
+  voter,
+});
+const member = (n: number, over: Partial<Member> = {}): Member => ({
+  ...self,
+  name: `n${n}`,
+  address: `10.0.0.${n}`,
+  tags: { ...self.tags, id: `id-${n}` },
+  ...over,
+});
+
+function leader(peers: readonly ConsensusServer[], members: readonly Member[]) {
+  const store = new StateStore();
+  const consensus = new InstantConsensus(stateMachine(store), [testServer, ...peers]);
+  const clock = new ManualClock();
+  const context = {
+    ...testContext(store, consensus),
+    clock,
+    pool: { ...testPool, members: () => [self, ...members] },
+  };
+  const open = (over: Partial<AutopilotDeps> = {}): Autopilot =>
+    new Autopilot({
+      ...context,
+      nodeId: testServer.id,
+      initialConfig: defaultAutopilotConfig,
+      updateIntervalMs: 2_000,
+      raftStats: async () => raftStatsOf(consensus.status()),
+      membershipOf: async () => ({ leader: "", peers: [] }),
+      ...over,
+    });
+  return { store, consensus, clock, open, server: new Server(context, operatorEndpoints) };
+}
+
+test("a server that returns during the removal of another keeps its vote", async () => {
+  const members = [member(2), member(3)];
+  const { consensus, clock, open } = leader(
+    [2, 3, 4, 5].map((n) => peer(n)),
+    members,
+  );
+  const removing = spyOn(consensus, "removeServer").mockImplementationOnce(
+    async () => void members.push(member(5)),
+  );
+  open().enableReconciliation();
+  await clock.pass(11_000);
+  expect(removing.mock.calls).toEqual([["id-4"]]);
+});
+
+test("a server that moves during the promotion of another keeps its new address", async () => {
+  const moving = { ...peer(3, false) };
+  const { consensus, clock, open } = leader([peer(2, false), moving], [member(2), member(3)]);
+  const adding = spyOn(consensus, "addServer").mockImplementation(
+    async () => void (moving.address = "10.0.0.9:8300"),
+  );
+  open().enableReconciliation();
+  await clock.pass(15_000);
+  expect(adding.mock.calls.slice(0, 2)).toEqual([[peer(2)], [{ ...moving, voter: true }]]);
+});
+
+test("a join is planned after the new server has responded", async () => {
+  const { consensus, open } = leader([peer(2), peer(3)], [member(4, { address: "10.0.0.3" })]);
+  const membershipOf = () => consensus.removeServer("id-3").then(() => ({ leader: "", peers: [] }));
+  const joining = { ...peer(3, false), id: "id-4" };
+  await open({ membershipOf }).addServer(joining);
+  expect(consensus.status().servers).toEqual([testServer, peer(2), joining]);
+});
+
+test.each([
+  [1, { Voters: ["id-3", "id-2", testServer.id] }],
+  [1, { Voters: null }],
+  [0, { Voters: ["id-3", "id-2", testServer.id, "lost"] }],
+])("the failure tolerance is %d if the followers report %j", async (tolerance, reported) => {
+  const { consensus, open } = leader([peer(2), peer(3)], [member(2), member(3)]);
+  const autopilot = open({ raftStats: async () => ({ ...raftStatsOf(consensus.status()), ...reported }) });
+  expect((await autopilot.freshView()).failureTolerance).toBe(tolerance);
+});
+
+test("Raft peers are named by ID after a replacement, a move and a rename", async () => {
+  const { server } = leader(
+    [peer(2), peer(3)],
+    [
+      member(2, { status: "failed" }),
+      member(4, { address: "10.0.0.2" }),
+      member(3, { status: "failed" }),
+      member(3, { name: "renamed", address: "10.0.0.9" }),
+    ],
+  );
+  const { Servers } = await server.call(raftConfiguration, raftConfiguration.request.zero);
+  expect(Servers?.map((one) => one?.Node)).toEqual([self.name, "n2", "renamed"]);
+});
+
+test("the first leader's defaults do not overwrite settings that are already in the log", async () => {
+  const { store, consensus, clock, server } = leader([], []);
+  await server.call(raftConfiguration, raftConfiguration.request.zero);
+  const proposeNow = consensus.propose.bind(consensus);
+  const slowDisk = Promise.withResolvers<void>();
+  spyOn(consensus, "propose").mockImplementation((command) =>
+    slowDisk.promise.then(() => proposeNow(command)),
+  );
+  const Config = { ...defaultAutopilotConfig, MinQuorum: 3 };
+  const setting = server.call(autopilotSetConfiguration, AutopilotSetConfigRequest.make({ Config }));
+  await clock.pass(1);
+  const initializing = initializeAutopilot({ consensus, scope: store }, defaultAutopilotConfig);
+  slowDisk.resolve();
+  await Promise.all([setting, initializing]);
+  expect(getAutopilotConfig(store)?.MinQuorum).toBe(3);
+});
