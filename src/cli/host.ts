@@ -116,7 +116,12 @@ export interface AgentCommand {
 
 /** Result of validating config files. */
 export type ConfigVerdict =
-  | { readonly kind: "valid"; readonly warnings: readonly string[] }
+  | {
+      readonly kind: "valid";
+      readonly warnings: readonly string[];
+      /** The warnings about certificates that TLS peers would refuse. */
+      readonly refusals?: readonly string[];
+    }
   | { readonly kind: "invalid"; readonly problem: string };
 
 /** The services that configuration files define. */

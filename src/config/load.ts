@@ -187,9 +187,13 @@ export function loadAgentConfig(sources: ConfigSources): LoadedConfig {
 export function validateFiles(
   host: ConfigHost,
   paths: readonly string[],
-  options: { readonly format?: ConfigFormat } = {},
+  options: {
+    readonly format?: ConfigFormat | undefined;
+    /** Returns warnings about the files that the configuration names. */
+    readonly inspect?: (config: Config) => readonly string[];
+  } = {},
 ): readonly string[] {
   const args: AgentArgs = { ...noArgs, configPaths: paths, configFormat: options.format };
   const { config, warnings } = loadConfig({ ...host, args });
-  return [...warnings, ...ignoredKeyWarnings(config)];
+  return [...warnings, ...ignoredKeyWarnings(config), ...(options.inspect?.(config) ?? [])];
 }

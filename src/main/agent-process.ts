@@ -43,6 +43,7 @@ import type { AgentCore } from "./agent-core.ts";
 import { issuedTls } from "./client/auto-config.ts";
 import { createAgentWatches } from "./agent-watches.ts";
 import { CertificateExpiry } from "./certificates/expiry.ts";
+import { OwnCertificates } from "./certificates/own-certificates.ts";
 import { CheckCertificates } from "./certificates/check-certificates.ts";
 import { ExternalChecks } from "./external-checks.ts";
 import { cacheRate } from "./cache-rate.ts";
@@ -122,7 +123,8 @@ async function startCore(
   await files?.replayJournal();
   const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
   const isUnsynced = await startsUnsynced(config, files);
-  const core = await openCore(deps, { log, registry, rng, tls, retention, isUnsynced });
+  const shared = { log, rng, tls, retention, ownCertificates: new OwnCertificates(config, tls) };
+  const core = await openCore(deps, { ...shared, registry, isUnsynced });
   try {
     const { consensus, access } = core;
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
@@ -172,7 +174,7 @@ async function startCore(
         },
       },
     });
-    return await assemble({ deps, log, core, agent, certificates, telemetry, rng, tls, permits, retention });
+    return await assemble({ ...shared, deps, core, agent, certificates, telemetry, permits });
   } catch (error) {
     await core.close();
     throw error;
@@ -182,7 +184,7 @@ async function startCore(
 /** Starts the server or client core. */
 async function openCore(
   { config, tokens, configured, nodeId, build, failed, ended }: AgentProcessDeps,
-  base: Pick<Assembly, "log" | "rng" | "tls" | "retention"> & {
+  base: Pick<Assembly, "log" | "rng" | "tls" | "retention" | "ownCertificates"> & {
     readonly registry: Telemetry["registry"];
     readonly isUnsynced: boolean;
   },
@@ -228,6 +230,7 @@ interface Assembly {
   readonly telemetry: Telemetry;
   readonly rng: Rng;
   readonly tls: AgentTls;
+  readonly ownCertificates: OwnCertificates;
   /** Permits on repeated HTTP responses. Servers only. */
   readonly permits: RepeatPermits | undefined;
   readonly retention: Retention;
@@ -401,7 +404,7 @@ interface Reporting extends Disposable {
 }
 
 /** Starts periodic reporting: coordinates to the servers, process metrics and certificate expiry. */
-function startReporting({ deps, log, core, agent, telemetry, tls, rng }: Assembly): Reporting {
+function startReporting({ deps, log, core, agent, telemetry, ownCertificates, rng }: Assembly): Reporting {
   const { config, build } = deps;
   const random = (limit: number): number => rng.below(limit);
   const sending = sendCoordinates({
@@ -420,7 +423,7 @@ function startReporting({ deps, log, core, agent, telemetry, tls, rng }: Assembl
   });
   const metrics = telemetry.registry;
   const expiry = new CertificateExpiry(
-    { tls, leaves: agent.leaves, clock: systemClock, metrics, log },
+    { ownCertificates, leaves: agent.leaves, clock: systemClock, metrics, log },
     config,
   );
   return {

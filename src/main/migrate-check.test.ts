@@ -9,6 +9,7 @@ import { encodeState, packArchive } from "../client/snapshot/testing/archives.ts
 import { openTempDirectory } from "../runtime/data/scratch-folder.ts";
 import { snapshotTools } from "./snapshot-tools.ts";
 import { validate } from "./validate-files.ts";
+import { ext, oddCertificate } from "../runtime/tls/testing/odd-certificates.ts";
 
 type Records = Parameters<typeof encodeState>[0];
 
@@ -109,6 +110,25 @@ test("a plain cluster passes, and receives only reads", async () => {
   expect(stdout).toMatch(/own gossip key[^]*snapshot restore/u);
 });
 
+test("a certificate that peers would refuse has a finding of its own", async () => {
+  using folder = openTempDirectory("migrate-");
+  const file = join(folder.path, "pair.pem");
+  const pair = oddCertificate({ extensions: [ext.usage(0x30)] });
+  writeFileSync(file, pair.cert + pair.key);
+  const config = { tls: { defaults: { cert_file: file, key_file: file } } };
+  expect(await assess({ config }, "-config-dir=a")).toMatchObject({
+    exit: 2,
+    Findings: [{ Code: "certificates-refused", Items: [expect.stringContaining("lacks digitalSignature")] }],
+  });
+});
+
+const checks = (...all: readonly object[]): Records => [
+  [0, node],
+  ...all.map(
+    (one, at) =>
+      [0, { ...node, Check: { Node: "s1", CheckID: String(at), Status: "passing", ...one } }] as const,
+  ),
+];
 const vaultCa = (Config = {}) => [15, { Provider: "vault", Config, ...indexes }] as const;
 const remote = (version: string) => [member("r.dc2", version, { role: "consul", dc: "dc2" })];
 
@@ -140,6 +160,22 @@ test.each<[code: string, exit: number, items: readonly string[], cluster: Cluste
     2,
     ["mdns"],
     { settings: { RetryJoinLAN: ["provider=aws", "provider=mdns a=b"] } },
+  ],
+  [
+    "tls-checks",
+    2,
+    ["s1/0", "s1/1", "s1/2", "s1/3"],
+    {
+      records: checks(
+        { Type: "http", Output: "HTTP GET https://a/?SECRET: 200 OK" },
+        { Type: "http" },
+        { Type: "grpc" },
+        { Definition: { HTTP: "https://a" } },
+        { Type: "http", Output: "HTTP GET http://a: 200 OK Output: https://b" },
+        { Type: "http", Output: 'Get "http://a": EOF' },
+        { Type: "ttl" },
+      ),
+    },
   ],
   ["circonus", 2, [], { settings: { Telemetry: { CirconusAPIApp: "consul" } } }],
   [

@@ -6,10 +6,21 @@ import { buildConfig, MissingSetting } from "../cli/snapshot-agent/config.ts";
 import { validateFiles } from "../config/load.ts";
 import { findSources } from "../config/sources.ts";
 import { configHost, verdict } from "./config-host.ts";
+import type { Config } from "../config/config.ts";
+import { systemClock } from "../runtime/clock.ts";
+import { OwnCertificates } from "./certificates/own-certificates.ts";
 
 export function validate(paths: readonly string[], formatName: string): ConfigVerdict {
   const format = formatName === "json" || formatName === "hcl" ? formatName : undefined;
   const host = configHost();
+  const refusals: string[] = [];
+  const inspect = (config: Config): readonly string[] =>
+    new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
+      const isRefused = Kind !== "expiring" && Kind !== "unreadable";
+      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? "TLS handshakes will fail: " : ""}${Fact}. ${Remedy}`;
+      if (isRefused) refusals.push(line);
+      return line;
+    });
   try {
     return verdict(() => {
       const { sources, warnings: skipped } = findSources(host.reader, paths, format);
@@ -18,9 +29,7 @@ export function validate(paths: readonly string[], formatName: string): ConfigVe
         .map(parseConfigFile);
       const hasAgent =
         files.length === 0 || files.length < sources.length || files.some(({ isShared }) => isShared);
-      const warnings = [
-        ...(hasAgent ? validateFiles(host, paths, format === undefined ? {} : { format }) : skipped),
-      ];
+      const warnings = [...(hasAgent ? validateFiles(host, paths, { format, inspect }) : skipped)];
       try {
         warnings.push(
           ...buildConfig(
@@ -33,7 +42,7 @@ export function validate(paths: readonly string[], formatName: string): ConfigVe
         if (!(error instanceof MissingSetting)) throw error;
         warnings.push(`snapshot agent: ${error.problem}, unless a flag sets it`);
       }
-      return { kind: "valid", warnings };
+      return { kind: "valid", warnings, ...(refusals.length > 0 ? { refusals } : {}) };
     });
   } catch (error) {
     if (error instanceof CommandFailure) return { kind: "invalid", problem: error.message };

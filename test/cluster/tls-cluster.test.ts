@@ -1,6 +1,6 @@
 /** Clusters with TLS between agents: migration and admission. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
@@ -233,6 +233,70 @@ test.concurrent(
       timeoutMs: 120_000,
     });
     await until("a write with it", () => put(issued, "a", "e"), waitOptions);
+  },
+  slowMs,
+);
+
+test.concurrent(
+  "the manual's steps replace the CA by reloads, and diagnose reports a skipped step",
+  async () => {
+    await using cluster = new Cluster(loopbackNetwork(3));
+    const agents = new Agents(cluster);
+    const waitOptions = { explain: () => outputs(agents.all)() };
+    const next = await testAuthority(join(folder, "next"));
+    const both = join(folder, "both.pem");
+    writeFileSync(both, [caFile, next.caFile].map((path) => readFileSync(path, "utf8")).join(""));
+    const issue = async (name: string): Promise<Keys> => {
+      const { certFile, keyFile } = await next.issue([name]);
+      return { cert_file: certFile, key_file: keyFile };
+    };
+    const old = { s1: server, c2: client, c3: {} };
+    const renewed = { s1: await issue("server.dc1.consul"), c2: await issue("client.dc1.consul"), c3: {} };
+    const more = {
+      s1: { bootstrap_expect: 1, auto_encrypt: { allow_tls: true } },
+      c2: {},
+      c3: { auto_encrypt: { tls: true } },
+    };
+    const apply = async (action: "start" | "reload", pairs: typeof old, ca_file: string): Promise<void> => {
+      for (const name of ["s1", "c2", "c3"] as const)
+        await agents[action](
+          name,
+          { ...pairs[name], ...outgoing, ca_file, verify_incoming: name === "s1" },
+          more[name],
+        );
+    };
+    // Each snapshot opens a connection of its own.
+    const connect = async (): Promise<void> => {
+      for (const one of agents.all)
+        await until("a snapshot", async () => (await one.send("/v1/snapshot")).status === 200, waitOptions);
+    };
+    const findings = async (): Promise<unknown> => {
+      const found = await agents.all[1]?.json<{ Findings: { Kind: string; Fact: string }[] }>(
+        "/v1/agent/diagnose",
+      );
+      return found?.Findings.filter(({ Kind }) => Kind.startsWith("certificate-")).map(({ Fact }) => Fact);
+    };
+    await apply("start", old, caFile);
+    for (const one of agents.all) await until("a write", () => put(one, "a", "b"), waitOptions);
+
+    await apply("reload", renewed, caFile);
+    expect(await findings()).toEqual([
+      expect.stringMatching(/of this agent, .* configured CA/u),
+      expect.stringMatching(/of s1, .* configured CA/u),
+    ]);
+    expect((await agents.all[2]?.send("/v1/snapshot"))?.text).toContain("unknown authority");
+
+    for (const [pairs, trusted] of [
+      [old, both],
+      [renewed, both],
+      [renewed, next.caFile],
+    ] as const) {
+      await apply("reload", pairs, trusted);
+      await connect();
+      expect(await findings()).toEqual([]);
+    }
+    const again = await agents.start("c3", { ...outgoing, ca_file: next.caFile }, more.c3);
+    await until("a write after the restart", () => put(again, "a", "c"), waitOptions);
   },
   slowMs,
 );

@@ -6,6 +6,7 @@
  */
 import type { NetworkError } from "../../lib/errors/network-error.ts";
 import type { HttpEndpoint } from "./transport.ts";
+import { explainRefusal } from "../../lib/tls/refusal-text.ts";
 
 const portMax = 65_535;
 
@@ -46,7 +47,7 @@ export function renderExchangeFailure(endpoint: HttpEndpoint, failure: NetworkEr
   if (failure.errno === "ERR_TLS_CERT_ALTNAME_INVALID") {
     return `tls: failed to verify certificate: x509: ${failure.message}`;
   }
-  const exchange = exchangeTexts[failure.errno];
+  const exchange = explainRefusal(failure.message) ?? exchangeTexts[failure.errno];
   if (exchange !== undefined) return exchange;
   const dial = dialTexts[failure.errno];
   if (endpoint.kind === "tcp" && endpoint.port > portMax) {

@@ -114,6 +114,19 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
     find: ({ agent }) => agent.usesCirconus,
   },
   {
+    Code: "certificates-refused",
+    Fact: "Proconsul would refuse these certificates, even if Consul accepts them.",
+    Remedy: 'Reissue them before the switch, and run "proconsul validate" on each host.',
+    find: ({ config }) => config?.refusals ?? [],
+  },
+  {
+    Code: "tls-checks",
+    Fact: "These checks use TLS, or may. They turn critical if the target's certificate has a key usage without digitalSignature, even with tls_skip_verify.",
+    Remedy:
+      'Inspect each target with "openssl s_client -connect HOST:PORT | openssl x509 -noout -ext keyUsage". The manual lists rarer cases under "Certificates that Consul accepts".',
+    find: ({ data }) => data.tlsChecks,
+  },
+  {
     Code: "config-warnings",
     Fact: "The configuration works, with warnings.",
     Remedy: "",

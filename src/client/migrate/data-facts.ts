@@ -10,6 +10,8 @@ export interface DataFacts {
   readonly agentNodes: readonly string[];
   /** Keys and prefixes that are known to hold secrets. */
   readonly secretPrefixes: readonly string[];
+  /** Checks that use TLS, or whose type allows it without a trace in the catalog. */
+  readonly tlsChecks: readonly string[];
   /** Sidecars and gateways. */
   readonly proxies: readonly string[];
   /** Services and config entries with raw Envoy configuration. */
@@ -62,6 +64,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
       .filter((check) => textAt(check, "PeerName") === "")
       .map((check) => textAt(check, "Node")),
     secretPrefixes: secretPrefixesOf(items),
+    tlsChecks: namesOf(rowsOf(items, "check"), mayUseTls),
     proxies: proxies.map(([name]) => name),
     escapeHatches: namesOf([...proxies, ...entries], hasPath(/\.(?:envoy_\w+_json|Envoy\w+JSON)$/u)),
     enterpriseEntries: namesOf(
@@ -84,6 +87,16 @@ export function dataFactsOf(items: StateItems): DataFacts {
     networkAreaCount: items.get("record-10")?.size ?? 0,
     vault: textAt(ca, "Provider") === "vault" ? { hasUnsupportedLogin: hasUnsupportedLogin(ca) } : undefined,
   };
+}
+
+/** Agents do not store a check's target in the catalog, but the output of an HTTP check begins with its URL. */
+function mayUseTls(check: JsonRecord): boolean {
+  if (textAt(check, "PeerName") !== "") return false;
+  const type = textAt(check, "Type");
+  if (type === "grpc" || type === "h2ping") return true;
+  const target = textAt(check, "Definition", "HTTP");
+  if (target !== "") return /^https:/iu.test(target);
+  return type === "http" && !/^(?:HTTP )?\w+ "?http:/iu.test(textAt(check, "Output"));
 }
 
 /** The CA configuration keeps the spelling of its source: `AuthMethod` or `auth_method`. */

@@ -14,7 +14,14 @@ export interface MigrationFacts {
   /** Accessor IDs of the legacy tokens. */
   readonly legacyTokens: readonly string[];
   /** `undefined` if no configuration was given. */
-  readonly config: { readonly errors: readonly string[]; readonly warnings: readonly string[] } | undefined;
+  readonly config:
+    | {
+        readonly errors: readonly string[];
+        readonly warnings: readonly string[];
+        /** Certificates that TLS peers would refuse. */
+        readonly refusals: readonly string[];
+      }
+    | undefined;
 }
 
 export interface Finding {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { silentLog, type LogFields } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { OwnCertificates } from "./own-certificates.ts";
 import { expiryLevel } from "../../domain/certificate-expiry.ts";
 import { testAuthority, tlsConfig } from "../../runtime/tls/testing/authority.ts";
 import { CertificateExpiry } from "./expiry.ts";
@@ -41,7 +41,7 @@ test("the metric counts down, and the log warns once an hour", async () => {
   const warnings: (LogFields | undefined)[] = [];
   using expiry = new CertificateExpiry(
     {
-      tls: new AgentTls(config, silentLog),
+      ownCertificates: new OwnCertificates(config),
       leaves: { reportMetrics: () => undefined },
       clock,
       metrics: {

@@ -1,23 +1,26 @@
-/** Monitors certificate expiry: metrics for the RPC and leaf certificates, and warnings for the agent's own. */
+/** Monitors certificates: expiry metrics, and hourly warnings for the agent's own. */
 import type { Config } from "../../config/config.ts";
 import type { Clock } from "../../lib/clock.ts";
 import {
   expiryLogIntervalMs,
   logExpiry,
   type CertificateMonitoring,
-  type MonitoredCertificate,
 } from "../../domain/certificate-expiry.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { validityOf } from "../../runtime/tls/certificate-validity.ts";
-import { readTlsFiles } from "../../runtime/tls/options.ts";
+import type { OwnCertificates, Stanza, StanzaVerdict } from "./own-certificates.ts";
 
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
 
+const gauges: Readonly<Record<Stanza, string>> = {
+  "tls.internal_rpc": "agent.tls.cert.expiry",
+  "tls.https": "agent.tls.https.expiry",
+  "tls.grpc": "agent.tls.grpc.expiry",
+};
+
 export interface ExpiryDeps {
-  readonly tls: Pick<AgentTls, "certificate">;
+  readonly ownCertificates: OwnCertificates;
   readonly leaves: { reportMetrics(): void };
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -27,24 +30,20 @@ export interface ExpiryDeps {
 export class CertificateExpiry implements Disposable {
   readonly #deps: ExpiryDeps;
   readonly #monitoring: CertificateMonitoring;
-  /** True if the servers issue the RPC certificate. */
-  readonly #isAutomatic: boolean;
   #timer: Disposable | undefined;
-  #https: string | undefined;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: ExpiryDeps, config: Config) {
     this.#deps = deps;
     this.#monitoring = config.telemetry.certificate;
-    this.#isAutomatic = config.tls.internalRpc.certFile === undefined;
-    this.prepareReload(config)();
+    this.#report();
   }
 
   /** Rereads the certificates, and returns a function that starts monitoring them. */
   prepareReload(config: Config): () => void {
-    const https = config.addresses.https.length === 0 ? undefined : readTlsFiles(config.tls.https).cert;
+    const apply = this.#deps.ownCertificates.prepareReload(config);
     return () => {
-      this.#https = https;
+      apply();
       this.#warnedMs = Number.NEGATIVE_INFINITY;
       this.#report();
     };
@@ -55,32 +54,45 @@ export class CertificateExpiry implements Disposable {
   }
 
   #report(): void {
-    const { clock, leaves } = this.#deps;
+    const { clock, leaves, metrics, ownCertificates } = this.#deps;
     leaves.reportMetrics();
-    if (this.#monitoring.isEnabled) this.#reportOwn();
+    const nowMs = clock.wallMs();
+    const verdicts = this.#monitoring.isEnabled ? ownCertificates.verdicts(nowMs) : [];
+    for (const { stanza, lifetimes } of verdicts) {
+      const endsMs = Math.min(...lifetimes.map((one) => one.endsMs));
+      if (Number.isFinite(endsMs)) metrics.gauge(gauges[stanza], Math.trunc((endsMs - nowMs) / 1_000));
+    }
+    if (clock.monotonicMs() - this.#warnedMs >= expiryLogIntervalMs) {
+      this.#warnedMs = clock.monotonicMs();
+      this.#logRefusals(nowMs);
+      this.#logExpiries(verdicts, nowMs);
+    }
     this.#timer?.[Symbol.dispose]();
     this.#timer = clock.after(reportMs, () => this.#report());
   }
 
-  #reportOwn(): void {
-    const { clock, metrics, tls } = this.#deps;
-    const { certificate } = tls;
-    const validity = certificate === undefined ? undefined : validityOf(certificate);
-    const nowMs = clock.wallMs();
-    if (validity !== undefined)
-      metrics.gauge("agent.tls.cert.expiry", Math.trunc((validity.endsMs - nowMs) / 1_000));
-    if (clock.monotonicMs() - this.#warnedMs < expiryLogIntervalMs) return;
-    this.#warnedMs = clock.monotonicMs();
-    if (validity !== undefined)
-      this.#log("tls.internal_rpc", { ...validity, isAutomatic: this.#isAutomatic });
-    if (this.#https !== undefined && this.#https !== certificate)
-      this.#log("tls.https", { ...validityOf(this.#https), isAutomatic: false });
+  #logRefusals(nowMs: number): void {
+    const { ownCertificates, log } = this.#deps;
+    for (const { Kind, Stanzas, Fact, Remedy } of ownCertificates.report(nowMs)) {
+      if (Kind === "expiring" || Kind === "expired") continue;
+      const fields = { certificate: Stanzas?.join(", "), reason: Fact, suggested_action: Remedy };
+      log.warn("TLS peers will refuse this agent's certificate", fields);
+    }
   }
 
-  #log(stanza: string, certificate: MonitoredCertificate): void {
-    const { log, clock } = this.#deps;
-    const fields = { certificate: stanza, suggested_action: "manually rotate this agent's certificate" };
-    const subject = "agent TLS certificate";
-    logExpiry({ log, monitoring: this.#monitoring }, { ...certificate, subject, fields }, clock.wallMs());
+  /** Logs a certificate once, even if several stanzas share it. */
+  #logExpiries(verdicts: readonly StanzaVerdict[], nowMs: number): void {
+    const logged = new Set<string>();
+    for (const { stanza, lifetimes } of verdicts) {
+      for (const one of lifetimes) {
+        const key = `${one.label} ${one.endsMs}`;
+        if (logged.has(key)) continue;
+        logged.add(key);
+        const subject = one.isAuthority ? "agent TLS CA certificate" : "agent TLS certificate";
+        const action = one.isAuthority ? `replace ${one.label}` : "manually rotate this agent's certificate";
+        const fields = { certificate: stanza, suggested_action: action };
+        logExpiry({ log: this.#deps.log, monitoring: this.#monitoring }, { ...one, subject, fields }, nowMs);
+      }
+    }
   }
 }

@@ -136,7 +136,7 @@ function trackReplicas(
 const readyTimeoutMs = 3_000;
 
 function clientQuorum(
-  { config, clock }: ClientCoreDeps,
+  { config, clock, ownCertificates }: ClientCoreDeps,
   { lan, pool, rpc }: { readonly lan: GossipNode; readonly pool: RpcPool; readonly rpc: AgentCore["rpc"] },
 ): AgentCore["quorum"] {
   const deps: SurveyDeps = {
@@ -146,7 +146,12 @@ function clientQuorum(
     call: (to, call) => pool.call(to, call),
   };
   return {
-    diagnose: async () => (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(deps),
+    diagnose: async () =>
+      (await import("../../server/quorum/diagnosis.ts")).diagnoseCluster(
+        deps,
+        undefined,
+        ownCertificates?.report(clock.wallMs()),
+      ),
     readiness: withLastVerdict(async () => {
       const request = DCSpecificRequest.make({ Datacenter: config.datacenter });
       using timeout = new RequestTimeout(clock, new AbortController().signal, readyTimeoutMs);

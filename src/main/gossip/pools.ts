@@ -25,6 +25,7 @@ import { openKeyringFile, openSnapshotFile } from "../../runtime/data/gossip-fil
 import { parseServer, unsyncedTag } from "../../wire/gossip/agent-tags.ts";
 import { openKeyring } from "./keyring.ts";
 import { lanTags, wanTags } from "./tags.ts";
+import type { OwnCertificates } from "../certificates/own-certificates.ts";
 
 export interface PoolDeps {
   readonly config: Config;
@@ -38,6 +39,7 @@ export interface PoolDeps {
   readonly net: Net;
   /** Absent in tests, where agents use plaintext. */
   readonly tls?: AgentTls;
+  readonly ownCertificates?: OwnCertificates;
   readonly clock: Clock;
   readonly rng: Rng;
   readonly log: Log;

@@ -27,6 +27,7 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
     ownId: nodeId,
     lostWrites: () => findLostWrites(deps),
     findMismatches: (timeoutMs) => verifier.findMismatches(timeoutMs),
+    certificateProblems: () => deps.ownCertificates?.report(context.clock.wallMs()) ?? [],
     datacenter: config.datacenter,
     waitMs: parseGoDurationMs(config.settings.text("quorum_wait_time") ?? "0s"),
     call: callOneOf(deps),

@@ -26,6 +26,7 @@ import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import type { ClusterMembership } from "../../server/leader/autopilot/autopilot.ts";
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { OpenMirrorSource } from "../../ports/mirror-source.ts";
+import type { OwnCertificates } from "../certificates/own-certificates.ts";
 
 export interface ServerDeps {
   readonly config: Config;
@@ -38,6 +39,7 @@ export interface ServerDeps {
   /** The agent's budget for retained reads. Default: one of the server's own. */
   readonly retention?: Retention;
   readonly tokens: AgentTokens;
+  readonly ownCertificates?: OwnCertificates;
   /** Access to the gossip pools and other servers. Absent for a standalone server. */
   readonly cluster?: ServerCluster;
   /** Replaces Raft. */

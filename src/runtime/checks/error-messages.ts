@@ -4,6 +4,7 @@
  * The errors are the runtime's and have no struct, so their fields are read by hand.
  */
 import { messageOf } from "../../lib/errors.ts";
+import { explainRefusal } from "../../lib/tls/refusal-text.ts";
 
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: "connection refused",
@@ -72,5 +73,5 @@ export function networkErrorMessage(error: unknown, address: string): string {
   // Codes of the runtime's parser, which reads the responses of the Docker daemon.
   if (code.startsWith("HPE_"))
     return "net/http: HTTP/1.x transport connection broken: malformed HTTP response";
-  return tlsReasons[code] ?? message;
+  return tlsReasons[code] ?? explainRefusal(message) ?? message;
 }

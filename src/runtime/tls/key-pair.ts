@@ -17,7 +17,8 @@ export function keyPairProblem({
   return shown.checkPrivateKey(secret) ? undefined : "tls: private key does not match public key";
 }
 
-function parsed<T>(parse: () => T): T | undefined {
+/** Returns `undefined` if the runtime rejects the input. Its errors have no common class. */
+export function parsed<T>(parse: () => T): T | undefined {
   try {
     return parse();
   } catch {

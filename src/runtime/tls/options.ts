@@ -4,7 +4,8 @@ import type { TlsProtocolConfig } from "../../config/config.ts";
 import { DecodeError, ProconsulError, messageOf } from "../../lib/errors.ts";
 import { readTlsMaterial, type TlsFiles, type TlsMaterial } from "../checks/tls.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
-import { keyPairProblem } from "./key-pair.ts";
+import { checkCertificateSet } from "./certificate-set/check.ts";
+import { renderProblem } from "./certificate-set/problem.ts";
 
 /** A TLS configuration that cannot be used. */
 export class TlsSetupError extends ProconsulError {
@@ -80,9 +81,10 @@ export function tlsOptions(
   try {
     createSecureContext(options);
   } catch (cause) {
-    throw new TlsSetupError(`Failed to load cert/key pair: ${keyPairProblem(options) ?? messageOf(cause)}`, {
-      cause,
-    });
+    const { problems } = checkCertificateSet(options, { roles: [] }, Date.now());
+    const fatal = problems.find(({ kind }) => kind.startsWith("key-") || kind === "malformed");
+    const reason = fatal === undefined ? messageOf(cause) : renderProblem(fatal);
+    throw new TlsSetupError(`Failed to load cert/key pair: ${reason}`, { cause });
   }
   return options;
 }

@@ -1,7 +1,13 @@
 /** Explains the state of the quorum. `diagnose` is pure: a survey goes in, findings come out. */
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
-import type { QuorumDiagnosis, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
+import type {
+  QuorumDiagnosis,
+  ReportedCertificate,
+  ServerReport,
+  SurveyedServer,
+} from "../../wire/structs/quorum.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
+import { certificateFindings } from "./certificate-findings.ts";
 import { clockSkewFindings } from "./clock-skew.ts";
 import {
   clusterFacts,
@@ -23,11 +29,18 @@ const severities = ["critical", "warning", "info"];
 export async function diagnoseCluster(
   deps: SurveyDeps,
   localReport?: ServerReport,
+  clientCertificates: readonly ReportedCertificate[] = [],
 ): Promise<QuorumDiagnosis> {
-  return diagnose(await survey(deps, { localReport, probe: true, timeoutMs: surveyTimeoutMs }));
+  return diagnose(
+    await survey(deps, { localReport, probe: true, timeoutMs: surveyTimeoutMs }),
+    clientCertificates,
+  );
 }
 
-export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {
+export function diagnose(
+  servers: readonly SurveyedServer[],
+  clientCertificates: readonly ReportedCertificate[] = [],
+): QuorumDiagnosis {
   const facts = clusterFacts(servers);
   const { leader, voters, responding } = facts;
   const isExternal = responding.some(({ Report }) => Report.ExternalLog !== "");
@@ -38,6 +51,8 @@ export function diagnose(servers: readonly SurveyedServer[]): QuorumDiagnosis {
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
     ...clockSkewFindings(facts),
+    ...certificateFindings("this agent", clientCertificates),
+    ...responding.flatMap(({ Name, Report }) => certificateFindings(Name, Report.Certificates ?? [])),
     // Other findings cover the voters that do not respond, cannot write or have another log or configuration.
     ...[...problems]
       .filter(([{ Report }]) => Report?.Disk === "" && !hasOtherLog(Report, leader))

@@ -54,6 +54,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly lostWrites?: () => Promise<readonly string[]>;
   /** Compares the data with that of the peers. Never rejects. */
   readonly findMismatches?: (timeoutMs: number) => Promise<readonly DataComparison[]>;
+  readonly certificateProblems?: () => ServerReport["Certificates"];
   /** `quorum_wait_time`. */
   readonly waitMs: number;
 }
@@ -133,6 +134,7 @@ export class ServerQuorum implements QuorumService {
       Refused: refusedServers(this.#deps),
       LostWrites,
       Mismatches,
+      Certificates: this.#deps.certificateProblems?.() ?? [],
       PausedObjects: pause?.Count ?? 0,
     };
   }

@@ -26,6 +26,15 @@ export type ConfiguredServer = Infer<typeof ConfiguredServer>;
 const FailedProbe = struct("FailedProbe", { ID: str, Error: str });
 const RefusedServer = struct("RefusedServer", { ID: str, Kinds: list(str), Remedies: list(str) });
 
+/** A certificate that expires soon, or that peers refuse. */
+const ReportedCertificate = struct("ReportedCertificate", {
+  Kind: str,
+  Stanzas: list(str),
+  Fact: str,
+  Remedy: str,
+});
+export type ReportedCertificate = Infer<typeof ReportedCertificate>;
+
 /** With `Probe`, the server also pings the others. */
 export const ServerReportRequest = struct("ServerReportRequest", { Probe: bool });
 
@@ -51,6 +60,7 @@ export const ServerReport = struct("ServerReport", {
   DamageRepaired: bool,
   LostWrites: list(str),
   Mismatches: list(DataComparison),
+  Certificates: list(ReportedCertificate),
   WasOverdue: bool,
   ClockOffsetMs: ptr(int),
   Stop: str,

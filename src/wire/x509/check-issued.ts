@@ -51,12 +51,16 @@ function wholeSecond(epochMs: number): number {
   return Math.floor(epochMs / 1000) * 1000;
 }
 
-function renderSecond(epochMs: number): string {
+export function renderSecond(epochMs: number): string {
   // oxlint-disable-next-line no-restricted-globals -- formats the number, not the present.
   return new Date(wholeSecond(epochMs)).toISOString().replace(".000Z", "Z");
 }
 
-function checkNames(issued: IssuedCertInfo, issuer: IssuerInfo): string | undefined {
+/** Returns the first violation of the issuer's name constraints. */
+export function checkNames(
+  issued: Pick<IssuedCertInfo, "dnsNames" | "ipAddresses">,
+  issuer: Pick<IssuerInfo, "permitted" | "excluded">,
+): string | undefined {
   for (const name of issued.dnsNames) {
     const quoted = `DNS name ${quoteGo(name)}`;
     const excluding = issuer.excluded.dnsNames.find((domain) => matchesDomain(name, domain));

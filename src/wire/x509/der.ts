@@ -76,6 +76,13 @@ export class DerReader {
     return this.#bytes[this.#at] === type ? this.next() : undefined;
   }
 
+  /** Reads all remaining values. */
+  rest(): readonly DerValue[] {
+    const values: DerValue[] = [];
+    while (!this.atEnd) values.push(this.next());
+    return values;
+  }
+
   #byte(): number {
     const byte = this.#bytes[this.#at];
     if (byte === undefined) throw malformed("truncated data");

@@ -38,7 +38,7 @@ export const extensionIds = {
 } as const;
 
 /** OIDs 1.3.6.1.5.5.7.3.x. */
-const roleIds: Readonly<Record<TlsRole, string>> = {
+export const roleIds: Readonly<Record<TlsRole, string>> = {
   server: "2b06010505070301",
   client: "2b06010505070302",
 };

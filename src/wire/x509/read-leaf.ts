@@ -51,13 +51,25 @@ export function readLeaf(pem: string): LeafCertInfo {
 
 /** Returns extension values by OID in hex. Throws `DecodeError`. */
 export function readExtensions(reader: DerReader): Map<string, Uint8Array> {
+  return new Map(listExtensions(reader).map(({ id, value }) => [id, value]));
+}
+
+interface Extension {
+  /** OID in hex. */
+  readonly id: string;
+  readonly isCritical: boolean;
+  readonly value: Uint8Array;
+}
+
+/** Throws `DecodeError`. */
+export function listExtensions(reader: DerReader): readonly Extension[] {
   const all = reader.inside();
-  const found = new Map<string, Uint8Array>();
+  const found: Extension[] = [];
   while (!all.atEnd) {
     const one = all.inside();
     const id = toHex(one.next(tag.oid).content);
-    one.maybe(tag.boolean);
-    found.set(id, one.next(tag.octetString).content);
+    const isCritical = (one.maybe(tag.boolean)?.content[0] ?? 0) !== 0;
+    found.push({ id, isCritical, value: one.next(tag.octetString).content });
   }
   return found;
 }

@@ -47,9 +47,9 @@ async function readAgents(
 async function validateConfig(host: CliHost, paths: readonly string[]): Promise<MigrationFacts["config"]> {
   if (paths.length === 0) return undefined;
   const verdict = await host.config.validate(paths, "");
-  return verdict.kind === "valid"
-    ? { errors: [], warnings: verdict.warnings }
-    : { errors: [verdict.problem], warnings: [] };
+  if (verdict.kind === "invalid") return { errors: [verdict.problem], warnings: [], refusals: [] };
+  const { warnings, refusals = [] } = verdict;
+  return { errors: [], warnings: warnings.filter((line) => !refusals.includes(line)), refusals };
 }
 
 async function gatherFacts(

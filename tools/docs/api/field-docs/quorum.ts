@@ -47,6 +47,7 @@ Damage: The latest damage of stored data that the server's process has found; em
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 Mismatches: Raft peers whose data differs from that of this server.
+Certificates: Problems of the server's TLS certificates.
 WasOverdue: True if the server has returned from an outage longer than server_rejoin_age_max.
 ClockOffsetMs: Milliseconds by which its wall clock is ahead of the cluster time; null if it does not know that time.
 Stop: 'waiting' or 'granted' during a request to stop.
@@ -66,6 +67,12 @@ KeptIndex: Last index of that log.
 Index: Index after which the recovered cluster's log begins.
 Term: Term of that index.
 Lost: IDs of the servers that were declared lost.
+
+[ReportedCertificate]
+Kind: Stable identifier, such as 'expiring' or 'key-usage'.
+Stanzas: Sections of the configuration that use the certificate, such as 'tls.https'.
+Fact: Description of the problem.
+Remedy: Step that resolves it.
 
 [RefusedServer]
 ID: Node ID of the server.

@@ -1,0 +1,155 @@
+/** Checks the certificates of each `tls` stanza in use, for the log, the metrics, `diagnose` and `validate`. */
+import type { Config } from "../../config/config.ts";
+import { expiryLevel, type MonitoredCertificate } from "../../domain/certificate-expiry.ts";
+import {
+  isCertifiedByServers,
+  serverNameOf,
+  type AgentTls,
+  type IssuedTls,
+} from "../../runtime/tls/agent-tls.ts";
+import {
+  checkCertificateSet,
+  type CertificateLifetime,
+  type CertificateSet,
+  type CertificateUse,
+} from "../../runtime/tls/certificate-set/check.ts";
+import { problem, type CertificateProblem } from "../../runtime/tls/certificate-set/problem.ts";
+import { readTlsFiles, TlsSetupError } from "../../runtime/tls/options.ts";
+import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
+import { renderSecond } from "../../wire/x509/check-issued.ts";
+
+export type Stanza = "tls.internal_rpc" | "tls.https" | "tls.grpc";
+
+interface StanzaFiles {
+  readonly stanza: Stanza;
+  readonly use: CertificateUse;
+  readonly set: CertificateSet | TlsSetupError;
+}
+
+export interface StanzaVerdict {
+  readonly stanza: Stanza;
+  readonly problems: readonly CertificateProblem[];
+  readonly lifetimes: readonly (CertificateLifetime & MonitoredCertificate)[];
+}
+
+interface CachedVerdicts {
+  readonly issued: IssuedTls | undefined;
+  readonly atMs: number;
+  readonly untilMs: number;
+  readonly verdicts: readonly StanzaVerdict[];
+}
+
+/** Limits the cost of parsing a large CA bundle. */
+const cacheMs = 600_000;
+
+export class OwnCertificates {
+  readonly #tls: Pick<AgentTls, "given"> | undefined;
+  readonly #monitoring: Config["telemetry"]["certificate"];
+  #files: readonly StanzaFiles[];
+  #cached: CachedVerdicts | undefined;
+
+  /** `tls` provides the certificate that the servers issue. An unusable file is a problem, not an error. */
+  constructor(config: Config, tls?: Pick<AgentTls, "given">) {
+    this.#tls = tls;
+    this.#monitoring = config.telemetry.certificate;
+    this.#files = readStanzas(config);
+  }
+
+  /** Rereads the files, and returns a function that applies them. */
+  prepareReload(config: Config): () => void {
+    const files = readStanzas(config);
+    return () => {
+      this.#files = files;
+      this.#cached = undefined;
+    };
+  }
+
+  verdicts(nowMs: number): readonly StanzaVerdict[] {
+    const issued = this.#tls?.given.issued;
+    const cached = this.#cached;
+    if (cached !== undefined && cached.issued === issued && cached.atMs <= nowMs && nowMs < cached.untilMs)
+      return cached.verdicts;
+    const verdicts = this.#files.map((one) => this.#check(one, nowMs));
+    const changes = verdicts.flatMap(({ lifetimes }) =>
+      lifetimes.flatMap((one) => [one.beginsMs, one.endsMs]),
+    );
+    const untilMs = Math.min(nowMs + cacheMs, ...changes.filter((atMs) => atMs >= nowMs));
+    this.#cached = { issued, atMs: nowMs, untilMs, verdicts };
+    return verdicts;
+  }
+
+  /** Lists each problem and each near expiry once, with the stanzas that it affects. */
+  report(nowMs: number): readonly ReportedCertificate[] {
+    const found = new Map<string, ReportedCertificate>();
+    for (const verdict of this.verdicts(nowMs)) {
+      for (const { kind, fact, remedy } of [...verdict.problems, ...this.#expiring(verdict, nowMs)]) {
+        const Stanzas = [...(found.get(fact)?.Stanzas ?? []), verdict.stanza];
+        found.set(fact, { Kind: kind, Stanzas, Fact: fact, Remedy: remedy });
+      }
+    }
+    return [...found.values()];
+  }
+
+  #expiring({ lifetimes }: StanzaVerdict, nowMs: number): readonly CertificateProblem[] {
+    return lifetimes.flatMap((one) => {
+      const level = this.#monitoring.isEnabled ? expiryLevel(one, this.#monitoring, nowMs) : undefined;
+      // An automatic renewal is not overdue at the first threshold.
+      const isNear = level === "error" || (level === "warn" && !one.isAutomatic);
+      return isNear && nowMs <= one.endsMs
+        ? [problem("expiring", `${one.label} expires at ${renderSecond(one.endsMs)}`)]
+        : [];
+    });
+  }
+
+  #check({ stanza, use, set }: StanzaFiles, nowMs: number): StanzaVerdict {
+    if (set instanceof TlsSetupError)
+      return { stanza, problems: [problem("unreadable", set.message)], lifetimes: [] };
+    const issued = stanza === "tls.internal_rpc" ? this.#tls?.given.issued : undefined;
+    const ca = [...(set.ca ?? []), ...(issued?.serverAuthorities ?? [])];
+    const isIssued = set.cert === undefined && issued !== undefined;
+    const { problems, lifetimes } = checkCertificateSet({ ...(isIssued ? issued : set), ca }, use, nowMs);
+    return {
+      stanza,
+      problems,
+      lifetimes: lifetimes.map((one) => ({ ...one, isAutomatic: isIssued && !one.isAuthority })),
+    };
+  }
+}
+
+function readStanzas(config: Config): readonly StanzaFiles[] {
+  const { tls, addresses } = config;
+  // A listener's CAs verify its clients, which may trust other CAs.
+  const listener = (name: "https" | "grpc"): StanzaFiles => ({
+    stanza: `tls.${name}`,
+    use: { roles: ["server"], verifiesPeers: tls[name].verifyIncoming },
+    set: read(tls[name]),
+  });
+  return [
+    { stanza: "tls.internal_rpc", use: rpcUse(config), set: read(tls.internalRpc) },
+    ...(addresses.https.length > 0 ? [listener("https")] : []),
+    ...(addresses.grpcTls.length > 0 ? [listener("grpc")] : []),
+  ];
+}
+
+/** Assumes that the other agents have the same CAs and rules. */
+function rpcUse(config: Config): CertificateUse {
+  const { verifyIncoming, verifyOutgoing, verifyServerHostname } = config.tls.internalRpc;
+  if (isCertifiedByServers(config) && !config.server) return { roles: [], verifiesPeers: true };
+  const verifies = verifyOutgoing || (config.server && verifyIncoming);
+  const trust = { sharesAuthorities: verifies, verifiesPeers: verifies };
+  if (!config.server) return { ...trust, roles: verifyOutgoing ? ["client"] : [] };
+  return {
+    ...trust,
+    roles: verifyIncoming ? ["server", "client"] : ["server"],
+    name: verifyServerHostname ? serverNameOf(config.datacenter, config.dns.domain) : undefined,
+  };
+}
+
+function read(files: Config["tls"]["https"]): CertificateSet | TlsSetupError {
+  try {
+    return readTlsFiles(files);
+  } catch (error) {
+    if (error instanceof TlsSetupError) return error;
+    throw error;
+  }
+}
