@@ -117,8 +117,7 @@ async function startCore(
   const tls = new AgentTls(config, log.named("tlsutil"));
   const { configured, tokens } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
-  const { dataDir } = config;
-  const files = dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
+  const files = openFiles(config, log);
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
   const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
@@ -179,6 +178,10 @@ async function startCore(
     await core.close();
     throw error;
   }
+}
+
+function openFiles({ dataDir }: Config, log: Log): ReturnType<typeof openAgentFiles> | undefined {
+  return dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
 }
 
 /** Starts the server or client core. */
