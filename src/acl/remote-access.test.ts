@@ -28,7 +28,7 @@ class Servers {
   roles: AclRole[] = [];
   hasLeader = true;
   /** If set, every RPC waits for it. */
-  gate: PromiseWithResolvers<void> | undefined;
+  gate: { readonly promise: Promise<void>; resolve(): void } | undefined;
   /** If set, it is reported after a wait of 100 ms. */
   outage: Outage | undefined;
   readonly access: RemoteAccess;
@@ -168,9 +168,9 @@ describe("while a lookup waits", () => {
     ["allow", "stalled", "own", "waits"],
     ["deny", "unreachable", "waits", "waits"],
     ["deny", "stalled", "waits", "waits"],
-  ] as const)("%s, %s: a cached token: %s, another: %s", async (downPolicy, outage, ...expected) => {
+  ] as const)("%s, %s: a cached token: %s, another: %s", async (...[downPolicy, outage, cached, another]) => {
     const servers = await holding(outage, new Servers({ downPolicy }));
-    expect([await outcome(servers), await outcome(servers, "another")]).toEqual(expected.slice(0, 2));
+    expect([await outcome(servers), await outcome(servers, "another")]).toEqual([cached, another]);
   });
 
   describe.each(["unreachable", "stalled"] as const)("for %s servers", (outage) => {
