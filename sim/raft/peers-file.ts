@@ -1,7 +1,7 @@
 /**
  * Simulates a recovery in which only one of three survivors of six voters gets a `peers.json` (R19).
  *
- * That server restarts at random moments around its election. Afterwards all survivors must have its configuration, from
+ * That server restarts at random moments around its election. Then all survivors must have its configuration, from
  * a single entry, and the other two must elect a leader without it.
  */
 import { must } from "../../src/lib/assert.ts";

@@ -78,7 +78,7 @@ export class Membership {
   }
 
   /**
-   * Reports whether another member answered a request for `to`, because it has moved to that address. Its response would
+   * Reports whether another member answered a request for `to`, having moved to that address. Its response would
    * count twice (R20). A new server on the address has no vote of its own, and counts as in hashicorp/raft.
    */
   isMisdirected(to: ServerId, { id }: Header): boolean {

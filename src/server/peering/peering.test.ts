@@ -329,7 +329,7 @@ test("a token request waits for the CA, up to the hold timeout", async () => {
 test("a peering that is deleted during the exchange of its secret stays deleted", async () => {
   const west: World = await open("west", {}, async () => {
     await west.server.call(methods.peeringDelete, PeeringDeleteRequest.make({ Name: "east" }));
-    await propose(west.cluster.consensus, peeringDelete, { ...peeringDelete.codec.zero, Name: "east" });
+    await propose(west.cluster.consensus, peeringDelete, { Partition: "", Name: "east" });
   });
   const token = await (await open("east")).token("west");
   expect(await rejection(west.establish("east", token))).toThrow("deleted or replaced");
