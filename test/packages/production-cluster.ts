@@ -15,7 +15,7 @@ import { SystemRoot, basePrograms } from "./system-root.ts";
 import { openTunnel } from "./tunnel.ts";
 
 const page = "docs/start/production-cluster.md";
-const clientHost = 4;
+export const clientHost = 4;
 /** Machines by the end of a heading. The first server comes last, because the order must not matter. */
 const hostsByHeading = {
   "(every machine)": [clientHost, 3, 2, 1],
@@ -42,12 +42,14 @@ const programs = [
 ];
 const done: Outcome = { output: "", isFine: true };
 
-class Machine implements AsyncDisposable {
+export class Machine implements AsyncDisposable {
+  readonly host: number;
   readonly system: SystemRoot;
   readonly terminal: Terminal;
   service: Service | undefined;
 
   constructor(network: TestNetwork, host: number) {
+    this.host = host;
     // Such a host name is no valid node identity.
     const name = host === clientHost ? "Client-1.example.com" : `Server-${host}.example.com`;
     const named = ["unshare", "--uts", "sh", "-c", `hostname ${name} && exec "$@"`, "sh"];
@@ -61,9 +63,13 @@ class Machine implements AsyncDisposable {
     });
   }
 
-  async restart(): Promise<void> {
+  async stop(): Promise<void> {
     await this.service?.[Symbol.asyncDispose]();
     this.service = undefined;
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
     this.service = await Service.start(this.system);
   }
 
@@ -98,19 +104,15 @@ function tunnelOfPage(): { readonly host: number; readonly port: number; readonl
   return { host: Number(host), port: Number(port), path };
 }
 
-/**
- * Follows the page, then calls `browse` with the URL of the web UI and the management token. Rejects if a result
- * differs from the page.
- */
-export async function followProductionCluster(
+/** The three servers and the client, on the hosts 1 to 4. */
+type Machines = readonly [Machine, Machine, Machine, Machine];
+
+/** Types the page's commands, and returns the management token. Rejects if a result differs from the page. */
+export async function setUpProductionCluster(
+  network: TestNetwork,
+  [first, second, third, client]: Machines,
   install: (system: SystemRoot) => void,
-  browse: (url: string, token: string) => Promise<void>,
-): Promise<void> {
-  using network = namespaceNetwork(clientHost);
-  await using first = new Machine(network, 1);
-  await using second = new Machine(network, 2);
-  await using third = new Machine(network, 3);
-  await using client = new Machine(network, clientHost);
+): Promise<string> {
   const machineOf = (host: number): Machine => [first, second, third][host - 1] ?? client;
   const ids = new Map<string, string>();
   // A firewall is closed until all servers run, so that each first joins only itself.
@@ -151,8 +153,24 @@ export async function followProductionCluster(
     else if (!(await isRight())) throw new Error(explain());
     for (const [id, made] of matchIds(output, shown)) ids.set(id, made);
   }
+  return (await first.terminal.run("echo $CONSUL_HTTP_TOKEN")).output.trim();
+}
+
+/**
+ * Follows the page, then calls `browse` with the URL of the web UI and the management token. Rejects if a result
+ * differs from the page.
+ */
+export async function followProductionCluster(
+  install: (system: SystemRoot) => void,
+  browse: (url: string, token: string) => Promise<void>,
+): Promise<void> {
+  using network = namespaceNetwork(clientHost);
+  await using first = new Machine(network, 1);
+  await using second = new Machine(network, 2);
+  await using third = new Machine(network, 3);
+  await using client = new Machine(network, clientHost);
+  const token = await setUpProductionCluster(network, [first, second, third, client], install);
   const { host, port, path } = tunnelOfPage();
   using tunnel = await openTunnel(network, host, port);
-  const token = (await first.terminal.run("echo $CONSUL_HTTP_TOKEN")).output.trim();
   await browse(`http://127.0.0.1:${tunnel.port}${path}`, token);
 }

@@ -43,6 +43,11 @@ export class Service implements AsyncDisposable {
     await this.#until("READY=1");
   }
 
+  async kill(): Promise<void> {
+    this.#child.kill("SIGKILL");
+    await this.#exited;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     using socket = this.#socket;
     if (this.#child.kill("SIGTERM")) await socket.until("STOPPING=1");

@@ -5,8 +5,9 @@ import { codeFolders, filesBelow, isTestFile } from "../check/source-files.ts";
 import type { ImportGraph } from "./import-graph.ts";
 import type { TestGroup } from "./process.ts";
 
-/** The npm packages, the web UI in a browser, the manual's commands, the built distributions, etcd and Wine. */
+/** A year of operation, the npm packages, the web UI in a browser, the manual, the distributions, etcd and Wine. */
 const slowPrefixes: readonly string[] = [
+  "test/rotation/year",
   "test/packages/",
   "test/ui/",
   "test/docs/manual",
