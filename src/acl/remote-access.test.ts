@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { orAborted } from "../lib/async/or-aborted.ts";
 import { silentLog } from "../lib/log.ts";
-import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import type { Outage } from "../ports/server-outage.ts";
 import { RpcConnectionError } from "../wire/rpc/error-text.ts";
@@ -27,6 +27,8 @@ class Servers {
   isLate = false;
   roles: AclRole[] = [];
   hasLeader = true;
+  /** RPCs to the leader wait. */
+  isElecting = false;
   /** If set, every RPC waits for it. */
   gate: { readonly promise: Promise<void>; resolve(): void } | undefined;
   /** If set, it is reported after a wait of 100 ms. */
@@ -39,6 +41,7 @@ class Servers {
         const { AllowStale } = request as { readonly AllowStale: boolean };
         this.requests.push(`${method.name}${AllowStale ? "" : " of the leader"}`);
         if (this.gate !== undefined) await orAborted(this.gate.promise, signal);
+        if (this.isElecting && !AllowStale) await orAborted(Promise.withResolvers().promise, signal);
         if (!this.hasLeader && !AllowStale) throw new RpcError("No cluster leader");
         if (this.failure !== undefined) throw this.failure;
         if (this.known === undefined || (this.isLate && AllowStale))
@@ -171,6 +174,19 @@ describe("while a lookup waits", () => {
   ] as const)("%s, %s: a cached token: %s, another: %s", async (...[downPolicy, outage, cached, another]) => {
     const servers = await holding(outage, new Servers({ downPolicy }));
     expect([await outcome(servers), await outcome(servers, "another")]).toEqual([cached, another]);
+  });
+
+  test.each([
+    ["a valid", "own", token],
+    ["a deleted", "waits", undefined],
+  ] as const)("for an election, %s token of a synced namespace: %s", async (_, expected, known) => {
+    const servers = new Servers();
+    servers.access.expire((await servers.access.authorizer("secret")).tokenNamespace, "another");
+    Object.assign(servers, { known, outage: "stalled", isElecting: true });
+    const waiting = servers.access.authorizer("secret");
+    await settled();
+    await servers.clock.pass(100);
+    expect(await Promise.race([waiting.then(() => "own"), settled().then(() => "waits")])).toBe(expected);
   });
 
   describe.each(["unreachable", "stalled"] as const)("for %s servers", (outage) => {

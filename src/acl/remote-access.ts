@@ -176,7 +176,7 @@ export class RemoteAccess implements Access {
 
   /** Asks any server first. The leader confirms a miss, and answers after an invalidation: followers may lag. */
   async #read(secret: string, signal: AbortSignal): Promise<AclTokenResponse> {
-    const { rpc, settings, role } = this.#deps;
+    const { rpc, settings, role, outages } = this.#deps;
     const request = AclTokenGetRequest.make({
       Datacenter: role === "server" ? settings.primaryDatacenter : settings.datacenter,
       Token: secret,
@@ -186,9 +186,11 @@ export class RemoteAccess implements Access {
       KnowsNamespaces: true,
     });
     const isInvalidated = (this.#cache.get(secret)?.generation ?? this.#generation) !== this.#generation;
-    if (isInvalidated) return rpc.call(aclTokenRead, request, signal);
+    // An election counts as a stall, which grants the cached authorizer unless a follower has reported a miss.
+    if (isInvalidated && outages === undefined) return rpc.call(aclTokenRead, request, signal);
     try {
-      return await rpc.call(aclTokenRead, { ...request, AllowStale: true }, signal);
+      const reply = await rpc.call(aclTokenRead, { ...request, AllowStale: true }, signal);
+      if (!isInvalidated) return reply;
     } catch (miss) {
       if (!(miss instanceof PermissionDeniedError)) throw miss;
       // The miss stands unless the leader corrects it, so that an outage revives no deleted token. After a stall,
@@ -199,6 +201,7 @@ export class RemoteAccess implements Access {
         throw error instanceof PermissionDeniedError ? error : miss;
       });
     }
+    return rpc.call(aclTokenRead, request, signal);
   }
 
   /** Applies `down_policy`. A cached authorizer gets another TTL, so that not every request waits for a timeout. */
