@@ -7,16 +7,20 @@ import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
 
 const namedNodesMax = 20;
 
+type Reader = Pick<Authorizer, "may">;
+
 /** Adds the finding, if it applies. It names only the nodes that the caller may read. */
-export function withDeniedRegistrations(
+export async function withDeniedRegistrations(
   diagnosis: QuorumDiagnosis,
   members: readonly Pick<AgentMember, "Name" | "Tags" | "Status">[],
-  authorizer: Pick<Authorizer, "may">,
-): QuorumDiagnosis {
+  resolveCaller: () => Reader | Promise<Reader>,
+): Promise<QuorumDiagnosis> {
   const nodes = members.flatMap(({ Name, Tags, Status }) =>
     memberStatuses[Status] === "alive" && Tags?.[syncDeniedTag] !== undefined ? [Name] : [],
   );
   if (nodes.length === 0) return diagnosis;
+  // During an outage, each resolution of a token may wait for a timeout.
+  const authorizer = await resolveCaller();
   const named = nodes
     .filter((name) => authorizer.may("node:read", name))
     .toSorted()

@@ -24,8 +24,9 @@ const namedObjectsMax = 40;
 
 export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonly Route[] {
   const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
-    const authorizer = await requestAuthorizer(agent, request);
-    const diagnosis = withDeniedRegistrations(await quorum.diagnose(), agent.members(), authorizer);
+    const diagnosis = await withDeniedRegistrations(await quorum.diagnose(), agent.members(), () =>
+      requestAuthorizer(agent, request),
+    );
     const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);
     const names = paused === undefined ? "" : await describePausedObjects(request, context);
     const Findings =
