@@ -1,6 +1,6 @@
 /**
  * Builds a certificate's chain as the runtime does. Go tries every path. The runtime picks one issuer for each link,
- * a trusted one first, and never backtracks.
+ * and never backtracks. It prefers a trusted one that is valid now, and then the first in the certificate's file.
  */
 import type { X509Certificate } from "node:crypto";
 import { parsed } from "../key-pair.ts";
@@ -27,7 +27,9 @@ export function buildChain(leaf: X509Certificate, candidates: Candidates): Chain
     candidates.trusted.some((one) => one.raw.equals(raw));
   for (let last = leaf; !isTrusted(last);) {
     const label = labelOf(last, last !== leaf);
-    const sent = candidates.sent.filter((one) => !links.includes(one));
+    // A root ends the chain, even if its cross-signed copy follows.
+    const isRoot = Boolean(last.checkIssued(last)) && isSignedBy(last, last);
+    const sent = isRoot ? [] : candidates.sent.filter((one) => !links.includes(one));
     const { issuer, rivals } = findIssuer(last, { ...candidates, sent });
     if (issuer === undefined) {
       const fact = `${label} has no valid signature of a configured CA: its issuer is ${quoteName(last.issuer)}`;
@@ -67,10 +69,13 @@ function findIssuer(
   // `checkIssued` is the runtime's own test of names, key identifiers and keyCertSign. It ignores the signature.
   const matches = (one: X509Certificate): boolean => Boolean(certificate.checkIssued(one));
   const anchors = byValidity(trusted.filter(matches), nowMs);
+  const current = anchors.filter((one) => isValid(one, nowMs));
+  const offered = sent.filter(matches);
+  const tried = current.length > 0 ? current : offered.slice(0, 1);
   const named = [...trusted, ...sent].filter(({ subject }) => subject === certificate.issuer);
   return {
-    issuer: [...anchors, ...sent.filter(matches), ...named].find((one) => isSignedBy(certificate, one)),
-    rivals: anchors.filter((one) => isValid(one, nowMs) && !isSignedBy(certificate, one)).length,
+    issuer: [...current, ...offered, ...anchors, ...named].find((one) => isSignedBy(certificate, one)),
+    rivals: tried.filter((one) => !isSignedBy(certificate, one)).length,
   };
 }
 

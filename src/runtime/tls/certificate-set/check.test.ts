@@ -42,6 +42,16 @@ const below = (top: OddCertificate): Material => via(authority({ name: "middle",
 const named = (issuer: OddCertificate, ...names: readonly string[]): Material =>
   setOf(oddCertificate({ issuer, ...has(ext.names(...names)) }), [issuer]);
 const pinned = (one: OddCertificate): Material => setOf(one, [one]);
+const middleWith = (spec: OddSpec): OddCertificate => authority({ ...middle, issuer: root, ...spec });
+const rival = authority({ name: "middle", issuer: root });
+const bare = oddCertificate({ name: "middle", issuer: root, ...has(ext.usage(0x04)) });
+const former = authority({ name: "former", ...has(ext.permits("consul"), ext.keyId("former")) });
+const crossSigned = authority({ keys: root.keys, issuer: former });
+const rekeyed = authority({
+  name: "former",
+  issuer: former,
+  ...has(ext.keyId("next"), ext.issuerKeyId("former"), ext.names("example.org")),
+});
 
 const cases: readonly (readonly [name: string, set: Material, kind?: string])[] = [
   ["an ordinary certificate", leaf({})],
@@ -163,6 +173,43 @@ const cases: readonly (readonly [name: string, set: Material, kind?: string])[] 
   [
     "both serials of a renewed CA",
     setOf(leafOf(root, has(ext.issuerSerial("ca", 1))), [authority({ keys: root.keys, serial: 2 }), root]),
+  ],
+  [
+    "a trusted expired copy of the intermediate",
+    setOf(leafOf(middle), [root, middleWith(expired)], [middle]),
+  ],
+  [
+    "a trusted future copy of the intermediate",
+    setOf(leafOf(middle), [root, middleWith({ days: [1, 9] })], [middle]),
+  ],
+  ["a renewed CA only in the chain", setOf(leafOf(root), [oldRoot], [root]), "expired"],
+  ["an intermediate after its namesake", setOf(leafOf(middle), [root], [rival, middle]), "ambiguous-issuer"],
+  ["an intermediate before its namesake", setOf(leafOf(middle), [root], [middle, rival])],
+  ["a root after its cross-signed copy", setOf(leafOf(root), [former], [crossSigned, root])],
+  [
+    "a root before its cross-signed copy",
+    setOf(leafOf(root), [former], [root, crossSigned]),
+    "unknown-authority",
+  ],
+  [
+    "a self-issued intermediate outside the name constraints",
+    setOf(leafOf(rekeyed, has(ext.issuerKeyId("next"))), [former], [rekeyed]),
+  ],
+  ["an intermediate without basic constraints", via(bare), "not-authority"],
+  ["a trusted intermediate without basic constraints", under(bare)],
+  [
+    "a wildcard over an excluded name",
+    named(authority(has(ext.excludes("a.dc1.consul"))), "*.dc1.consul"),
+    "name-constraints",
+  ],
+  [
+    "a wildcard two levels over an excluded name",
+    named(authority(has(ext.excludes("a.b.dc1.consul"))), "*.dc1.consul"),
+  ],
+  [
+    "a CA with OpenSSL's trust label",
+    { ...leaf({}), ca: [root.cert.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE")] },
+    "unknown-authority",
   ],
   ["another key", { ...leaf({}), key: root.key }, "key-pair"],
   ["another name", named(root, "client.dc1.consul"), "name"],

@@ -51,8 +51,11 @@ export function checkCertificateSet(
   use: CertificateUse,
   nowMs: number,
 ): CertificateVerdict {
-  const [leaf, ...sent] = parseAll(set.cert ?? "");
-  const trusted = (set.ca ?? []).flatMap(parseAll);
+  const [leaf, ...sent] = parseAll(pemSections(set.cert ?? ""));
+  // The runtime skips a CA in the format of `openssl x509 -trustout`.
+  const trusted = parseAll(
+    (set.ca ?? []).flatMap(pemSections).filter(({ label }) => label !== "TRUSTED CERTIFICATE"),
+  );
   const chain = leaf === undefined ? { links: [], problems: [] } : buildChain(leaf, { sent, trusted, nowMs });
   const isAnchored = leaf !== undefined && chain.problems.every(({ kind }) => kind !== "unknown-authority");
   const forPeers = use.verifiesPeers === true && !isAnchored ? byValidity(trusted, nowMs).slice(0, 1) : [];
@@ -72,8 +75,8 @@ export function checkCertificateSet(
   return { problems, lifetimes };
 }
 
-function parseAll(pem: string): readonly X509Certificate[] {
-  return pemSections(pem).flatMap(({ bytes }) => (bytes && parsed(() => new X509Certificate(bytes))) ?? []);
+function parseAll(sections: ReturnType<typeof pemSections>): readonly X509Certificate[] {
+  return sections.flatMap(({ bytes }) => (bytes && parsed(() => new X509Certificate(bytes))) ?? []);
 }
 
 function checkLinks(

@@ -22,7 +22,9 @@ export function* linkProblems(
   roles: readonly TlsRole[],
 ): Iterable<CertificateProblem> {
   for (const [depth, link] of links.entries()) {
-    yield* depth === 0 ? leafProblems(link) : authorityProblems(link, links.slice(0, depth));
+    yield* depth === 0
+      ? leafProblems(link)
+      : authorityProblems(link, links.slice(0, depth), link === links.at(-1));
     const missing = roles.filter((role) => link.roles?.includes(role) === false);
     if (missing.length > 0) {
       const names = missing.map((role) => `${role}Auth`).join(" and ");
@@ -45,18 +47,32 @@ function* leafProblems({ certificate, label, usage }: Link): Iterable<Certificat
     yield problem("key-type", `${label} has an unsupported type of key (${namedCurve})`);
 }
 
-function* authorityProblems(link: Link, below: readonly Link[]): Iterable<CertificateProblem> {
+function* authorityProblems(
+  link: Link,
+  below: readonly Link[],
+  isLast: boolean,
+): Iterable<CertificateProblem> {
   const { label, usage, pathLength = Infinity } = link;
-  const isLegacyRoot = isSelfIssued(link) && (link.isVersionOne || usage !== undefined);
+  const isLegacyRoot = isLast && (usage !== undefined || (link.isVersionOne && isSelfIssued(link)));
   if (!(link.isAuthority ?? isLegacyRoot) || usage?.keyCertSign === false)
     yield problem("not-authority", `${label} may not sign certificates`);
-  if (below.slice(1).filter((one) => !isSelfIssued(one)).length > pathLength)
+  // Self-issued intermediates are exempt from both constraints (RFC 5280 sections 6.1.3 and 6.1.4).
+  const constrained = below.filter((one, depth) => depth === 0 || !isSelfIssued(one));
+  if (constrained.length - 1 > pathLength)
     yield problem("path-length", `${label} allows only ${pathLength} intermediate CAs below it`);
-  for (const issued of below) {
-    const violation = checkNames(issued, link);
+  for (const issued of constrained) {
+    const violation = checkNames(issued, link) ?? checkWildcards(issued, link);
     if (violation !== undefined)
       yield problem("name-constraints", `${label} may not sign ${issued.label}: ${violation}`);
   }
+}
+
+/** Reports a wildcard that covers an excluded name. */
+function checkWildcards({ dnsNames }: Link, { excluded }: Link): string | undefined {
+  const covered = excluded.dnsNames.find((domain) =>
+    dnsNames.some((name) => name.toLowerCase() === domain.toLowerCase().replace(/^[^.]+/u, "*")),
+  );
+  return covered && `its wildcard covers the excluded name ${JSON.stringify(covered)}`;
 }
 
 function isSelfIssued({ certificate }: Link): boolean {
