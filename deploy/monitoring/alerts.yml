@@ -95,6 +95,14 @@ groups:
             (consul_agent_tls_cert_expiry < 14 * 86400 and max_over_time(consul_agent_tls_cert_expiry[8d]) > 4 * 86400)
             or consul_agent_tls_cert_expiry < 0.05 * max_over_time(consul_agent_tls_cert_expiry[8d])
           ) != 0
+          or (
+            (consul_agent_tls_https_expiry < 14 * 86400 and max_over_time(consul_agent_tls_https_expiry[8d]) > 4 * 86400)
+            or consul_agent_tls_https_expiry < 0.05 * max_over_time(consul_agent_tls_https_expiry[8d])
+          ) != 0
+          or (
+            (consul_agent_tls_grpc_expiry < 14 * 86400 and max_over_time(consul_agent_tls_grpc_expiry[8d]) > 4 * 86400)
+            or consul_agent_tls_grpc_expiry < 0.05 * max_over_time(consul_agent_tls_grpc_expiry[8d])
+          ) != 0
         labels: { severity: critical }
         annotations:
           summary: "the certificate of the agent at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"

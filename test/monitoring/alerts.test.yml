@@ -294,6 +294,22 @@ tests:
           - exp_labels: { severity: critical, datacenter: dc1 }
             exp_annotations: { summary: "the newest verified backup of dc1 is too old" }
 
+  - name: the certificates of listeners expire, with one alert per agent
+    interval: 1m
+    input_series:
+      - { series: 'consul_agent_tls_cert_expiry{instance="a"}', values: "9000000x5" }
+      - { series: 'consul_agent_tls_https_expiry{instance="a"}', values: "864000x5" }
+      - { series: 'consul_agent_tls_grpc_expiry{instance="b"}', values: "864000x5" }
+      - { series: 'consul_agent_tls_cert_expiry{instance="c"}', values: "864000x5" }
+      - { series: 'consul_agent_tls_https_expiry{instance="c"}', values: "864000x5" }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ProconsulCertificateExpires"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{instance="a"}', value: 1 }
+          - { labels: '{instance="b"}', value: 1 }
+          - { labels: '{instance="c"}', value: 1 }
+
   - name: denied registrations
     interval: 1m
     input_series:

@@ -143,7 +143,8 @@ test(
       ca_file = "${folder}/consul-agent-ca.pem"
       cert_file = "${folder}/dc1-server-consul-0.pem"
       key_file = "${folder}/dc1-server-consul-0-key.pem"
-    } }`;
+    } }
+    ports { https = ${await freePortRun(1)} }`;
     const limits = `limits {
       dns_max_rate_per_client  = 1
       rpc_max_conns_per_client = 4
