@@ -33,6 +33,8 @@ const kindMinors: ReadonlyMap<string, number> = new Map([
 ]);
 /** Minor version of Consul 1 that added `delete-cas`. An older server keeps the entry. */
 export const deleteCasMinor = 11;
+/** Minor version of Consul 1 whose snapshots always keep the indexes that a check-and-set of a node compares. */
+export const nodeIndexesMinor = 9;
 const peeringTypes = { first: 35, last: 40 };
 
 /** Returns the name of a Consul server of this datacenter that is older than 1.`minor` and has not left. */

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -90,3 +90,25 @@ test.each(["failed", "left", "unknown"] as const)(
     expect(listeners.size).toBe(0);
   },
 );
+
+test("a refused change of a node's ID is a failure", async () => {
+  const { store, consensus, register, reconcile } = leader();
+  const old = { ...nodeAt("10.0.0.9"), ID: "11111111-0000-4000-8000-000000000009" };
+  await register(old);
+  const Check = HealthCheck.make({ Node: old.Node, CheckID: "serfHealth", Status: "passing" });
+  consensus.ahead = () => register({ ...old, Check });
+  expect([await reconcile(), getNode(store, server.name)?.ID]).toEqual([false, old.ID]);
+});
+
+test("a node moves without a transaction beside a server of Consul 1.7", async () => {
+  const { ft_proconsul: _, ...tags } = server.tags;
+  const older = { ...server, name: "old", tags: { ...tags, id: "", build: "1.7.3" } };
+  const { store, consensus, register, reconcile } = leader([older]);
+  await register(nodeAt("10.0.0.9"));
+  const proposals = spyOn(consensus, "propose");
+  await reconcile();
+  expect(getNode(store, server.name)?.Address).toBe(server.address);
+  expect(new Set(proposals.mock.calls.map(([command]) => command[0]))).toEqual(
+    new Set([registerCommand.type]),
+  );
+});

@@ -21,6 +21,9 @@ import { featureLevelOf, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
 import { serverMembers } from "../known-servers.ts";
+import { RegisterRequest, type Node } from "../../wire/structs/catalog.ts";
+import { withExactWrites } from "../exact-writes.ts";
+import { findConsulBefore, nodeIndexesMinor } from "../older-consul.ts";
 import { stamped } from "../registration.ts";
 import {
   memberActions,
@@ -231,32 +234,45 @@ export class Reconciler {
     if (index > 0 || consensus.status().lastSnapshotIndex > 0) await consensus.compactLog?.(index);
   }
 
+  async #updateNode(node: Node): Promise<void> {
+    const { consensus, store, pool, datacenter } = this.#deps;
+    if (findConsulBefore({ pool, settings: { datacenter } }, nodeIndexesMinor) !== undefined)
+      return this.#register(
+        RegisterRequest.make({ ...node, NodeMeta: node.Meta, CreateIndex: 0, ModifyIndex: 0 }),
+      );
+    const txn = catalogTxn([TxnOp.make({ Node: { Verb: "cas", Node: node } })]);
+    const { Errors } = await withExactWrites(store, { ...txn, Stamp: changeStamp(this.#deps) }, (exact) =>
+      propose(consensus, catalogTxnCommand, exact),
+    );
+    if (Errors?.[0] !== undefined) throw new RpcError(Errors[0].What);
+  }
+
+  async #register(given: RegisterRequest): Promise<void> {
+    const request = { ...stamped(given, this.#deps.clock.wallMs()), Stamp: changeStamp(this.#deps) };
+    const refusal = await propose(this.#deps.consensus, registerCommand, request);
+    if (refusal !== undefined) throw new RpcError(refusal.text);
+  }
+
   async #do(member: string, action: MemberAction): Promise<void> {
     const { autopilot, log } = this.#deps;
-    const Stamp = changeStamp(this.#deps);
     switch (action.kind) {
       case "joinServer":
         await this.#admit(action.id);
         return autopilot.addServer(action);
       case "removeServer":
         return autopilot.removeServer(action.id);
-      case "updateNode": {
+      case "updateNode":
         log.info("member has a new address or ID, updating its node", { member });
-        const txn = catalogTxn([TxnOp.make({ Node: { Verb: "cas", Node: action.node } })]);
-        const [error] = (await propose(this.#deps.consensus, catalogTxnCommand, txn)).Errors ?? [];
-        if (error !== undefined) throw new RpcError(error.What);
-        return;
-      }
-      case "register": {
+        return this.#updateNode(action.node);
+      case "register":
         log.info(action.because, { member });
-        const request = { ...stamped(action.request, this.#deps.clock.wallMs()), Stamp };
-        const refusal = await propose(this.#deps.consensus, registerCommand, request);
-        if (refusal !== undefined) throw new RpcError(refusal.text);
-        return;
-      }
+        return this.#register(action.request);
       case "deregister":
         log.info("deregistering member", { member, reason: action.because });
-        await propose(this.#deps.consensus, deregisterCommand, { ...action.request, Stamp });
+        await propose(this.#deps.consensus, deregisterCommand, {
+          ...action.request,
+          Stamp: changeStamp(this.#deps),
+        });
         return;
       case "report":
         log[action.level](action.text, { member });
