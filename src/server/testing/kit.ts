@@ -81,7 +81,8 @@ export class InstantConsensus implements Consensus {
   }
 
   addServer(server: ConsensusServer): Promise<void> {
-    this.#servers.push(server);
+    const at = this.#servers.findIndex(({ id }) => id === server.id);
+    this.#servers[at < 0 ? this.#servers.length : at] = server;
     return Promise.resolve();
   }
 

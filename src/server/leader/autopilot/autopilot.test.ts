@@ -83,6 +83,27 @@ test("a join is planned after the new server has responded", async () => {
   expect(consensus.status().servers).toEqual([testServer, peer(2), joining]);
 });
 
+const movedMember = (n: number, to: number): Member => member(n, { address: member(to).address });
+const movedPeer = (n: number, to: number): ConsensusServer => ({ ...peer(n), address: peer(to).address });
+
+test("moved servers keep their votes when others take their former addresses", async () => {
+  const members = [movedMember(2, 3), movedMember(3, 4), movedMember(4, 9)];
+  const { consensus, open } = leader([peer(2), peer(3), peer(4)], members);
+  await open().addServer(movedPeer(2, 3));
+  expect(consensus.status().servers).toEqual([testServer, movedPeer(2, 3), movedPeer(3, 4), movedPeer(4, 9)]);
+});
+
+test("an exchange of addresses waits until the other voters form a quorum", async () => {
+  const peers = [2, 3, 4, 5].map((n) => peer(n));
+  const members = [movedMember(2, 3), movedMember(3, 2)];
+  const { consensus, open } = leader(peers, members);
+  await open().addServer(movedPeer(2, 3));
+  expect(consensus.status().servers).toEqual([testServer, ...peers]);
+  members.push(member(4));
+  await open().addServer(movedPeer(2, 3));
+  expect(consensus.status().servers).toEqual([testServer, movedPeer(2, 3), peer(4), peer(5)]);
+});
+
 test.each([
   [1, { Voters: ["id-3", "id-2", testServer.id] }],
   [1, { Voters: null }],

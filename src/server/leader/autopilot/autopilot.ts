@@ -158,9 +158,16 @@ export class Autopilot implements Disposable {
    * that endangers quorum, or with a `Consensus` error.
    */
   async addServer(server: Pick<ConsensusServer, "id" | "address">): Promise<void> {
-    const { consensus, log } = this.#deps;
+    const { consensus, log, pool } = this.#deps;
     await this.#refuseOtherCluster(server);
-    const plan = joinPlan(consensus.status().servers, server, this.#settings());
+    const members = serverMembers(pool).filter(({ member }) => nodeStatusOf(member.status) === "alive");
+    const alive = new Map(members.map(({ info, address }) => [info.id, address]));
+    alive.set(server.id, server.address);
+    const plan = joinPlan(consensus.status().servers, server, { ...this.#settings(), alive });
+    if (plan.kind === "moveFirst") {
+      await this.addServer(plan.server);
+      return this.addServer(server);
+    }
     if (plan.kind === "none") return;
     if (plan.kind === "refuse") throw new JoinRefusedError(plan.why);
     for (const id of plan.removeIds) {
