@@ -85,7 +85,7 @@ function txnCommandOf(
     isSparse: true,
     ...txnRules,
     feature: (txn) => (feature !== undefined && restoresItems(txn) ? queueRestoreFeature : feature),
-    // A `catalogTxn` without a stamp must not discard the history.
+    // A `catalogTxn` has no stamp, and must not discard the history.
     enter: (store, { Ops, Stamp }, write) =>
       write(Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : []),
     apply: (store, index, txn) =>
@@ -118,7 +118,7 @@ export function catalogTxn(Ops: readonly TxnOp[], Datacenter = ""): CatalogTxn {
   return TxnRequest.make({ Datacenter, Ops }) as CatalogTxn;
 }
 
-/** Command 8 without key operations, which `propose` accepts. */
+/** Command 8 without a stamp, which `propose` accepts. */
 export const catalogTxnCommand: Command<CatalogTxn, TxnResponse> = {
   type: txnCommand.type,
   codec: TxnRequest as Codec<TxnRequest> as Codec<CatalogTxn>,

@@ -241,7 +241,7 @@ export class Reconciler {
         RegisterRequest.make({ ...node, NodeMeta: node.Meta, CreateIndex: 0, ModifyIndex: 0 }),
       );
     const txn = catalogTxn([TxnOp.make({ Node: { Verb: "cas", Node: node } })]);
-    const { Errors } = await withExactWrites(store, { ...txn, Stamp: changeStamp(this.#deps) }, (exact) =>
+    const { Errors } = await withExactWrites(store, txn, (exact) =>
       propose(consensus, catalogTxnCommand, exact),
     );
     if (Errors?.[0] !== undefined) throw new RpcError(Errors[0].What);
