@@ -6,6 +6,7 @@ import { ClaimGate } from "./queues/claim-gate.ts";
 import { IdleWorkers } from "./queues/idle-workers.ts";
 import { IdempotencyGate } from "./txn/idempotency-gate.ts";
 import { ExpiryClock } from "./expiry-clock.ts";
+import { WriteWaits } from "./kv/write-waits.ts";
 import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
@@ -18,6 +19,7 @@ export interface RequestState {
   readonly idleWorkers: IdleWorkers;
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
+  readonly writeWaits: WriteWaits;
   readonly mirrorStatuses: MirrorStatuses;
   readonly rollbackRequests: RollbackRequests;
   readonly restores: RestoreTracker;
@@ -32,6 +34,7 @@ export function newRequestState(): RequestState {
     idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
+    writeWaits: new WriteWaits(),
     mirrorStatuses: new MirrorStatuses(),
     rollbackRequests: new RollbackRequests(),
     restores: new RestoreTracker(),

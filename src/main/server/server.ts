@@ -18,7 +18,7 @@ import { expireSession, reapTombstones } from "../../server/leader/leader-loop.t
 import { createLockDelays } from "../../server/locks/lock-delays.ts";
 import { leaseEndpoints } from "../../server/leases/endpoints.ts";
 import { LeaseStore } from "../../server/leases/lease-store.ts";
-import { withFeatureGate } from "../../server/mixed-cluster.ts";
+import { delegateConsensus, withFeatureGate } from "../../server/mixed-cluster.ts";
 import { queryDatacenters } from "../../server/federation/query-datacenters.ts";
 import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { Server } from "../../server/server.ts";
@@ -48,7 +48,7 @@ import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { countLegacyTokens } from "../../fsm/acl/legacy-tokens.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { newRequestState } from "../../server/request-state.ts";
+import { newRequestState, type RequestState } from "../../server/request-state.ts";
 import { announceLeadership } from "../../server/activity/announce.ts";
 import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-sync.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
@@ -94,9 +94,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const accessible = withRecorder(serverAccess(deps, { store, consensus, primary }), clock);
   const settings = serverSettings(deps);
   const context: RootContext = {
-    ...newRequestState(),
+    ...requestPath(consensus, { pool, settings, store, clock }),
     settings,
-    consensus: withFeatureGate(consensus, { pool, settings, store }),
     store,
     clock,
     log: log.named("server"),
@@ -144,6 +143,16 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
       await consensus.close();
     },
   };
+}
+
+/** Creates the state that requests share, and wraps the engine for them. */
+function requestPath(
+  engine: Engine,
+  server: Pick<RootContext, "clock" | "pool" | "settings" | "store">,
+): RequestState & Pick<RootContext, "consensus"> {
+  const state = newRequestState();
+  const measured = { ...delegateConsensus(engine), propose: state.writeWaits.measure(engine, server.clock) };
+  return { ...state, consensus: withFeatureGate(measured, server) };
 }
 
 /** Returns the endpoints of every server, and those that need its host's network or its running parts. */

@@ -2,6 +2,7 @@ import { rejection } from "../../lib/testing/rejection.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { describe, expect, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { every, pause } from "../../lib/async/pause.ts";
 import { silentLog } from "../../lib/log.ts";
 import type { Member } from "../../ports/members.ts";
 import { kvGet } from "../../state/kv/kv.ts";
@@ -30,14 +31,20 @@ class World {
   readonly server: Server;
   readonly expiry: KvExpiry;
   failures = 0;
+  /** Delays or fails a proposal. */
+  before: (() => Promise<void>) | undefined;
 
   constructor(members: readonly Member[] = testPool.members()) {
     const pool = { ...testPool, members: () => members };
     this.context = { ...testContext(this.store, this.consensus), clock: this.clock, pool };
+    const apply = this.consensus.propose.bind(this.consensus);
+    const propose = (command: Uint8Array) => this.before?.().then(() => apply(command)) ?? apply(command);
+    this.consensus.propose = this.context.writeWaits.measure({ propose }, this.clock);
     this.server = new Server(this.context, [...kvEndpoints]);
     this.expiry = new KvExpiry({
       clock: this.clock,
       expiryClock: this.context.expiryClock,
+      writeWaits: this.context.writeWaits,
       store: this.store,
       log: silentLog,
       remove: (entry) => {
@@ -62,11 +69,10 @@ class World {
 describe("a key with a TTL", () => {
   test("gets the grace period if its renewal has waited for a long command", async () => {
     const world = new World();
-    const { consensus, clock } = world;
+    const { clock } = world;
     await world.put("a", 3 * second);
     const applied = Promise.withResolvers<void>();
-    const propose = consensus.propose.bind(consensus);
-    consensus.propose = (command) => applied.promise.then(() => propose(command));
+    world.before = () => applied.promise;
     await clock.pass(1000);
     const renewal = world.put("a", 3 * second);
     await clock.pass(0);
@@ -74,10 +80,60 @@ describe("a key with a TTL", () => {
     applied.resolve();
     await renewal;
     await clock.pass(0);
-    await clock.pass(10_000);
+    await clock.pass(12_999);
     expect(world.has("a")).toBe(true);
-    await clock.pass(2000);
+    await clock.pass(1);
     expect(world.has("a")).toBe(false);
+  });
+
+  test.each([100, 450, 800, 1_900])("loses none of its 500 ms to a wait of %d ms", async (waitMs) => {
+    for (const written of ["a", "other"]) {
+      const world = new World();
+      const { clock } = world;
+      await world.put("a", second / 2);
+      world.before = () => pause(clock, waitMs);
+      const writing = world.put(written, second / 2);
+      await clock.pass(0);
+      await clock.pass(waitMs);
+      await writing;
+      world.before = undefined;
+      await world.put("later", second);
+      await clock.pass(499);
+      expect(world.has("a")).toBe(true);
+      await clock.pass(1);
+      expect([world.has("a"), world.has("later")]).toEqual([false, true]);
+      await clock.pass(500);
+      expect(world.has("later")).toBe(false);
+    }
+  });
+
+  test.each([2_900, 60_000])("keeps its time left while writes fail for %d ms", async (failingMs) => {
+    const world = new World();
+    await world.put("a", 3 * second);
+    world.before = () => Promise.reject(new Error("no space left on device"));
+    expect(await rejection(world.put("a", 3 * second))).toThrow("no space");
+    await world.clock.pass(failingMs);
+    world.before = undefined;
+    await world.clock.pass(12_999);
+    expect(world.has("a")).toBe(true);
+    await world.clock.pass(1_001);
+    expect(world.has("a")).toBe(false);
+  });
+
+  test.each([60, 700, 3_000])("expires unless renewed while every write takes %d ms", async (waitMs) => {
+    const world = new World();
+    const { clock } = world;
+    for (const key of ["renewed", "abandoned"]) await world.put(key, second / 2);
+    const created = kvs.get(world.store, "renewed")?.CreateIndex;
+    world.before = () => pause(clock, waitMs);
+    using _load = every(clock, 50, () => void world.put("load", 0));
+    const renew = (): void => void world.put("renewed", second / 2).then(() => clock.after(400, renew));
+    renew();
+    await clock.pass(0);
+    await clock.pass(500 + 8 * waitMs);
+    expect(world.has("abandoned")).toBe(false);
+    await clock.pass(20_000);
+    expect(kvs.get(world.store, "renewed")?.CreateIndex).toBe(created);
   });
 
   test("is deleted exactly at expiration and wakes blocking queries", async () => {

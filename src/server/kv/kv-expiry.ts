@@ -4,31 +4,29 @@
  * Expiration times are replicated, so a new leader simply continues. The leader deletes with an ordinary check-and-set
  * command, by the `ExpiryClock`.
  *
- * Nobody can renew a key without a working leader. After an election or a pause, each key therefore gets the time that
- * it had left before, and a grace period. Entries store no TTL, so the outage is counted from the last KV write.
+ * Time in which a renewal cannot be applied does not count against a key (`expiry-extensions.ts`). Entries store no
+ * TTL, so the outage before an election is counted from the last KV write.
  */
 import { kvsCommand } from "../../fsm/kv/commands.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { ReadonlyOrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { Log } from "../../lib/log.ts";
 import { kvScanExpiries } from "../../state/kv/kv.ts";
-import { keySeparator } from "../../state/store/table.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import type { RootContext } from "../context.ts";
 import type { ExpiryClock } from "../expiry-clock.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { expiryOf, kvs, kvHistoryLog } from "../../state/kv/tables.ts";
+import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 import { leaderAuthor, proposeKeyWrite } from "./key-write.ts";
+import { ExpiryExtensions, type Interruption } from "./expiry-extensions.ts";
+import { waitMsMin, type WriteWait, type WriteWaits } from "./write-waits.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
-/** A timer that is this late indicates a paused process, and a deletion that takes this long blocked writes. */
-const lateMs = 2000;
-/** Time for clients to give up on the old leader and find the new one, as for leases. */
-const graceMs = 10_000;
-/** Most time that an outage restores to a key. Where writes are rare, its length is overestimated. */
-const restoredMsMax = 300_000;
+/** A pause or a wait of this length is an outage: clients may have given up their requests. */
+const outageMsMin = 2000;
+/** Time to read the renewals that arrived during a shorter pause. */
+const readMs = 100;
 /** Keys deleted per batch. */
 const batchMax = 256;
 const retryMs = 1000;
@@ -36,6 +34,7 @@ const retryMs = 1000;
 export interface KvExpiryOptions {
   readonly clock: Clock;
   readonly expiryClock: ExpiryClock;
+  readonly writeWaits: WriteWaits;
   readonly store: Scope;
   readonly log: Log;
   /** Deletes the entry unless it has changed. Failures are retried while this server is the leader. */
@@ -55,25 +54,6 @@ export async function removeExpired(
   );
 }
 
-/** A period without a working leader, by the expiry clock. */
-interface Outage {
-  readonly fromMs: number;
-  readonly untilMs: number;
-  /** Clock steps since its end, which `entries` lack. */
-  readonly steppedMs: number;
-  /** The `byExpiry` index at its end. */
-  readonly entries: ReadonlyOrderedMap<DirEntry> | undefined;
-}
-
-function deadlineOf(entry: DirEntry, { fromMs, untilMs, steppedMs, entries }: Outage): number {
-  const { Key, ExpiresAt } = entry;
-  const before = entries?.get(expiryOf({ ExpiresAt: ExpiresAt - steppedMs }) + keySeparator + Key);
-  // It was written or renewed later.
-  if (before?.ModifyIndex !== entry.ModifyIndex) return ExpiresAt;
-  const leftMs = Math.min(restoredMsMax, Math.max(0, ExpiresAt - fromMs));
-  return Math.max(ExpiresAt, untilMs + graceMs + leftMs);
-}
-
 /** Deletes expired keys until stopped. */
 export class KvExpiry {
   readonly #options: KvExpiryOptions;
@@ -81,11 +61,12 @@ export class KvExpiry {
   /** Time at which the timer fires. */
   #dueMs = 0;
   #watching: Disposable | undefined;
+  #followingWaits: Disposable | undefined;
   /** Generation counter; cancels work begun before a stop. */
   #generation = 0;
-  /** The clock steps that `#outage` and `#held` account for. */
+  /** The clock steps that `#extensions` and `#held` account for. */
   #steppedMs = 0;
-  #outage: Outage = { fromMs: 0, untilMs: 0, steppedMs: 0, entries: undefined };
+  readonly #extensions = new ExpiryExtensions();
   /** Entries past their expiry that the outage protects, earliest first. Scans resume after the last. */
   #held: DirEntry[] = [];
 
@@ -102,6 +83,7 @@ export class KvExpiry {
         ...[this.#options.store, this.#options.store.cluster].map((scope) => kvHistoryLog.read(scope).timeMs),
       ),
     );
+    this.#followingWaits = this.#options.writeWaits.onWait((wait) => this.#recordWait(wait));
     this.#watch(this.#generation);
     this.#arm(this.#generation);
   }
@@ -112,33 +94,55 @@ export class KvExpiry {
     this.#watching?.[Symbol.dispose]();
     this.#timer = undefined;
     this.#watching = undefined;
-    this.#outage = { ...this.#outage, entries: undefined };
+    this.#followingWaits?.[Symbol.dispose]();
+    this.#extensions.release(Infinity);
   }
 
   #nowMs(): number {
     return this.#options.expiryClock.nowMs(this.#options.clock);
   }
 
-  /** Moves the outage with the clock. Returns false while a step is in flight. */
+  /** Moves the extensions with the clock. Returns false while a step is in flight. */
   #followSteps(): boolean {
     const { steppedMs, isStepping } = this.#options.expiryClock;
     const byMs = steppedMs - this.#steppedMs;
     if (byMs !== 0) {
-      const { fromMs, untilMs, steppedMs: earlierMs, entries } = this.#outage;
-      this.#outage = { fromMs: fromMs + byMs, untilMs: untilMs + byMs, steppedMs: earlierMs + byMs, entries };
+      this.#extensions.step(byMs);
       this.#steppedMs = steppedMs;
       this.#held = [];
     }
     return !isStepping;
   }
 
+  #since(fromMs: number): Interruption {
+    return {
+      fromMs,
+      untilMs: this.#nowMs(),
+      entries: kvs.scanIndex(this.#options.store, "byExpiry").clone(),
+    };
+  }
+
   #recordOutage(sinceMs: number): void {
-    const { store } = this.#options;
-    // Keys that an earlier outage still protects lose nothing.
-    const fromMs = this.#held.length > 0 ? Math.min(this.#outage.fromMs, sinceMs) : sinceMs;
-    const entries = kvs.scanIndex(store, "byExpiry").clone();
-    this.#outage = { fromMs, untilMs: this.#nowMs(), steppedMs: 0, entries };
+    this.#extensions.recordOutage(this.#since(sinceMs), { continues: this.#held.length > 0 });
     this.#held = [];
+  }
+
+  #recordWait({ lengthMs, hasFailed }: WriteWait): void {
+    if (kvs.scanIndex(this.#options.store, "byExpiry").size === 0 || !this.#followSteps()) return;
+    const sinceMs = this.#nowMs() - lengthMs;
+    this.#extensions.recordWait(this.#since(sinceMs));
+    // Slow writes do not prolong a grace period, or steady load would never let it end.
+    if (lengthMs > outageMsMin && (hasFailed || this.#held.length === 0)) this.#recordOutage(sinceMs);
+  }
+
+  /** Returns the deadline of an entry that no outage protects. A write in flight since before may still extend it. */
+  #deadlineMs(entry: DirEntry): number {
+    const { clock, writeWaits } = this.#options;
+    const { waitingSinceMs = Infinity } = writeWaits;
+    const nowMs = this.#nowMs();
+    const isOpen =
+      nowMs - (clock.monotonicMs() - waitingSinceMs) < entry.ExpiresAt && entry.ExpiresAt <= nowMs;
+    return Math.max(this.#extensions.afterWaitsMs(entry), isOpen ? nowMs + waitMsMin : 0);
   }
 
   /** Re-arms the timer when a key with an earlier expiration is written. */
@@ -155,9 +159,10 @@ export class KvExpiry {
   /** Returns the next time at which there is work; `Infinity` if no key has a TTL. */
   #nextMs(): number {
     const [first] = this.#held;
-    let nextMs = first === undefined ? Infinity : deadlineOf(first, this.#outage);
-    kvScanExpiries(this.#options.store, this.#held.at(-1), ({ ExpiresAt }) => {
-      nextMs = Math.min(nextMs, ExpiresAt);
+    let nextMs = first === undefined ? Infinity : this.#extensions.afterOutageMs(first);
+    kvScanExpiries(this.#options.store, this.#held.at(-1), (entry) => {
+      const isProtected = this.#extensions.afterOutageMs(entry) > Math.max(entry.ExpiresAt, this.#nowMs());
+      nextMs = Math.min(nextMs, isProtected ? entry.ExpiresAt : this.#deadlineMs(entry));
       return false;
     });
     return nextMs;
@@ -168,9 +173,7 @@ export class KvExpiry {
     this.#timer?.[Symbol.dispose]();
     if (!this.#followSteps()) return this.#retryLater(generation);
     const nextMs = this.#nextMs();
-    // Releases the replaced values once the outage protects no key.
-    if (nextMs === Infinity || this.#nowMs() > this.#outage.untilMs + graceMs + restoredMsMax)
-      this.#outage = { ...this.#outage, entries: undefined };
+    this.#extensions.release(nextMs === Infinity ? Infinity : this.#nowMs());
     if (nextMs === Infinity) {
       this.#dueMs = Infinity;
       this.#timer = idle;
@@ -181,11 +184,14 @@ export class KvExpiry {
     const delayMs = Math.min(recheckMs, Math.max(0, nextMs - nowMs));
     this.#dueMs = nowMs + delayMs;
     this.#timer = clock.after(delayMs, () => {
-      this.#wake(generation, clock.monotonicMs() - armedMs > delayMs + lateMs ? armedMs : undefined);
+      const lateMs = Math.ceil(clock.monotonicMs() - armedMs - delayMs);
+      if (lateMs > outageMsMin) return this.#wake(generation, armedMs);
+      if (lateMs >= waitMsMin) this.#recordWait({ lengthMs: lateMs + readMs, hasFailed: false });
+      this.#wake(generation, undefined);
     });
   }
 
-  /** `pausedAtMs`: the monotonic time since which the process was paused or writes were blocked, if so. */
+  /** `pausedAtMs`: the monotonic time since which the process was paused, if it was. */
   #wake(generation: number, pausedAtMs: number | undefined): void {
     const { clock } = this.#options;
     if (!this.#followSteps()) return this.#retryLater(generation, pausedAtMs);
@@ -203,30 +209,33 @@ export class KvExpiry {
   #takeDue(): readonly DirEntry[] {
     const { store } = this.#options;
     const nowMs = this.#nowMs();
-    const isDue = (entry: DirEntry): boolean => deadlineOf(entry, this.#outage) <= nowMs;
+    const isDue = (entry: DirEntry): boolean => this.#extensions.afterOutageMs(entry) <= nowMs;
     const due: DirEntry[] = [];
     for (const entry of this.#held) if (!isDue(entry) || due.push(entry) >= batchMax) break;
     this.#held.splice(0, due.length);
     if (due.length > 0) return due.filter((entry) => kvs.get(store, entry.Key) === entry);
     kvScanExpiries(store, this.#held.at(-1), (entry) => {
       if (entry.ExpiresAt > nowMs) return false;
-      if (isDue(entry)) return due.push(entry) < batchMax;
+      if (isDue(entry)) return this.#deadlineMs(entry) <= nowMs && due.push(entry) < batchMax;
       this.#held.push(entry);
       return true;
     });
     return due;
   }
 
+  /** Returns an entry that matches no stored one. Its deletion shows whether writes work, and costs no key. */
+  #probe(): readonly DirEntry[] {
+    const [first] = kvs.scanIndex(this.#options.store, "byExpiry").values();
+    return first === undefined ? [] : [{ ...first, ModifyIndex: 0 }];
+  }
+
   async #expire(generation: number): Promise<void> {
-    const { clock, log, remove } = this.#options;
-    const startMs = clock.monotonicMs();
-    const results = await Promise.allSettled(this.#takeDue().map((entry) => remove(entry)));
+    const { log, remove, writeWaits } = this.#options;
+    const entries = writeWaits.isFailing ? this.#probe() : this.#takeDue();
+    const results = await Promise.allSettled(entries.map((entry) => remove(entry)));
     if (generation !== this.#generation) return;
     const failed = results.find((one) => one.status === "rejected");
-    // Renewals have waited as long as these deletions, as they do behind a long command.
-    const pausedAtMs = clock.monotonicMs() - startMs > lateMs ? startMs : undefined;
-    if (failed === undefined)
-      return pausedAtMs === undefined ? this.#arm(generation) : this.#wake(generation, pausedAtMs);
+    if (failed === undefined) return this.#arm(generation);
     log.warn("failed to delete expired keys", { error: String(failed.reason) });
     // The next scan starts at the beginning, and so finds the failed ones again.
     this.#held = [];

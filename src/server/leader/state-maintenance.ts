@@ -102,9 +102,8 @@ export class StateMaintenance {
 /** Creates the routines that each namespace has. */
 function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
   const { context, log } = deps;
-  const { clock, expiryClock, store } = context;
   return [
-    new KvExpiry({ clock, expiryClock, store, log, remove: (entry) => removeExpired(context, entry) }),
+    new KvExpiry({ ...context, log, remove: (entry) => removeExpired(context, entry) }),
     tombstoneHints(deps),
     contenderTimeouts(context, log),
     itemDelays(context, log),
