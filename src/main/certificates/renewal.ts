@@ -19,7 +19,13 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
   const { config, lan, log, tls } = deps;
   let known = first;
   const writer = new Semaphore(1);
-  const persist = (): Promise<void> => writer.run(() => persistAutoConfig(config, refreshed(deps, known)));
+  // A full disk must not repeat a renewal that has succeeded.
+  const persist = (): Promise<void> =>
+    writer
+      .run(() => persistAutoConfig(config, refreshed(deps, known)))
+      .catch((error: unknown) =>
+        log.warn("failed to store the auto-config response", { error: messageOf(error) }),
+      );
   const use = (change: Partial<AutoConfigResponse>): Promise<void> => {
     const next = { ...known, ...change };
     tls.use(issuedTls(next));
@@ -37,10 +43,7 @@ export function renewCertificates(deps: AutoConfigRenewalDeps, first: AutoConfig
     log.error("certificate renewal has stopped", { error: String(error) }),
   );
   const following = lan.onMember(({ kind, member }) => {
-    if ((kind !== "join" && kind !== "update") || !isServer(member)) return;
-    persist().catch((error: unknown) =>
-      log.warn("failed to store the servers to join", { error: messageOf(error) }),
-    );
+    if ((kind === "join" || kind === "update") && isServer(member)) void persist();
   });
   return {
     [Symbol.dispose]: () => {
