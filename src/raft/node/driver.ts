@@ -23,6 +23,7 @@ import type { Rules } from "../core/rules.ts";
 import { Applier, type UserSnapshot } from "./applier.ts";
 import type { Commands } from "./commands.ts";
 import { CommitQueue } from "./commit-queue.ts";
+import type { DiskSpace } from "./disk-space.ts";
 import { ViolationReporter } from "./violation-reporter.ts";
 import { Inbound } from "./transport/inbound.ts";
 import type { LogStore } from "./log-store.ts";
@@ -45,6 +46,8 @@ export interface NodeDeps {
   readonly machine: StateMachine;
   readonly store: LogStore;
   readonly snapshots: SnapshotStore;
+  /** Absent for stores in memory. */
+  readonly space?: DiskSpace | undefined;
   readonly transport: Transport;
   readonly clock: Clock;
   readonly rng: Rng;

@@ -1,0 +1,17 @@
+/**
+ * The free space of the volume that holds a server's log and snapshots. Reading a property makes no system call.
+ *
+ * The space is measured every second, after each MiB of log, around each snapshot, and when a write finds the disk full.
+ */
+export interface DiskSpace {
+  /** Bytes that this server can still write, including its reserve. */
+  readonly freeBytes: number;
+  /** Room for an election and a compaction: the next snapshot, and the log that is written meanwhile. */
+  readonly reserveBytes: number;
+  /** True once less than twice the reserve is free. Compacting now keeps the server from becoming short. */
+  readonly isLow: boolean;
+  /** True while the server lives on its reserve, and wants no new data. Implies `isLow`. */
+  readonly isShort: boolean;
+  /** Calls the listener after each measurement. */
+  onMeasured(listener: () => void): Disposable;
+}
