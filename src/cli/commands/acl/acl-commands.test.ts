@@ -345,16 +345,20 @@ test("set-agent-token strips a file's trailing newline", async () => {
   expect(outcome.stdout).toBe('ACL token "recovery" set successfully\n');
 });
 
-test("set-agent-token warns when given an AccessorID instead of a SecretID", async () => {
-  const stdout = 'ACL token "agent" set successfully\n';
-  const stderr = "Warning: this is the AccessorID of a token. The agent needs the SecretID.\n";
-  expect(await run(`acl set-agent-token agent ${token.AccessorID}`)).toMatchObject({
+test.each([
+  [token.SecretID, ""],
+  [token.AccessorID, "Warning: this is the AccessorID of a token. The agent needs the SecretID.\n"],
+  ["typo", "Warning: the servers know no token with this SecretID.\n"],
+])("set-agent-token checks the secret %s", async (secret, stderr) => {
+  const respond = ({ target, headers }: SentRequest): FakeReply =>
+    target === "/v1/acl/token/self" && headers["X-Consul-Token"] !== token.SecretID
+      ? { status: 403, body: "token does not exist: ACL not found" }
+      : { body: JSON.stringify(token) };
+  expect(await runFake(["acl", "set-agent-token", "agent", secret], { respond })).toMatchObject({
     exit: 0,
-    stdout,
+    stdout: 'ACL token "agent" set successfully\n',
     stderr,
   });
-  const right = await run(`acl set-agent-token agent ${token.SecretID}`);
-  expect(right).toMatchObject({ exit: 0, stdout, stderr: "" });
 });
 
 test("bootstrap accepts a custom secret", async () => {

@@ -1,14 +1,29 @@
 /** `acl set-agent-token`: sets a token on a running agent. */
 import { aclRead, aclTokens } from "../../../client/acl/store.ts";
-import { agentTokenUses, setAgentToken, type AgentTokenUse } from "../../../client/acl/tokens.ts";
+import {
+  agentTokenUses,
+  readOwnToken,
+  setAgentToken,
+  type AgentTokenUse,
+} from "../../../client/acl/tokens.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
-import { clientFlags, connect, serverFlags } from "../../client-flags.ts";
+import { clientFlags, clientOf, clientSettings, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadToken, sourceName } from "../../data-source.ts";
 
 function isUse(word: string): word is AgentTokenUse {
   return Object.hasOwn(agentTokenUses, word);
+}
+
+/** Reports whether the servers refuse the client's own token. False if they do not respond. */
+function isUnknown(client: HttpClient): Promise<boolean> {
+  return readOwnToken(client).then(
+    () => false,
+    (error: unknown) => hasCode(error, codes.aclNotFound),
+  );
 }
 
 /** Reports whether `text` is an AccessorID rather than a SecretID. False if the caller cannot read the token. */
@@ -52,13 +67,18 @@ TYPE selects what the agent uses the token for:
     if (token === "" && text !== "")
       context.err(`Warning: ${sourceName(text)} is empty: the token is cleared`);
     if (!isUse(type)) throw new CommandFailure("Unknown token type");
-    const client = await connect(context);
+    const settings = await clientSettings(context);
+    const client = clientOf(context, settings);
     const set = setAgentToken(client, type, token);
     await orFail(set, (reason) => `Failed to set ACL token ${quoteGo(type)}: ${reason}`);
     context.out(`ACL token ${quoteGo(type)} set successfully`);
-    if (await isAccessor(client, token)) {
+    if (token === "" || type === "recovery") return 0;
+    const { tokenFile: _, ...others } = settings;
+    if (!(await isUnknown(clientOf(context, { ...others, token })))) return 0;
+    if (await isAccessor(client, token))
       context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");
-    }
+    // A secondary datacenter knows its replication token only after the first round.
+    else if (type !== "replication") context.err("Warning: the servers know no token with this SecretID.");
     return 0;
   },
 });
