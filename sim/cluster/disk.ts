@@ -180,6 +180,10 @@ class SimLogStore implements LogStore {
     return this.#view.lastIndex;
   }
 
+  bytesAfter(index: LogIndex): number {
+    return this.#view.bytesAfter(index);
+  }
+
   termAt(index: LogIndex): Term | undefined {
     // The real store keeps only the last term in memory.
     return index === this.lastIndex ? this.#view.termAt(index) : this.entries(index, index, 0)[0]?.term;
@@ -294,6 +298,12 @@ class SimSnapshotStore implements SnapshotStore {
 
   remove(end: LogEnd): Promise<void> {
     this.#data.snapshots = this.#data.snapshots.filter((one) => !endsAt(one, end));
+    return Promise.resolve();
+  }
+
+  removeBefore(end: LogEnd): Promise<void> {
+    if (this.#data.snapshots.some((one) => endsAt(one, end) && !this.#failsChecksum(one)))
+      this.#data.snapshots = this.#data.snapshots.filter(({ meta }) => meta.index >= end.index);
     return Promise.resolve();
   }
 

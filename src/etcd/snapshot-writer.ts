@@ -18,6 +18,8 @@ import type { Capture } from "./replica.ts";
 
 /** Size of the log that triggers a snapshot at once, unless the last snapshot is larger. */
 const logBytesMax = 64 * 1024 * 1024;
+/** A snapshot up to this size is replaced by the count of entries alone. */
+const smallSnapshotBytes = 64 * 1024;
 const attemptsMax = 10;
 const compactDeniedText =
   "permission denied: this etcd lets only its root role compact. Unset etcd.compact, and run etcd with --auto-compaction-retention";
@@ -52,7 +54,10 @@ export class SnapshotWriter {
     if (nowMs < this.#nextCheckMs && this.#nextCheckMs - nowMs <= snapshotIntervalMs) return false;
     this.#nextCheckMs = nowMs + snapshotIntervalMs;
     const entryCount = position.index - (manifest?.position.index ?? 0);
-    return this.#hasFailed || upload.id !== "" || entryCount >= Math.max(1, snapshotThreshold);
+    if (this.#hasFailed || upload.id !== "") return true;
+    // A deleted snapshot takes space until etcd compacts, so snapshots must not write more than the log does.
+    const isProportionate = (manifest?.sizeBytes ?? 0) <= Math.max(logBytes, smallSnapshotBytes);
+    return isProportionate && entryCount >= Math.max(1, snapshotThreshold);
   }
 
   /** Publishes the replica's present state. Logs a failure: the log is intact, and the next interval retries. */

@@ -12,7 +12,7 @@ import type { Consensus, ConsensusServer, PeerPosition, StateMachine } from "../
 import type { RaftOptions } from "../../raft/core/options.ts";
 import type { Rules } from "../../raft/core/rules.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
-import type { SnapshotSettings } from "../../raft/node/raft-node.ts";
+import type { SnapshotSettings } from "../../raft/node/compaction/policy.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Transport } from "../../raft/node/transport/transport.ts";
 import type { Forwarder } from "../../server/forward.ts";

@@ -34,6 +34,7 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
     newest: (skipped) => snapshots.newest(skipped),
     open: (end) => snapshots.open(end),
     remove: (end) => snapshots.remove(end),
+    removeBefore: (end) => snapshots.removeBefore(end),
     write: async (metadata, chunks, crc) => {
       const logs = compareLogs(await deps.replacedChecksums(metadata), metadata.checksums ?? []);
       if (logs.kind === "different") {

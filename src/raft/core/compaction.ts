@@ -31,9 +31,10 @@ export function nextSnapshotMetadata(state: RaftState): SnapshotMetadata | undef
 /**
  * Records a durable snapshot and compacts the log. Ignores a snapshot that a newer one has superseded.
  *
- * Keeps `trailingLogs` entries, so that a slightly lagging follower can catch up without an InstallSnapshot.
+ * Keeps the entries after `through`, or else `trailingLogs` entries, so that a lagging follower can catch up
+ * without an InstallSnapshot.
  */
-export function takeSnapshot(state: RaftState, metadata: SnapshotMetadata): void {
+export function takeSnapshot(state: RaftState, metadata: SnapshotMetadata, through?: number): void {
   if (state.snapshot !== undefined && metadata.index <= state.snapshot.index) return;
   assert(metadata.index <= state.appliedIndex, "a snapshot holds applied entries only");
   state.snapshot = metadata;
@@ -41,7 +42,7 @@ export function takeSnapshot(state: RaftState, metadata: SnapshotMetadata): void
     index: metadata.index,
     term: state.rules.snapshotTerm(metadata.term),
   });
-  compactLog(state, state.trailingLogs);
+  compactLog(state, through === undefined ? state.trailingLogs : 0, through);
 }
 
 /** Discards the durable entries that the snapshot covers, up to `indexMax` and except the last `trailingCount`. */

@@ -178,7 +178,7 @@ export class RaftCore {
         this.#state.isDiskHung = input.hangs;
         return;
       case "snapshotTaken":
-        return takeSnapshot(this.#state, input.snapshot);
+        return takeSnapshot(this.#state, input.snapshot, input.through);
       case "compact":
         return compactLog(this.#state, 0, input.through);
       case "snapshotReceived":

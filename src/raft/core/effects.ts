@@ -107,8 +107,12 @@ export type Input =
   | { readonly kind: "diskFull"; readonly isFull: boolean }
   /** The write in progress has stalled, or has finally completed. */
   | { readonly kind: "diskHangs"; readonly hangs: boolean }
-  /** A snapshot of the applied state is durable. `snapshot.index` is at most the applied index. */
-  | { readonly kind: "snapshotTaken"; readonly snapshot: SnapshotMetadata }
+  /** A snapshot at or below the applied index is durable. `through` overrides `trailingLogs`, as in `compact`. */
+  | {
+      readonly kind: "snapshotTaken";
+      readonly snapshot: SnapshotMetadata;
+      readonly through?: LogIndex | undefined;
+    }
   /** Discards the entries that the snapshot covers, trailing ones included, but none after `through`. */
   | { readonly kind: "compact"; readonly through?: LogIndex }
   /** The data requested by `receiveSnapshot` is complete and durable, or was lost (`ok: false`). */

@@ -57,6 +57,10 @@ export class CommitWatchingStore implements LogStore {
     return this.#store.lastIndex;
   }
 
+  bytesAfter(index: LogIndex): number {
+    return this.#store.bytesAfter(index);
+  }
+
   termAt(index: LogIndex): Term | undefined {
     return this.#store.termAt(index);
   }

@@ -21,6 +21,8 @@ import type { SnapshotMetadata } from "../core/entry.ts";
 import type { RaftOptions } from "../core/options.ts";
 import type { Rules } from "../core/rules.ts";
 import { Applier, type UserSnapshot } from "./applier.ts";
+import { Compactor } from "./compaction/compactor.ts";
+import { defaultSchedule } from "./compaction/policy.ts";
 import type { Commands } from "./commands.ts";
 import { CommitQueue } from "./commit-queue.ts";
 import type { DiskSpace } from "./disk-space.ts";
@@ -78,8 +80,7 @@ export interface NodeSettings {
 
 /** Source: protocol/raft.md §4. */
 export const defaultNodeSettings: NodeSettings = {
-  snapshotIntervalMs: 30_000,
-  snapshotThreshold: 16_384,
+  ...defaultSchedule,
   snapshotLogBytes: 64 * 1024 * 1024,
   applySliceMs: sliceMs,
   changeTimeoutMs: 10_000,
@@ -92,6 +93,8 @@ export interface DriverDeps extends NodeDeps {
   readonly settings: NodeSettings;
   /** Initial position of the state machine. */
   readonly metadata: SnapshotMetadata;
+  /** Size of the snapshot at that position, or 0. */
+  readonly snapshotBytes: number;
   readonly leadershipChanged: (leadership: Leadership) => void;
   /** Called once on a fatal error: a bug or a storage failure. */
   readonly failed: (error: unknown) => void;
@@ -101,6 +104,7 @@ export class Driver {
   readonly pending = new Pending();
   readonly applier: Applier;
   readonly snapshotter: Snapshotter;
+  readonly compactor: Compactor;
   readonly scrubber: Scrubber;
   readonly #deps: DriverDeps;
   readonly #violations: ViolationReporter;
@@ -149,7 +153,10 @@ export class Driver {
     const snapshotMissing = (): Promise<void> => this.scrubber.checkSnapshotExists();
     const { snapshotTimeoutMs } = deps.options;
     this.#outbound = new Outbound({ ...deps, input, snapshotMissing, snapshotTimeoutMs });
-    const drained = (): void => this.#fetchCommitted();
+    const drained = (): void => {
+      this.#fetchCommitted();
+      this.compactor.applied();
+    };
     const { machine, commands, defer } = deps;
     const { pending } = this;
     this.applier = new Applier(
@@ -163,10 +170,19 @@ export class Driver {
       violations: this.#violations,
       input,
       snapshotIndex: () => deps.core.status().snapshotIndex,
-      intervalMs: settings.snapshotIntervalMs,
-      threshold: settings.snapshotThreshold,
-      logBytes: settings.snapshotLogBytes,
+      discardThrough: () => this.compactor.discardThrough(),
+      stored: () => this.compactor.snapshotStored(),
     });
+    this.compactor = new Compactor(
+      {
+        ...deps,
+        applier: this.applier,
+        snapshotter: this.snapshotter,
+        input,
+        logBytes: settings.snapshotLogBytes,
+      },
+      { ...settings, trailingLogs: deps.options.trailingLogs },
+    );
   }
 
   #createScrubber(): Scrubber {
@@ -191,7 +207,7 @@ export class Driver {
   /** Starts serving peers and runs the first step. */
   start(): void {
     this.#serving = this.#deps.transport.serve(this.#inbound);
-    this.snapshotter.start();
+    this.compactor.start();
     this.scrubber.start();
     this.#step();
   }
@@ -251,7 +267,7 @@ export class Driver {
   /** Rejects all waiters and resolves once disk I/O has finished. Idempotent. */
   async stop(): Promise<void> {
     this.#halt();
-    await Promise.all([this.scrubber.stop(), this.#commits.stop()]);
+    await Promise.all([this.compactor.stop(), this.scrubber.stop(), this.#commits.stop()]);
     await this.snapshotter.stop();
   }
 
@@ -369,6 +385,7 @@ export class Driver {
     }
     this.#wakeAt(effects.wakeAtMs);
     this.applier.run();
+    this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.
     if (!this.#isStopped) this.#commits.start();
   }

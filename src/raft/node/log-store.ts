@@ -38,6 +38,8 @@ export interface LogStore extends LogView {
   readonly hardState: HardState;
   /** Absent for a store in memory. */
   readonly integrity?: LogIntegrity;
+  /** Returns the size of the entries after an index, without I/O. May count some neighbouring entries too. */
+  bytesAfter(index: LogIndex): number;
   /**
    * Resolves once the commit is durable and visible in the view. Rejects with `StorageError`, leaving the view
    * unchanged. After reason "full", only the same commit may be retried. Any other reason is fatal.

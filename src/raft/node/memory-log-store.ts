@@ -21,6 +21,12 @@ export class MemoryLogStore implements LogStore {
     return logIndex(this.#base + this.#entries.length);
   }
 
+  bytesAfter(index: LogIndex): number {
+    return this.#entries
+      .slice(Math.max(0, index - this.#base))
+      .reduce((sum, { data }) => sum + data.length, 0);
+  }
+
   termAt(index: LogIndex): Term | undefined {
     return this.#entries[index - this.#base - 1]?.term;
   }

@@ -47,6 +47,12 @@ export class MemorySnapshotStore implements SnapshotStore {
     return Promise.resolve();
   }
 
+  removeBefore(end: { readonly index: number; readonly term: number }): Promise<void> {
+    if (this.#snapshots.some(({ meta }) => meta.index === end.index && meta.term === end.term))
+      this.#snapshots = this.#snapshots.filter(({ meta }) => meta.index >= end.index);
+    return Promise.resolve();
+  }
+
   open(end: { readonly index: number; readonly term: number }): Promise<OpenSnapshot | undefined> {
     const found = this.#snapshots.find(({ meta }) => meta.index === end.index && meta.term === end.term);
     if (found === undefined) return Promise.resolve(undefined);

@@ -29,6 +29,7 @@ import { entryType, serverId, type Configuration, type SnapshotMetadata } from "
 import { checkOptions, type RaftOptions } from "../core/options.ts";
 import type { RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
+import type { SnapshotSettings } from "./compaction/policy.ts";
 import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
@@ -39,10 +40,6 @@ import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
-
-/** Settings that can be reloaded at run time. */
-export type SnapshotSettings = Pick<NodeSettings, "snapshotIntervalMs" | "snapshotThreshold"> &
-  Pick<RaftOptions, "trailingLogs">;
 
 /** Identity and settings of a server. */
 export interface RaftNodeOptions {
@@ -90,6 +87,7 @@ export class RaftNode implements Consensus {
       core: RaftCore;
       commands: Commands;
       metadata: SnapshotMetadata;
+      snapshotBytes: number;
       options: RaftNodeOptions;
     },
   ) {
@@ -105,6 +103,7 @@ export class RaftNode implements Consensus {
       options: start.options.raft,
       settings: this.#settings,
       metadata: start.metadata,
+      snapshotBytes: start.snapshotBytes,
       leadershipChanged: (leadership) => this.#leadershipChanged(leadership),
       failed: (error) => {
         this.#report(false, this.#term);
@@ -156,9 +155,8 @@ export class RaftNode implements Consensus {
   }
 
   /** Updates the snapshot interval, threshold and trailing log count. */
-  configureSnapshots({ snapshotIntervalMs, snapshotThreshold, trailingLogs }: SnapshotSettings): void {
-    this.#core.keepTrailingLogs(trailingLogs);
-    this.#driver.snapshotter.replan({ intervalMs: snapshotIntervalMs, threshold: snapshotThreshold });
+  configureSnapshots(settings: SnapshotSettings): void {
+    this.#driver.compactor.configure(settings);
   }
 
   campaignIfAlone(): void {
@@ -434,7 +432,13 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
   // Only now, since the core has read the whole log: damage must leave the state machine empty.
   prepared?.install();
   const metadata = snapshot ?? emptySnapshotMetadata;
-  const node = new RaftNode(deps, { core, commands, metadata, options });
+  const node = new RaftNode(deps, {
+    core,
+    commands,
+    metadata,
+    snapshotBytes: prepared?.sizeBytes ?? 0,
+    options,
+  });
   node.start();
   if (options.damage !== undefined) deps.metrics.count("raft.storage.damage");
   const { term: storedTerm, repair } = store.hardState;

@@ -9,6 +9,7 @@ import { newestUsable, type Stores } from "./stored-log.ts";
 /** A decoded snapshot that has not touched the state machine yet. */
 export interface PreparedSnapshot {
   readonly metadata: SnapshotMetadata;
+  readonly sizeBytes: number;
   install(): void;
 }
 
@@ -26,6 +27,7 @@ export async function prepareNewest(
   try {
     return {
       metadata: { index, term, configuration, configurationIndex, checksums },
+      sizeBytes: meta.sizeBytes,
       install: completeWork(machine.prepare(state)),
     };
   } catch (error) {

@@ -37,6 +37,8 @@ export interface SnapshotStore {
   write(metadata: SnapshotMetadata, chunks: Chunks, crc?: Uint8Array): Promise<SnapshotMeta>;
   /** Durably removes the snapshots with this last index and term, if any. */
   remove(end: { readonly index: LogIndex; readonly term: Term }): Promise<void>;
+  /** Removes the snapshots before this one, unless it is missing or damaged. May run beside a `write`. */
+  removeBefore(end: { readonly index: LogIndex; readonly term: Term }): Promise<void>;
   /** Opens the snapshot with this last index and term; undefined if there is none. */
   open(end: { readonly index: LogIndex; readonly term: Term }): Promise<OpenSnapshot | undefined>;
 }

@@ -1,4 +1,4 @@
-/** Takes snapshots as the log grows and receives the leader's. Serializes their access to the snapshot store. */
+/** Takes snapshots and receives the leader's. Serializes their access to the snapshot store. */
 import { RaftShutdownError } from "./refusal.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { interruptible, type SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -9,7 +9,7 @@ import type { Log } from "../../lib/log.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { Rng } from "../../lib/rng.ts";
+import type { LogIndex } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Input, ReceiveSnapshot } from "../core/effects.ts";
 import type { SnapshotEnd, SnapshotMetadata } from "../core/entry.ts";
@@ -23,28 +23,29 @@ import type { SnapshotTransfer } from "./transport/transport.ts";
 /** Large snapshots are written in chunks of this size, to yield to other work. */
 const pieceBytes = 262_144;
 
-/** Snapshot schedule. */
-export interface SnapshotPlan {
-  /** Interval between checks, randomized to between one and two times this value. */
-  readonly intervalMs: number;
-  /** Number of entries applied since the last snapshot that triggers the next one. */
-  readonly threshold: number;
-}
-
-export interface SnapshotterDeps extends SnapshotPlan {
-  /** See `NodeSettings.snapshotLogBytes`. */
-  readonly logBytes: number;
+export interface SnapshotterDeps {
+  /** Size of the snapshot that the node started from, or 0. */
+  readonly snapshotBytes: number;
   readonly store: SnapshotStore;
   readonly applier: Applier;
   readonly machine: StateMachine;
   readonly violations: ViolationReporter;
   readonly clock: Clock;
-  readonly rng: Rng;
   readonly log: Log;
   readonly metrics: Metrics;
   readonly input: (input: Input) => void;
   /** Returns the index of the core's latest snapshot, or 0. */
   readonly snapshotIndex: () => number;
+  /** Returns `through` for the input `snapshotTaken`. */
+  readonly discardThrough: () => LogIndex | undefined;
+  /** Called when `last` changes. */
+  readonly stored: () => void;
+}
+
+interface LastSnapshot {
+  readonly sizeBytes: number;
+  /** The applier's byte count at the snapshot. */
+  readonly appliedBytes: number;
 }
 
 export class Snapshotter {
@@ -53,37 +54,18 @@ export class Snapshotter {
   readonly received = new ReceivedStates();
   /** Resolves when the store is idle. */
   #store: Promise<unknown> = Promise.resolve();
-  #timer: Disposable | undefined;
   /** Number of incoming transfers so far. A newer transfer cancels the older ones. */
   #receivedCount = 0;
   #isStopped = false;
-  #plan: SnapshotPlan;
-  /** Size of the last local snapshot, and the applier's byte count when it started. */
-  #last = { sizeBytes: 0, appliedBytes: 0 };
+  #last: LastSnapshot;
 
   constructor(deps: SnapshotterDeps) {
     this.#deps = deps;
-    this.#plan = deps;
+    this.#last = { sizeBytes: deps.snapshotBytes, appliedBytes: 0 };
   }
 
-  /** Starts the periodic check of the snapshot thresholds. */
-  start(): void {
-    const { clock, rng } = this.#deps;
-    const { intervalMs } = this.#plan;
-    // A reload during a snapshot has started a timer already.
-    this.#timer?.[Symbol.dispose]();
-    this.#timer = clock.after(intervalMs + rng.below(intervalMs), () => {
-      void this.#takeIfGrown().finally(() => {
-        if (!this.#isStopped) this.start();
-      });
-    });
-  }
-
-  /** Switches to a new schedule. */
-  replan(plan: SnapshotPlan): void {
-    this.#plan = plan;
-    if (this.#timer === undefined || this.#isStopped) return;
-    this.start();
+  get last(): LastSnapshot {
+    return this.#last;
   }
 
   /** Snapshots the applied state. Returns the existing snapshot if nothing was applied since. */
@@ -95,11 +77,11 @@ export class Snapshotter {
       const { appliedBytes } = applier;
       if (metadata.index === snapshotIndex()) {
         await using present = await store.open(metadata);
-        if (present !== undefined) return present.meta;
+        if (present !== undefined) return this.#record(present.meta, appliedBytes);
       }
       log.info("starting snapshot up to", { index: metadata.index });
       const meta = await store.write(metadata, chunks);
-      this.#last = { sizeBytes: meta.sizeBytes, appliedBytes };
+      this.#record(meta, appliedBytes);
       const tookMs = clock.monotonicMs() - startMs;
       metrics.timer("raft.snapshot.takeSnapshot", tookMs);
       log.info("snapshot complete up to", {
@@ -108,14 +90,15 @@ export class Snapshotter {
         ms: Math.round(tookMs),
       });
       // A newer snapshot may have been installed meanwhile. The core ignores an outdated one.
-      if (!this.#isStopped) input({ kind: "snapshotTaken", snapshot: metadataOf(meta) });
+      if (!this.#isStopped)
+        input({ kind: "snapshotTaken", snapshot: metadataOf(meta), through: this.#deps.discardThrough() });
       return meta;
     });
   }
 
   /** Stores a user snapshot under `metadata`. */
   storeUser(metadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
-    return this.#exclusively(() => this.#deps.store.write(metadata, pieces(state)));
+    return this.#exclusively(async () => this.#record(await this.#deps.store.write(metadata, pieces(state))));
   }
 
   /** Undoes `storeUser`, so that a restart cannot load that snapshot. */
@@ -155,7 +138,8 @@ export class Snapshotter {
       return store.write(metadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
     });
     written.then(
-      () => {
+      (meta) => {
+        this.#record(meta);
         this.received.add(metadata, must(replace, "a stored snapshot must have been read"));
         input({ kind: "snapshotReceived", inboundId, ok: true });
       },
@@ -175,24 +159,16 @@ export class Snapshotter {
       log.error("failed to receive snapshot", { index: message.lastLogIndex, error: String(error) });
   }
 
-  /** Stops scheduling and waits for the snapshot in progress. */
+  /** Cancels incoming transfers and waits for the snapshot in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#timer?.[Symbol.dispose]();
     await this.#store;
   }
 
-  async #takeIfGrown(): Promise<void> {
-    const { applier, log, snapshotIndex, logBytes } = this.#deps;
-    const { sizeBytes, appliedBytes } = this.#last;
-    const isLong = applier.appliedIndex - snapshotIndex() >= this.#plan.threshold;
-    if (!isLong && applier.appliedBytes - appliedBytes < Math.max(logBytes, sizeBytes)) return;
-    try {
-      await this.take();
-    } catch (error) {
-      // The log is still intact, and the next interval retries.
-      if (!this.#isStopped) log.error("failed to take snapshot", { error: String(error) });
-    }
+  #record(meta: SnapshotMeta, appliedBytes = this.#deps.applier.appliedBytes): SnapshotMeta {
+    this.#last = { sizeBytes: meta.sizeBytes, appliedBytes };
+    this.#deps.stored();
+    return meta;
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {

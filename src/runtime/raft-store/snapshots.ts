@@ -136,6 +136,20 @@ class FileSnapshotStore implements SnapshotStore {
     }
   }
 
+  async removeBefore(end: { readonly index: number; readonly term: number }): Promise<void> {
+    try {
+      const older = (await this.#list()).filter(({ index }) => index < end.index);
+      if (older.length === 0) return;
+      await using retained = await this.open(end);
+      if (retained === undefined) return;
+      for await (const chunk of retained.chunks) void chunk;
+      for (const meta of older) await this.#delete(meta);
+    } catch (error) {
+      // The read has reported the damage.
+      if (!isDamage(error)) throw toStorageError(error, `cannot remove a snapshot in ${this.#path}`);
+    }
+  }
+
   async open(end: { readonly index: number; readonly term: number }): Promise<OpenSnapshot | undefined> {
     const meta = (await this.#list()).find((one) => one.index === end.index && one.term === end.term);
     if (meta === undefined) return undefined;

@@ -90,6 +90,13 @@ export class SegmentStore implements LogStore {
     return this.#stored.layout.state.lastIndex;
   }
 
+  bytesAfter(index: LogIndex): number {
+    return this.#stored.layout.extents.reduce(
+      (sum, { last, bytes }) => (last > index ? sum + bytes : sum),
+      0,
+    );
+  }
+
   termAt(index: LogIndex): Term | undefined {
     return this.entries(index, index, 0)[0]?.term;
   }
