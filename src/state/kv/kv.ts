@@ -10,7 +10,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import type { DirEntry, QueueItem } from "../../wire/kv/structs.ts";
 import { recordChange, recordDeletion, recordMetadataChange } from "./history.ts";
-import { addTombstone, deletionIndex, tombstonesIndex } from "./tombstones.ts";
+import { addTombstone, tombstonesIndex } from "./tombstones.ts";
 import { Refusal } from "../store/refusal.ts";
 import { keySeparator } from "../store/table.ts";
 import type { Scope } from "../store/scope.ts";
@@ -24,13 +24,6 @@ import { endClaim, pushedItem, released, writtenLockIndex, type ClaimEnd } from 
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 
-/** Entries below a prefix. */
-export interface KvListing {
-  /** Index of the last change under the prefix, including deletions; `undefined` if the table index applies. */
-  readonly index: number | undefined;
-  readonly entries: readonly DirEntry[];
-}
-
 /** Reads one key. The index is the entry's ModifyIndex, or the table index if the key is missing. */
 export function kvGet(
   scope: Scope,
@@ -38,15 +31,6 @@ export function kvGet(
 ): { readonly index: number; readonly entry: DirEntry | undefined } {
   const entry = kvs.get(scope, key);
   return { index: entry === undefined ? kvMaxIndex(scope) : entry.ModifyIndex, entry };
-}
-
-/** Every key under a prefix, in byte order. */
-export function kvList(scope: Scope, prefix: ByteString): KvListing {
-  const entries = kvs.all(scope, prefix);
-  if (prefix === "") return { index: undefined, entries };
-  let index = deletionIndex(scope, prefix);
-  for (const { ModifyIndex } of entries) if (ModifyIndex > index) index = ModifyIndex;
-  return { index: index === 0 ? undefined : index, entries };
 }
 
 /** The last index at which any key changed. */

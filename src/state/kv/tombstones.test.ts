@@ -4,16 +4,15 @@ import * as fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { kvReap, tombstones, tombstoneAddedTopic } from "./tombstones.ts";
-import { kvDelete, kvList, kvSet } from "./kv.ts";
+import { kvDelete, kvSet } from "./kv.ts";
 import { kvDeleteTree } from "../testing/at-once.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
-import { kvListIndex } from "./testing/list-index.ts";
+import { listingOf } from "./testing/listing.ts";
 
 const set = (store: StateStore, index: number, key: string): void =>
   void kvSet(store, index, DirEntry.make({ Key: key as ByteString, Flags: BigInt(index) }));
-const indexOf = (store: StateStore, prefix: string): number =>
-  kvListIndex(store, kvList(store, prefix as ByteString));
+const indexOf = (store: StateStore, prefix: string): number => listingOf(store, prefix).index;
 
 test("the index of a listing never decreases, and rises when the listing changes", () => {
   const key = fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength: 3 });
@@ -21,8 +20,7 @@ test("the index of a listing never decreases, and rises when the listing changes
   const prefixes = ["", "a", "b", "aa", "ab", "aab", "aba"];
   const holds = (ops: readonly (readonly [string, string, number])[]): void => {
     const store = new StateStore();
-    const read = () =>
-      prefixes.map((one) => [indexOf(store, one), kvList(store, one as ByteString).entries] as const);
+    const read = () => prefixes.map((one) => [indexOf(store, one), listingOf(store, one).entries] as const);
     for (const [at, [verb, name, amount]] of ops.entries()) {
       const before = read();
       if (verb === "set") set(store, at + 1, name);

@@ -8,14 +8,14 @@ import { Session } from "../../wire/sessions/structs.ts";
 import { TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
 import { ensureNode, txnApply, txnRead } from "../testing/at-once.ts";
 import { KvModel, type ModelOp } from "../kv/testing/model.ts";
-import { kvGet, kvList, kvSet } from "../kv/kv.ts";
+import { kvGet, kvSet } from "../kv/kv.ts";
 import { sessionCreate } from "../sessions/session.ts";
 import { StateStore } from "../store/store.ts";
 import { WatchSet } from "../store/watch.ts";
 import { getNode, nodes } from "../catalog/tables.ts";
 import { kvs } from "../kv/tables.ts";
 import { tombstones } from "../kv/tombstones.ts";
-import { kvListIndex } from "../kv/testing/list-index.ts";
+import { listingOf } from "../kv/testing/listing.ts";
 
 const sessions = ["11111111-1111-4111-8111-111111111111", "22222222-2222-4222-8222-222222222222"] as const;
 const dead = "33333333-3333-4333-8333-333333333333";
@@ -67,7 +67,7 @@ function watchAll(store: StateStore): { readonly keys: () => string[]; readonly 
     }),
     ...prefixes.map((prefix) => {
       const set = new WatchSet();
-      kvList(store.recording(set), prefix as ByteString);
+      listingOf(store.recording(set), prefix);
       return store.watches.watch(set, () => fired.prefixes.add(prefix));
     }),
   ];
@@ -98,9 +98,8 @@ function expectSame(store: StateStore, model: KvModel): void {
     }
   }
   for (const prefix of prefixes) {
-    const listing = kvList(store, prefix as ByteString);
-    const { entries } = listing;
-    expect(kvListIndex(store, listing)).toBe(model.listIndex(prefix));
+    const { index, entries } = listingOf(store, prefix);
+    expect(index).toBe(model.listIndex(prefix));
     const expected = [...model.entries.keys()].filter((key) => key.startsWith(prefix)).sort();
     expect(entries.map((entry) => String(entry.Key))).toEqual(expected);
   }
