@@ -6,6 +6,7 @@
  *
  * `--coordination` adds fair locks, work queues and a counter.
  * `--expiry` writes keys with a TTL, and checks that none expires early.
+ * `--sessions` renews and abandons sessions with a TTL, and checks when they end.
  * `--backups` takes backups during the faults, and compares each with the state at its index.
  * `--pauses` adds long commands, which pause at each step.
  * `--storage` damages logs and snapshots, fails syncs and wipes servers.
@@ -36,6 +37,7 @@ export function runCluster(args: readonly string[]): number {
       health: { type: "boolean", default: false },
       coordination: { type: "boolean", default: false },
       expiry: { type: "boolean", default: false },
+      sessions: { type: "boolean", default: false },
       acls: { type: "boolean", default: false },
     },
   });
@@ -44,7 +46,7 @@ export function runCluster(args: readonly string[]): number {
     console.error(
       "usage: sim cluster [--seed N] [--count K] " +
         "[--keep-going] [--log] [--acls] [--zones] [--leases] [--health] [--backups] [--storage] " +
-        "[--coordination] [--expiry] [--pauses]",
+        "[--coordination] [--expiry] [--sessions] [--pauses]",
     );
     return 2;
   }
@@ -56,6 +58,7 @@ export function runCluster(args: readonly string[]): number {
     hasHealth: values.health,
     hasCoordination: values.coordination,
     hasExpiry: values.expiry,
+    hasSessions: values.sessions,
     hasPauses: values.pauses,
     hasBackups: values.backups,
     hasStorageFaults: values.storage,
@@ -84,7 +87,7 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
   const sum = (of: (verdict: ClusterVerdict) => number): number =>
     verdicts.reduce((total, verdict) => total + of(verdict), 0);
   const failed = verdicts.filter(({ failure }) => failure !== undefined).length;
-  const tally = (field: "faults" | "damage" | "coordination"): string =>
+  const tally = (field: "faults" | "damage" | "coordination" | "sessions"): string =>
     [...new Set(verdicts.flatMap((one) => Object.keys(one[field])))]
       .toSorted()
       .map((kind) => `${sum((one) => one[field][kind] ?? 0)} ${kind}`)
@@ -103,6 +106,7 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
   );
   console.log(`  faults: ${tally("faults")}`);
   if (tally("coordination") !== "") console.log(`  coordination: ${tally("coordination")}`);
+  if (tally("sessions") !== "") console.log(`  sessions: ${tally("sessions")}`);
   if (tally("damage") !== "") console.log(`  damage: ${tally("damage")}`);
 }
 
@@ -120,6 +124,8 @@ function explain({ seed, plan, failure }: ClusterVerdict, access: ClusterRunOpti
     health: access.hasHealth,
     coordination: access.hasCoordination,
     expiry: access.hasExpiry,
+    sessions: access.hasSessions,
+    pauses: access.hasPauses,
     backups: access.hasBackups,
     storage: access.hasStorageFaults,
   };

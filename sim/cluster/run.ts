@@ -27,6 +27,7 @@ import { briefPlan, drawClusterPlan, type ClusterPlan } from "./plan.ts";
 import { managementSecret } from "./host-config.ts";
 import { simAclWorld } from "./acl-world.ts";
 import { Scheduler } from "./scheduler.ts";
+import { SessionScenario } from "./sessions/scenario.ts";
 import { StorageFaults, withStorageFaults } from "./storage-faults.ts";
 import type { ClusterVerdict } from "./verdict.ts";
 import { clockFaultsOf } from "./wall-clock.ts";
@@ -65,6 +66,8 @@ export interface ClusterRunOptions {
   readonly hasCoordination?: boolean;
   /** Runs the scenario of `expiry/scenario.ts`. */
   readonly hasExpiry?: boolean;
+  /** Runs the scenario of `sessions/scenario.ts`. */
+  readonly hasSessions?: boolean;
   /** Runs the scenario of `backups.ts`. */
   readonly hasBackups?: boolean;
   /** Runs the scenario of `storage-faults.ts`. */
@@ -141,6 +144,7 @@ class World {
   #health: HealthScenario | undefined;
   #coordination: CoordinationScenario | undefined;
   #expiry: ExpiryScenario | undefined;
+  #sessions: SessionScenario | undefined;
   #backups: BackupScenario | undefined;
   #storage: StorageFaults | undefined;
   #long: LongCommandScenario | undefined;
@@ -234,13 +238,11 @@ class World {
       this.#coordination = new CoordinationScenario({ ...common, rng: rngOf("coordination") });
     if (this.#options.hasExpiry === true)
       this.#expiry = new ExpiryScenario({ ...common, rng: rngOf("expiry") });
+    if (this.#options.hasSessions === true)
+      this.#sessions = new SessionScenario({ ...common, rng: rngOf("sessions") });
     if (this.#options.hasHealth === true) {
-      const deps = {
-        scheduler: this.#scheduler,
-        rng: seededRng(this.#seed).fork("health"),
-        servers: this.#servers,
-      };
-      this.#health = new HealthScenario(deps, this.#plan.hasAcls ? managementSecret : "");
+      const deps = { scheduler: this.#scheduler, rng: rngOf("health"), servers: this.#servers };
+      this.#health = new HealthScenario(deps, common.secret);
     }
     if (this.#plan.pausesCommands === true)
       this.#long = new LongCommandScenario(
@@ -280,6 +282,7 @@ class World {
       () => convergenceProblem(this.#hosts, true) ?? this.#storage?.problem(),
     );
     this.#clients.stop();
+    this.#wait(healMsMax, () => this.#sessions?.finish());
     this.#wait(healMsMax, () => this.#long?.finish());
     this.#wait(healMsMax, () => this.#expiry?.finish());
     this.#wait(healMsMax, () => this.#coordination?.finish());
@@ -351,6 +354,7 @@ class World {
       },
       backupCount: this.#backups?.count ?? 0,
       skewedExpiryCount: this.#expiry?.skewedCount ?? 0,
+      sessions: this.#sessions?.counts ?? {},
       damage,
       coordination: this.#coordination?.counts ?? {},
       demotionCount: this.#zones?.demotionCount ?? 0,
@@ -376,6 +380,7 @@ class World {
       this.#checkConfigurations();
       this.#zones?.checkRoles();
       this.#expiry?.check();
+      this.#sessions?.check();
     }
   }
 

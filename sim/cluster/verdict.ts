@@ -20,6 +20,8 @@ export interface ClusterVerdict {
   readonly backupCount: number;
   /** See `ExpiryScenario.skewedCount`. */
   readonly skewedExpiryCount: number;
+  /** See `SessionScenario.counts`. */
+  readonly sessions: Readonly<Record<string, number>>;
   /** Sums of `SimDisk.counts`. */
   readonly damage: Readonly<Record<string, number>>;
   readonly coordination: CoordinationScenario["counts"];
