@@ -122,13 +122,15 @@ export class SessionScenario {
     if (session === undefined || sentMs >= Math.min(session.abandonedMs, this.#stoppedMs)) return;
     scheduler.after(1 + rng.below(ttlMs), undefined, () => this.#renew(id));
     // A deposed leader acknowledges renewals until it notices. Its successor does not learn of them.
-    const hasDeposedLeader =
-      hosts.filter(({ core }) => core?.consensus?.status().role === "leader").length > 1;
+    const leader = leaderOf(hosts);
+const deposed = hosts.filter((host) => host !== leader && host.core?.consensus?.status().role === "leader");
+const arePaused = (): boolean => deposed.every(({ life }) => (life?.stalledUntilMs ?? 0) > scheduler.nowMs);
+const werePaused = arePaused();
     this.#send(async ({ rpc }) => {
       await rpc.call(sessionRenew, SessionSpecificRequest.make({ Datacenter: "dc1", Token, SessionID: id }));
       // A late renewal can succeed while the invalidation is in flight.
       const isInTime = scheduler.nowMs < session.renewedMs + this.#lifetime.minMs;
-      if (isInTime && !hasDeposedLeader) session.renewedMs = Math.max(session.renewedMs, sentMs);
+      if (isInTime && werePaused && arePaused()) session.renewedMs = Math.max(session.renewedMs, sentMs);
     });
   }
 
