@@ -96,7 +96,7 @@ export class Faults {
     if (hits(plan.crashRate)) this.crash(one, "crash");
     if (hits(plan.cutRate)) this.#cut("partition", (fromAside, toAside) => fromAside !== toAside);
     if (hits(plan.oneWayCutRate)) this.#cut("one way", (fromAside, toAside) => fromAside && !toAside);
-    if (hits(plan.stallRate)) this.#stall(one);
+    if (hits(plan.stallRate) && one.isUp) this.pause(one, 1 + rng.below(plan.stallMs));
     if (hits(plan.leaveRate)) this.#leave(one);
     if (hits(plan.transferRate)) this.#transfer();
     if (hits(plan.diskFullRate)) this.#fillDisk(one);
@@ -141,10 +141,10 @@ export class Faults {
     });
   }
 
-  #stall(host: SimHost): void {
-    const { scheduler, rng, plan } = this.#deps;
-    if (!host.isUp) return;
-    const ms = 1 + rng.below(plan.stallMs);
+  /** Pauses a host's process, unless the faults have healed. */
+  pause(host: SimHost, ms: number): void {
+    const { scheduler } = this.#deps;
+    if (this.#isStopped) return;
     this.#disturb("pause", host, scheduler.nowMs + ms);
     this.#record("pause", [host], scheduler.nowMs + ms);
     host.stall(ms);

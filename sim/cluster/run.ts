@@ -239,7 +239,7 @@ class World {
     if (this.#options.hasExpiry === true)
       this.#expiry = new ExpiryScenario({ ...common, rng: rngOf("expiry") });
     if (this.#options.hasSessions === true)
-      this.#sessions = new SessionScenario({ ...common, rng: rngOf("sessions") });
+      this.#sessions = new SessionScenario({ ...common, rng: rngOf("sessions"), faults: this.#faults });
     if (this.#options.hasHealth === true) {
       const deps = { scheduler: this.#scheduler, rng: rngOf("health"), servers: this.#servers };
       this.#health = new HealthScenario(deps, common.secret);

@@ -7,6 +7,7 @@ import { Session, SessionRequest, SessionSpecificRequest } from "../../../src/wi
 import { RegisterRequest } from "../../../src/wire/structs/catalog.ts";
 import { Violation } from "../../raft/checkers.ts";
 import { leaderOf } from "../convergence.ts";
+import type { Faults } from "../faults.ts";
 import type { SimHost } from "../host.ts";
 import type { Scheduler } from "../scheduler.ts";
 
@@ -24,6 +25,7 @@ interface Deps {
   readonly scheduler: Scheduler;
   readonly hosts: readonly SimHost[];
   readonly rng: Rng;
+  readonly faults: Faults;
   readonly secret: string;
 }
 
@@ -37,8 +39,14 @@ interface Tracked {
 }
 
 export class SessionScenario {
-  /** Ended sessions that renewals had extended across an election, and those that their last leader never renewed. */
-  readonly counts = { renewed: 0, inherited: 0 };
+  readonly counts = {
+    /** Sessions that renewals extended across an election. */
+    renewed: 0,
+    /** Sessions that expired under a leader that never renewed them. */
+    inherited: 0,
+    /** Sessions that were still renewed when a paused leader resumed with their timers overdue. */
+    overdue: 0,
+  };
   readonly #deps: Deps;
   readonly #tracked = new Map<string, Tracked>();
   /** Bounds of a session's lifetime under the fastest and the slowest clock. */
@@ -54,6 +62,7 @@ export class SessionScenario {
       maxMs: lifetimeMs / (1 - skew) + slackMs,
     };
     this.#create();
+    deps.scheduler.after(ttlMs + deps.rng.below(ttlMs), undefined, () => this.#pauseLeader());
   }
 
   /** Throws `Violation` if a session has ended early. */
@@ -98,6 +107,22 @@ export class SessionScenario {
     if (abandonedMs + slackMs < sinceMs) this.counts.inherited += 1;
   }
 
+  #pauseLeader(): void {
+    const { scheduler, hosts, faults } = this.#deps;
+    const leader = leaderOf(hosts);
+    if (leader === undefined) return;
+    const { minMs, maxMs } = this.#lifetime;
+    const [pauseMs, known] = [Math.ceil(maxMs), [...this.#tracked.values()]];
+    faults.pause(leader, pauseMs);
+    scheduler.after(pauseMs, undefined, () => {
+      // Another fault, or the healing, may have ended the pause early.
+      if (leader.life?.stalledUntilMs !== scheduler.nowMs) return;
+      this.counts.overdue += known.filter(
+        ({ renewedMs }) => scheduler.nowMs + slackMs < renewedMs + minMs,
+      ).length;
+    });
+  }
+
   #create(): void {
     const { scheduler, rng, secret: Token } = this.#deps;
     if (scheduler.nowMs >= this.#stoppedMs) return;
@@ -123,9 +148,12 @@ export class SessionScenario {
     scheduler.after(1 + rng.below(ttlMs), undefined, () => this.#renew(id));
     // A deposed leader acknowledges renewals until it notices. Its successor does not learn of them.
     const leader = leaderOf(hosts);
-const deposed = hosts.filter((host) => host !== leader && host.core?.consensus?.status().role === "leader");
-const arePaused = (): boolean => deposed.every(({ life }) => (life?.stalledUntilMs ?? 0) > scheduler.nowMs);
-const werePaused = arePaused();
+    const deposed = hosts.filter(
+      (host) => host !== leader && host.core?.consensus?.status().role === "leader",
+    );
+    const arePaused = (): boolean =>
+      deposed.every(({ life }) => (life?.stalledUntilMs ?? 0) > scheduler.nowMs);
+    const werePaused = arePaused();
     this.#send(async ({ rpc }) => {
       await rpc.call(sessionRenew, SessionSpecificRequest.make({ Datacenter: "dc1", Token, SessionID: id }));
       // A late renewal can succeed while the invalidation is in flight.

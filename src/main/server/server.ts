@@ -14,7 +14,7 @@ import type { AnyEndpoint, RootContext, ServerSettings } from "../../server/cont
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { datacenterMaps } from "../../server/federation/datacenter-maps.ts";
 import { gossipEndpoints, type GossipDependencies } from "../../server/endpoints/gossip.ts";
-import { expireSession, reapTombstones } from "../../server/leader/leader-loop.ts";
+import { reapTombstones } from "../../server/leader/leader-loop.ts";
 import { createLockDelays } from "../../server/locks/lock-delays.ts";
 import { leaseEndpoints } from "../../server/leases/endpoints.ts";
 import { LeaseStore } from "../../server/leases/lease-store.ts";
@@ -23,6 +23,7 @@ import { queryDatacenters } from "../../server/federation/query-datacenters.ts";
 import { ensureHistoryId } from "../../server/leader/history-id.ts";
 import { Server } from "../../server/server.ts";
 import { instrumentFsm } from "../../server/telemetry/fsm-metrics.ts";
+import { expireSession } from "../../server/sessions/expire-session.ts";
 import { createSessionTimers } from "../../server/sessions/session-timers.ts";
 import { createTombstoneGc } from "../../server/leader/tombstone-gc.ts";
 import { StateStore } from "../../state/store/store.ts";
@@ -31,7 +32,6 @@ import { loginEndpoints } from "../../server/acl/login.ts";
 import { loginHttp } from "../../runtime/certificates/login-http.ts";
 import { ServerCa } from "../certificates/authority.ts";
 import { initialAutopilot, openAutopilot, openCoordinates, openAclMaintenance, runLeader } from "./leader.ts";
-import { serverSecret } from "../../server/acl/local-access.ts";
 import { serverAccess } from "./server-access.ts";
 import { primaryLink } from "./datacenter-rpc.ts";
 import { aclRecord } from "../../wire/rpc/acl-record-method.ts";
@@ -84,9 +84,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const autopilot = openAutopilot(deps, { consensus, store, pool }, () => quorum.isRestartWaiting());
   const coordinates = openCoordinates(deps, consensus);
   const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(consensus, log, index) });
-  const expire = (id: string): ReturnType<typeof expireSession> =>
-    expireSession({ rpc: server, datacenter: config.datacenter, secret: serverSecret(store) }, id);
-  const timers = createSessionTimers({ clock, log, expire });
+  const timers = createSessionTimers({ clock, log, expire: (id) => expireSession(context, id) });
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
   const authority = openAuthority(deps, { consensus, store, primary });

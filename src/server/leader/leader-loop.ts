@@ -13,16 +13,11 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
-import type { Rpc } from "../../wire/rpc/method.ts";
-import { sessionApply } from "../../wire/rpc/methods.ts";
-import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { TombstoneRequest } from "../../wire/kv/structs.ts";
-import { Session, SessionRequest } from "../../wire/sessions/structs.ts";
 import { tombstoneCommand } from "../../fsm/kv/commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { ReconcileQueue } from "./reconcile-queue.ts";
 import type { Reconciler } from "./reconciler.ts";
-import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
 const reconcileIntervalMs = 60_000;
 /** Interval of the `server.isLeader` gauge. */
@@ -217,20 +212,6 @@ class LeaderTerm {
     if (this.#ended) return;
     this.#deps.log.error(what, { error: messageOf(error) });
   }
-}
-
-/** Destroys a session whose TTL expired. Rejects with an `Rpc` error; the caller retries. */
-export async function expireSession(
-  {
-    rpc,
-    datacenter: Datacenter,
-    secret: Token,
-  }: { readonly rpc: Rpc; readonly datacenter: string; readonly secret: string },
-  sessionId: QualifiedId,
-): Promise<void> {
-  const { Namespace: namespace, Name: id } = splitQualifiedId(sessionId);
-  const request = { Datacenter, Token, Op: "destroy", Session: Session.make({ ID: id }) };
-  await rpc.call(inNamespace(sessionApply, namespace), SessionRequest.make(request));
 }
 
 /** Reaps tombstones up to and including `index` on all servers. */
