@@ -2,12 +2,16 @@ import { expect, spyOn, test } from "bun:test";
 import { receiptLifetimeMs, receiptsBytesMax, receiptsMax } from "../../domain/kv-limits.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { wallMs } from "../../lib/clock.ts";
+import { serverEndpoints } from "../../server/server-endpoints.ts";
+import { Server } from "../../server/server.ts";
+import { IdempotencyGate } from "../../server/txn/idempotency-gate.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { receipts, recordReceipt } from "../../state/txn/receipts.ts";
 import { txnApply } from "../../wire/rpc/methods.ts";
 import { TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
+import { clientOf } from "../testing/in-process.ts";
 
 const add = "PUT kv/k?add=1&ttl=100h&idempotency-key=a";
 
@@ -77,6 +81,32 @@ test("a key survives a snapshot and a clock step, and then expires", async () =>
   await first.text("PUT kv/other?add=1&idempotency-key=b");
   expect(receipts.scan(first.store).size).toBe(1);
   for (const write of writes) expect(await first.text(write)).toBe("2");
+});
+
+test("a server that leads again honors the keys of the leader in between", async () => {
+  const world = await World.open();
+  const { consensus } = world.context;
+  await world.text("PUT kv/other?idempotency-key=b");
+  await world.clock.pass(2 * receiptLifetimeMs);
+  // Each server has its own gate, whose time continues from the last receipt.
+  const successor = new Server(
+    { ...world.context, idempotencyGate: new IdempotencyGate() },
+    serverEndpoints(),
+  );
+  expect((await clientOf(successor)(add, "")).text).toBe("1");
+  const status = consensus.status();
+  spyOn(consensus, "status").mockReturnValue({ ...status, term: status.term + 2 });
+  expect(await world.text(add)).toBe("1");
+});
+
+test("refuses a plain write that differs only in one parameter", async () => {
+  const world = await World.open();
+  const put = (params: string) => world.text(`PUT kv/k?idempotency-key=a&${params}`, "v");
+  expect(await put("ttl=1h")).toBe("true");
+  const entry = await world.entry();
+  for (const other of ["", "ttl=2h", "ttl=1h&flags=1", "ttl=1h&cas=0"])
+    expect(await put(other)).toStartWith("422");
+  expect(await world.entry()).toEqual(entry);
 });
 
 test("works beside an older server", async () => {

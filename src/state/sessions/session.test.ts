@@ -109,6 +109,12 @@ describe("session invalidation", () => {
     }
   });
 
+  test("a session without checks ends with its node", () => {
+    const { store } = withLock({ NodeChecks: [] });
+    deleteNode(store, 20, "n1");
+    expect([sessionGet(store, s1), kvGet(store, held).entry?.Session]).toEqual([undefined, ""]);
+  });
+
   test("deletes what it holds, and nothing else, where it says so", () => {
     const { store, delays } = withLock({ Behavior: "delete", LockDelay: 90e9 });
     sessionDestroy(store, 20, s1);
