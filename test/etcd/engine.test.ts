@@ -267,6 +267,23 @@ describe.skipIf(!hasEtcd)("snapshots", () => {
     expect(nodes.leader.node.status().role).toBe("leader");
   });
 
+  test("a snapshot waits until the log is as large as the last one", async () => {
+    await using nodes = await start(1, { schedule: { snapshotThreshold: 1 } });
+    const { node } = nodes.leader;
+    const isCovered = (): boolean => node.status().compactedIndex === node.status().lastIndex;
+    await write(nodes.leader, ["x".repeat(200_000)]);
+    await until("the first snapshot", isCovered);
+    const { compactedIndex } = node.status();
+    const endMs = performance.now() + 1_000;
+    await until("many checks have passed", async () => {
+      await write(nodes.leader, ["a"]);
+      return performance.now() > endMs;
+    });
+    expect(node.status().compactedIndex).toBe(compactedIndex);
+    await write(nodes.leader, ["x".repeat(210_000)]);
+    await until("the second snapshot", isCovered);
+  });
+
   test("a user that may not compact is told what to do instead", async () => {
     const log = warningLog();
     await using nodes = await start(1, { compacts: true, log, schedule: { snapshotThreshold: 1 } });

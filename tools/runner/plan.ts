@@ -7,6 +7,7 @@ import type { TestGroup } from "./process.ts";
 
 /** A year of operation, the npm packages, the web UI in a browser, the manual, the distributions, etcd and Wine. */
 const slowPrefixes: readonly string[] = [
+  "test/cluster/disk-usage",
   "test/rotation/year",
   "test/packages/",
   "test/ui/",

@@ -50,6 +50,17 @@ test("writes the same files as Consul", async () => {
   );
 });
 
+test("the older snapshot stays if the newer one is damaged", async () => {
+  using tempDir = temporary();
+  const path = join(tempDir.path, "snapshots");
+  const store = await open(path);
+  const older = await store.write(metadata(10, 2), state("old state"));
+  const newer = await store.write(metadata(20, 2), state("new state"));
+  writeFileSync(join(path, newer.id, "state.bin"), "new stat3");
+  await store.removeBefore(newer);
+  expect((await store.newest())?.id).toBe(older.id);
+});
+
 describe("corruption", () => {
   const damages: Readonly<Record<string, (dir: string) => void>> = {
     "a flipped byte": (dir) => writeFileSync(join(dir, "state.bin"), "new stat3"),

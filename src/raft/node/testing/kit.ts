@@ -118,6 +118,7 @@ export interface ClusterOptions {
   readonly raft?: Partial<RaftOptions>;
   readonly settings?: Partial<NodeSettings>;
   readonly clock?: ManualClock;
+  readonly space?: (member: Member) => NodeDeps["space"];
   /** Overrides the in-memory network. */
   readonly transport?: (member: Member) => Transport;
 }
@@ -161,6 +162,7 @@ export class TestCluster implements AsyncDisposable {
       machine: member.machine,
       store: member.store,
       snapshots: member.snapshots,
+      space: this.#options.space?.(member),
       transport: this.#options.transport?.(member) ?? this.network.connect(member.address),
       clock: this.clock,
       rng: seededRng(this.members.indexOf(member) + 1),

@@ -48,6 +48,19 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
       expect(Buffer.compare(state, Buffer.concat(big))).toBe(0);
     });
 
+    test("older snapshots are removed only before one that exists", async () => {
+      await using fixture = await makeFixture();
+      const store = await fixture.open();
+      await store.write(metadata(10, 2), pieces("x"));
+      await store.write(metadata(20, 2), pieces("y"));
+      for (const index of [10, 30]) await store.removeBefore(metadata(index, 2));
+      await using older = await store.open(metadata(10, 2));
+      expect(older).toBeDefined();
+      await store.removeBefore(metadata(20, 2));
+      expect(await store.open(metadata(10, 2))).toBeUndefined();
+      expect((await store.newest())?.index).toBe(logIndex(20));
+    });
+
     test("a removed snapshot is gone, and the one before it the newest again", async () => {
       await using fixture = await makeFixture();
       const store = await fixture.open();
