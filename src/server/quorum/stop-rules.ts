@@ -57,6 +57,11 @@ function judgeWithoutQuorum(facts: ClusterFacts, { ownId }: StopQuery): StopVerd
   const risk = dataLossRisk(facts, ownId);
   if (risk !== undefined)
     return no(`${risk}: run "proconsul snapshot save -stale FILE" on it before you stop it`);
+  // Only the leader writes, so the others cannot know that the store would refuse their election too.
+  if (localReport?.Role === "leader" && localReport.ExternalLogError !== "")
+    return no(
+      `this leader cannot write the log, so no successor may be elected: ${localReport.ExternalLogError}`,
+    );
   if (localReport?.ExternalLogError !== "") return yes("this server cannot lead");
   if (others.length === 0) return yes("this server is the only voter");
   const problems: string[] = [];
