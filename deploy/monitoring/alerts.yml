@@ -74,6 +74,13 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} is nearly full: {{ $labels.path }}"
 
+      - alert: ProconsulDiskShort
+        expr: consul_raft_storage_short == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the server at {{ $labels.instance }} has no disk space for new data"
+
       - alert: ProconsulDataDamaged
         expr: increase(consul_raft_storage_damage[1h]) > 0 or consul_raft_storage_repairing == 1
         for: 1m

@@ -36,3 +36,6 @@ export const skippedIndexesKey = "proconsul-skipped-indexes";
 
 /** System metadata entry that a leader writes before it takes the cluster time from its wall clock. */
 export const timeOriginKey = "proconsul-time-origin";
+
+/** The flags that mark the keys of a semaphore, as in Consul's client. */
+export const semaphoreFlags = 0xe0f6_9a2b_aa41_4de0n;

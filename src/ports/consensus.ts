@@ -63,6 +63,8 @@ export interface ConsensusStatus {
   readonly votedFor?: string | undefined;
   /** Set while this server cannot store entries or votes. */
   readonly diskProblem?: "full" | "stalled" | undefined;
+  /** True while this server lives on its reserve of disk space. */
+  readonly isDiskShort?: boolean | undefined;
   /**
    * Set while this server withholds its vote until a leader has filled its log: an index that its lost log had reached,
    * or 0 if the server is new or was wiped.
@@ -123,6 +125,11 @@ export interface Consensus {
    * `LeadershipLostError`.
    */
   propose(command: Uint8Array, decoded?: unknown): Promise<unknown>;
+  /**
+   * Reports whether new data of this size would use the disk reserve of the leader, or of a follower that its quorum
+   * needs. `propose` does not check this.
+   */
+  lacksRoom?(bytes: number): boolean;
   /** Resolves when everything committed before the call is applied here. */
   barrier(): Promise<void>;
   /** Resolves once a quorum has confirmed, after the call, that this server is still the leader. */

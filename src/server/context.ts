@@ -28,6 +28,7 @@ import type { ReplicationGuard } from "./federation/guard/guard.ts";
 import type { Checks } from "../wire/acl/access.ts";
 import { enforce } from "../acl/declared-checks.ts";
 import type { OpenMirrorSource } from "../ports/mirror-source.ts";
+import { requireDeclaredRoom } from "./space/admission.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -253,6 +254,7 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       if (requires.some(({ when }) => when?.(request) !== false))
         enforce(caller.authorizer, requires, request);
       if (feature !== undefined) clusterLevel(server).require(feature);
+      requireDeclaredRoom(server.consensus, declared.method, request);
       return declared.handle(server, request, caller);
     } catch (error) {
       return Promise.reject(error as Error);

@@ -77,6 +77,7 @@ export function delegateConsensus(consensus: Consensus & Proposer): Consensus & 
     admit: (feature) => consensus.admit?.(feature),
     status: () => consensus.status(),
     propose: (command, decoded) => consensus.propose(command, decoded),
+    lacksRoom: (bytes) => consensus.lacksRoom?.(bytes) === true,
     barrier: () => consensus.barrier(),
     verifyLeader: () => consensus.verifyLeader(),
     onLeadership: (listener) => consensus.onLeadership(listener),

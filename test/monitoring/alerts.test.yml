@@ -336,6 +336,18 @@ tests:
             exp_annotations: { summary: "the server at a and a peer hold different data" }
       - { eval_time: 35m, alertname: ProconsulDataMismatch, exp_alerts: [] }
 
+  - name: a disk that is short of space
+    interval: 1m
+    input_series:
+      - { series: 'consul_raft_storage_short{instance="a"}', values: "0x10 1x10 0x10" }
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ProconsulDiskShort
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations: { summary: "the server at a has no disk space for new data" }
+      - { eval_time: 25m, alertname: ProconsulDiskShort, exp_alerts: [] }
+
   - name: damaged data
     interval: 1m
     input_series:

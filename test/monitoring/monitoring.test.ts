@@ -74,6 +74,7 @@ test("the manual explains each alert", () => {
 /** Metrics of failures that are hard to provoke, with the source file that emits each. */
 const rare: Readonly<Record<string, readonly [file: string, text: string]>> = {
   consul_raft_storage_damage: ["src/raft/node/scrubber.ts", '"raft.storage.damage"'],
+  consul_raft_storage_short: ["src/main/server/storage-watch.ts", '"raft.storage.short"'],
   consul_raft_storage_repairing: ["src/main/server/storage-watch.ts", '"raft.storage.repairing"'],
   consul_audit_lost: ["src/runtime/audit/audit-file.ts", '"audit.lost"'],
   consul_dns_dropped: ["src/dns/dns-server.ts", '"dns.dropped"'],

@@ -6,7 +6,7 @@ import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { ClientUseError, StatusError } from "../http/errors.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
-import { semaphoreFlags } from "../locks/semaphore.ts";
+import { semaphoreFlags } from "../../domain/well-known-names.ts";
 import {
   commitKv,
   fitsBatch,

@@ -6,9 +6,10 @@ import { monotonicMs, type Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
 import { keyLock, keyLockFlags } from "./key-lock.ts";
-import { semaphoreSlot, semaphoreFlags } from "./semaphore.ts";
+import { semaphoreSlot } from "./semaphore.ts";
 import { RenewedSession } from "../sessions/session.ts";
 import type { LockOptions, SharedLock } from "./shared-lock.ts";
+import { semaphoreFlags } from "../../domain/well-known-names.ts";
 
 const never = new AbortController().signal;
 

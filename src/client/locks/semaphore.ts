@@ -22,9 +22,7 @@ import {
   type LockProtocol,
   type SharedLock,
 } from "./shared-lock.ts";
-
-/** Flags of the keys of a semaphore. */
-export const semaphoreFlags = 0xe0f6_9a2b_aa41_4de0n;
+import { semaphoreFlags } from "../../domain/well-known-names.ts";
 
 interface State {
   readonly limit: number;

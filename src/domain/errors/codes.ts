@@ -49,6 +49,9 @@ export const tooManyBatches: StatusCode = { text: "Too many batches are in progr
 export const valueTooLarge: StatusCode = { text: "Value for key", status: 413 };
 /** The leader refused to write a value that a server could not read back, or that is over a limit. */
 export const unstorable: StatusCode = { text: "Request cannot be stored", status: 400 };
+export const shortOfSpace: ErrorCode = {
+  text: "no space left on device: the servers refuse new data until you delete some or free disk space",
+};
 
 // Older servers and agents
 export const unknownMethod: StatusCode = { text: "rpc: can't find method", status: 501 };

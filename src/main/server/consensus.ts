@@ -11,6 +11,9 @@ import { openRaftNode, type RaftNode } from "../../raft/node/raft-node.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { refuseForeignLog } from "../../runtime/raft-store/foreign-log.ts";
+import { ballastIn } from "../../runtime/raft-store/ballast.ts";
+import { Reserve } from "../../runtime/raft-store/reserve.ts";
+import { withReserve } from "../../runtime/raft-store/reserved-stores.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
 import { withOlderCandidates } from "./older-candidates.ts";
 import type { StateStore } from "../../state/store/store.ts";
@@ -29,6 +32,11 @@ interface Driven {
   readonly store: StateStore;
 }
 
+interface DiskFacts {
+  readonly damage?: string | undefined;
+  readonly space?: Reserve;
+}
+
 /** Rejects if the data is unusable. */
 export function openConsensus(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<Engine> {
   return (
@@ -37,13 +45,13 @@ export function openConsensus(deps: ServerDeps, driven: Driven, machineOf: Machi
   );
 }
 
-async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<RaftNode> {
+async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf): Promise<Engine> {
   const { config, clock, host } = deps;
-  const start = async (stores: Stores, damage?: string): Promise<RaftNode> => {
+  const opened: { node?: RaftNode } = {};
+  const start = async (stores: Stores, disk: DiskFacts = {}): Promise<RaftNode> => {
     await applyPendingRecovery(deps, stores, machineOf);
-    const opened: { node?: RaftNode } = {};
     const watched = withCommitWatch(deps, stores, { status: () => opened.node?.status(), machineOf });
-    opened.node = await startRaft(deps, driven, { stores: watched, damage });
+    opened.node = await startRaft(deps, driven, { stores: watched, ...disk });
     publishTermStarts(deps, opened.node, driven.store);
     return opened.node;
   };
@@ -51,15 +59,24 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const { dataDir } = config;
   if (dataDir === undefined)
     return start({ store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(clock) });
+  const raft = join(dataDir, "raft");
   refuseEtcdMarker(dataDir);
-  refuseForeignLog(join(dataDir, "raft"));
-  return withRepairedStores(dataDir, { clock, log: deps.log.named("server.raft") }, start);
+  refuseForeignLog(raft);
+  const log = deps.log.named("server.raft");
+  const reserve = new Reserve(ballastIn(raft), log, () => opened.node?.appliedBytes ?? 0);
+  await reserve.makeRoom();
+  const node = await withRepairedStores(dataDir, { clock, log }, (stores, damage) =>
+    start(withReserve(stores, reserve), { damage, space: reserve }),
+  );
+  // The node learns of a shortage from a measurement, and must know it before it leads.
+  await reserve.makeRoom();
+  return Object.assign(node, { reserve });
 }
 
 async function startRaft(
   deps: ServerDeps,
   { machine, store }: Driven,
-  { stores, damage }: { readonly stores: Stores; readonly damage: string | undefined },
+  { stores, damage, space }: DiskFacts & { readonly stores: Stores },
 ): Promise<RaftNode> {
   const { config, clock, log, host } = deps;
   const address = hostPort(config.addresses.rpcAdvertise);
@@ -76,6 +93,7 @@ async function startRaft(
     {
       machine,
       ...stores,
+      space,
       transport: withRecoveryFence(transport, { ...deps, store, consensus: () => opened.node }),
       clock,
       rng: deps.rng.fork("raft"),

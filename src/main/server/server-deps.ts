@@ -11,6 +11,7 @@ import type { Rng } from "../../lib/rng.ts";
 import type { Consensus, ConsensusServer, PeerPosition, StateMachine } from "../../ports/consensus.ts";
 import type { RaftOptions } from "../../raft/core/options.ts";
 import type { Rules } from "../../raft/core/rules.ts";
+import type { Reserve } from "../../runtime/raft-store/reserve.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import type { SnapshotSettings } from "../../raft/node/compaction/policy.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
@@ -53,6 +54,8 @@ export interface ServerDeps {
 }
 
 export interface Engine extends Consensus {
+  /** Absent unless the log is in the data directory. */
+  readonly reserve?: Reserve;
   /** Returns the checksums of the applied log. */
   logChecksums(): readonly LogChecksum[];
   configureSnapshots(settings: SnapshotSettings): void;

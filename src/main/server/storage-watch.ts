@@ -1,9 +1,8 @@
-/** Follows a server's Raft state: records the other voters, and reports a repair of its log. */
+/** Follows a server's Raft state: records the other voters, maintains its disk reserve, and reports a repair of its log. */
 import { every } from "../../lib/async/pause.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { readKnownVoters, writeKnownVoters } from "../../runtime/raft-store/known-voters.ts";
-import type { ServerDeps } from "./server-deps.ts";
+import type { Engine, ServerDeps } from "./server-deps.ts";
 
 const intervalMs = 1_000;
 
@@ -11,7 +10,7 @@ const intervalMs = 1_000;
 export function watchStorage(
   dataDir: string,
   { nodeId, clock, log, metrics }: Pick<ServerDeps, "nodeId" | "clock" | "log" | "metrics">,
-  consensus: Pick<Consensus, "status" | "onLeadership">,
+  consensus: Pick<Engine, "reserve" | "status" | "onLeadership">,
 ): AsyncDisposable {
   let recorded = readKnownVoters(dataDir)?.join();
   let writing: Promise<void> | undefined;
@@ -31,16 +30,20 @@ export function watchStorage(
     writing = undefined;
   };
   const check = (): void => {
-    const { servers, repairFromIndex, damage, lastIndex } = consensus.status();
+    const { servers, repairFromIndex, damage, lastIndex, isDiskShort, diskProblem } = consensus.status();
     if (isRepairing && repairFromIndex === undefined) {
       isRepairing = false;
       log.info("the log is complete again: this server votes", { index: lastIndex });
     }
     metrics.gauge("raft.storage.repairing", isRepairing || damage?.isRepaired === false ? 1 : 0);
+    metrics.gauge("raft.storage.short", isDiskShort === true || diskProblem === "full" ? 1 : 0);
     const voters = servers.filter(({ id, voter }) => voter && id !== nodeId).map(({ address }) => address);
     if (servers.length > 0 && voters.join() !== recorded) writing ??= record(voters);
   };
-  const timer = every(clock, intervalMs, check);
+  const timer = every(clock, intervalMs, () => {
+    void consensus.reserve?.tick();
+    check();
+  });
   const watching = consensus.onLeadership(check);
   return {
     [Symbol.asyncDispose]: async () => {

@@ -129,6 +129,11 @@ export class RaftCore {
     return voters.length === 1 && voters[0] === this.#state.id;
   }
 
+  /** True on a leader that is short of disk space, or that needs such a follower for its quorum. */
+  get lacksRoom(): boolean {
+    return this.#leading?.lacksRoom() === true;
+  }
+
   isRestoring(proposalId: number): boolean {
     return this.#leading?.restoringId === proposalId;
   }
@@ -173,6 +178,9 @@ export class RaftCore {
         return this.#written(input.token);
       case "diskFull":
         this.#state.isDiskFull = input.isFull;
+        return;
+      case "diskShort":
+        this.#state.isDiskShort = input.isShort;
         return;
       case "diskHangs":
         this.#state.isDiskHung = input.hangs;

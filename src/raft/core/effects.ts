@@ -105,6 +105,8 @@ export type Input =
    * retries them in order; `written` reports them as usual.
    */
   | { readonly kind: "diskFull"; readonly isFull: boolean }
+  /** The server lives on its reserve of disk space, or has room again. It still stores entries and votes. */
+  | { readonly kind: "diskShort"; readonly isShort: boolean }
   /** The write in progress has stalled, or has finally completed. */
   | { readonly kind: "diskHangs"; readonly hangs: boolean }
   /** A snapshot at or below the applied index is durable. `through` overrides `trailingLogs`, as in `compact`. */

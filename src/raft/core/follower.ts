@@ -59,7 +59,9 @@ export function appendResponse(
     success: o.success,
     noRetryBackoff: !o.success,
   } as const;
-  return state.repair === undefined ? response : { ...response, repairId: state.repair.id };
+  const flagged =
+    state.isDiskShort || state.isDiskFull ? ({ ...response, lacksRoom: true } as const) : response;
+  return state.repair === undefined ? flagged : { ...flagged, repairId: state.repair.id };
 }
 
 function endRepairIfComplete(state: RaftState, message: AppendEntriesRequest): void {

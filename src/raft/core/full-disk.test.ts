@@ -81,3 +81,54 @@ describe("a follower", () => {
     });
   });
 });
+
+describe("short of space", () => {
+  const short = { kind: "diskShort", isShort: true } as const;
+
+  /** Replicates an entry, to which the named followers respond that they lack room. */
+  function report(server: TestServer, ...lacking: readonly string[]): TestServer {
+    expect(server.propose()).toMatchObject({ kind: "proposed" });
+    server.sync();
+    for (const { requestId, to } of server.takeRequests())
+      server.respond(requestId, { to, success: true, lacksRoom: lacking.includes(to) });
+    return server;
+  }
+
+  test.each([short, full])("after $kind, a leader hands over only to a voter with room", (input) => {
+    const [some, none] = [["n2"], ["n2", "n3"]].map((lacking) => {
+      const server = report(leader("n1", "n2", "n3"), ...lacking);
+      server.step(input);
+      return offers(server);
+    });
+    expect({ some, none }).toEqual({ some: ["n3"], none: [] });
+  });
+
+  test("a leader without a successor commits, and hands over once a voter has room", () => {
+    const server = report(leader("n1", "n2", "n3"), "n2", "n3");
+    server.step(short);
+    const { core } = report(server, "n2", "n3");
+    expect(core.status().commitIndex).toBe(core.status().lastIndex);
+    expect(core.lacksRoom).toBe(true);
+    expect(offers(report(server, "n3"))).toEqual(["n2"]);
+  });
+
+  test("a leader lacks room while its quorum needs a short follower", () => {
+    const server = leader("n1", "n2", "n3");
+    expect(report(server, "n2").core.lacksRoom).toBe(false);
+    expect(report(server, "n2", "n3").core.lacksRoom).toBe(true);
+    expect(report(server).core.lacksRoom).toBe(false);
+    server.propose();
+    for (const { requestId, to } of server.takeRequests())
+      if (to === "n2") server.respond(requestId, { to, success: true, lacksRoom: true });
+      else server.step({ kind: "failed", requestId });
+    expect(server.core.lacksRoom).toBe(true);
+  });
+
+  test("a follower votes, stores entries and reports the shortage", () => {
+    const server = new TestServer({});
+    server.step(short);
+    expect(server.send(voteFrom({ term: 2, last: [9, 1] }))).toMatchObject({ granted: true });
+    const reply = server.send(appendFrom({ term: 2, previous: [1, 1], terms: [2] }));
+    expect(reply).toMatchObject({ success: true, lacksRoom: true });
+  });
+});

@@ -216,6 +216,18 @@ export class LeaderState {
     return this.#transfer.isInProgress ? -Infinity : this.#leaderLeaseEndMs();
   }
 
+  /** See `RaftCore.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */
+  lacksRoom(): boolean {
+    const { isDiskShort, membership, id } = this.#state;
+    const replicator = this.#replicator;
+    if (this.#transfer.isInProgress) return false;
+    if (isDiskShort) return true;
+    if (!membership.voters.some((one) => replicator.lacksRoom(one))) return false;
+    const hasRoom = (one: ServerId): boolean =>
+      one === id || (replicator.isReplicating(one) && !replicator.lacksRoom(one));
+    return reachedByMajority(membership.voters.map((one) => Number(hasRoom(one)))) === 0;
+  }
+
   followers(): readonly FollowerStatus[] {
     return this.#replicator.followers();
   }

@@ -1,12 +1,12 @@
 /**
- * Leadership transfer, started on request or because the leader's disk is full or stalled.
+ * Leadership transfer, started on request or because the leader's disk is short of space, full or stalled.
  *
  *     target has the whole log ─▶ TimeoutNow ─▶ target wins a higher term      (aborted after an election timeout)
  *
  * The leader refuses proposals during a transfer, so that the target can catch up. It sends TimeoutNow only then,
  * because a target with a shorter log could lose the election (R11).
  *
- * A leader that cannot write tries each voter in turn. If none takes over, it stays leader to keep serving reads.
+ * Such a leader tries each voter with room in turn. If none takes over, it stays leader to keep serving reads.
  * Source: Ongaro 2014, §3.10.
  */
 import type { RefusalReason } from "./effects.ts";
@@ -14,6 +14,9 @@ import { logIndex } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
 import type { Replicator } from "./replicator.ts";
 import type { RaftState } from "./state.ts";
+
+/** Election timeouts between the passes of a leader that can still write, since each attempt blocks its proposals. */
+const shortPauseTimeouts = 30;
 
 interface Transfer {
   /** Undefined if a disk problem started the transfer. */
@@ -29,9 +32,9 @@ export class LeadershipTransfer {
   readonly #state: RaftState;
   readonly #replicator: Replicator;
   #transfer: Transfer | undefined;
-  /** Voters already tried in this pass since the disk stopped accepting writes. */
+  /** Voters already tried in this pass. */
   readonly #offered = new Set<ServerId>();
-  #nextOfferMs = 0;
+  #passEndMs = -Infinity;
   #isStuck = false;
 
   constructor(state: RaftState, replicator: Replicator) {
@@ -81,26 +84,31 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Starts a transfer to the next voter while the disk accepts no writes. After trying all of them, it fails the
-   * pending proposals and waits one election timeout before the next pass.
+   * Starts a transfer to the next possible successor while the disk has a problem, and pauses after trying all of them.
+   * If the disk accepts no writes, it then fails the pending proposals.
    */
   offer(): void {
-    const { isDiskStuck, nowMs, options, outbox, commitIndex } = this.#state;
-    if (!isDiskStuck) {
-      this.#offered.clear();
-      this.#isStuck = false;
-      return;
-    }
-    if (this.#transfer !== undefined || nowMs < this.#nextOfferMs) return;
-    const target = this.#others().find((id) => !this.#offered.has(id));
+    const { isDiskStuck, isDiskShort, nowMs, options, outbox, commitIndex } = this.#state;
+    this.#isStuck &&= isDiskStuck;
+    if (!isDiskStuck && !isDiskShort) return this.#offered.clear();
+    const pauseMs = options.electionTimeoutMs * (isDiskStuck ? 1 : shortPauseTimeouts);
+    if (this.#transfer !== undefined || nowMs < this.#passEndMs + pauseMs) return;
+    const target = this.#others().find((id) => !this.#offered.has(id) && this.#maySucceed(id));
     if (target !== undefined) {
       this.#offered.add(target);
       return this.#start(undefined, target);
     }
-    if (!this.#isStuck) outbox.stuckFrom(logIndex(commitIndex + 1));
-    this.#isStuck = true;
+    if (isDiskStuck && !this.#isStuck) outbox.stuckFrom(logIndex(commitIndex + 1));
+    this.#isStuck = isDiskStuck;
+    if (isDiskStuck || this.#offered.size > 0) this.#passEndMs = nowMs;
     this.#offered.clear();
-    this.#nextOfferMs = nowMs + options.electionTimeoutMs;
+  }
+
+  /** Any voter is better than a stalled leader. A leader that still writes interrupts that only for a live one. */
+  #maySucceed(id: ServerId): boolean {
+    const { isDiskHung, isDiskFull } = this.#state;
+    if (isDiskHung) return true;
+    return !this.#replicator.lacksRoom(id) && (isDiskFull || this.#replicator.isReplicating(id));
   }
 
   /** Aborts the transfer if `requestId` is its TimeoutNow request. Returns true in that case. */
@@ -132,10 +140,15 @@ export class LeadershipTransfer {
     this.#transfer = undefined;
   }
 
-  /** Returns the other voters by descending match index. */
+  /** Returns the other voters: those with room first, then by descending match index. */
   #others(): readonly ServerId[] {
     const { membership, id } = this.#state;
     const others = membership.voters.filter((voter) => voter !== id);
-    return others.toSorted((a, b) => this.#replicator.matchIndex(b) - this.#replicator.matchIndex(a));
+    const replicator = this.#replicator;
+    return others.toSorted(
+      (a, b) =>
+        Number(replicator.lacksRoom(a)) - Number(replicator.lacksRoom(b)) ||
+        replicator.matchIndex(b) - replicator.matchIndex(a),
+    );
   }
 }

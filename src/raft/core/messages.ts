@@ -50,6 +50,8 @@ export interface AppendEntriesResponse {
   readonly noRetryBackoff: boolean;
   /** Set while the follower's log is under repair. */
   readonly repairId?: number;
+  /** Set while the follower's disk is full or short of space. */
+  readonly lacksRoom?: true;
 }
 
 /** Requests a vote in `term`. Voters compare the last log index and term with their own (§3.6.1). */

@@ -38,6 +38,8 @@ export class Progress {
   ackedRequestId = 0;
   /** The repair that the follower last reported, or 0. */
   repairId = 0;
+  /** The follower last reported a disk that is full or short of space. */
+  lacksRoom = false;
   /**
    * Set while that repair awaits confirmation: the leader's last request before it was reported. Meanwhile the follower
    * gets only heartbeats, and counts toward no quorum.

@@ -79,6 +79,20 @@ export class Replicator {
     return this.#progress.get(id)?.matchIndex ?? logIndex(0);
   }
 
+  /** Reports whether a follower has said that it lacks disk space. Consul and older releases never do. */
+  lacksRoom(id: ServerId): boolean {
+    return this.#progress.get(id)?.lacksRoom === true;
+  }
+
+  /** Reports whether a follower responds, and has stored the last entries that it was sent. */
+  isReplicating(id: ServerId): boolean {
+    const { lastHeardMs, options } = this.#state;
+    const progress = this.#progress.get(id);
+    return (
+      progress?.mode === "pipeline" && lastHeardMs - progress.lastContactMs <= options.leaderLeaseTimeoutMs
+    );
+  }
+
   /**
    * Returns one value per voter for a quorum computation: `leaderValue` for this server, `of` for the others. A leader
    * that is removing itself is not a voter and does not count (§4.2.2).
@@ -244,6 +258,7 @@ export class Replicator {
     if (message.term !== this.#state.term) return this.#failed(sent);
     if (message.repairId !== undefined && message.repairId !== progress.repairId)
       return this.#startRepair(sent, message.repairId);
+    if (requestId > progress.ackedRequestId) progress.lacksRoom = message.lacksRoom === true;
     progress.ackedRequestId = Math.max(progress.ackedRequestId, requestId);
     if (progress.unconfirmedAfter !== undefined) return;
     // The repair is over. Followers without one get identical requests, which are encoded once.

@@ -54,6 +54,8 @@ export class RaftState {
   snapshot: SnapshotMetadata | undefined;
   /** True while writes fail for lack of space. */
   isDiskFull = false;
+  /** The server lives on its reserve of disk space. */
+  isDiskShort = false;
   /** True while a write has stalled. */
   isDiskHung = false;
   #term: Term;

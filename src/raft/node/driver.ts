@@ -25,7 +25,7 @@ import { Compactor } from "./compaction/compactor.ts";
 import { defaultSchedule } from "./compaction/policy.ts";
 import type { Commands } from "./commands.ts";
 import { CommitQueue } from "./commit-queue.ts";
-import type { DiskSpace } from "./disk-space.ts";
+import type { DiskSpace } from "./space/disk-space.ts";
 import { ViolationReporter } from "./violation-reporter.ts";
 import { Inbound } from "./transport/inbound.ts";
 import type { LogStore } from "./log-store.ts";

@@ -36,6 +36,7 @@ import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from ".
 import type { EntryWaiter, Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
+import { Headroom } from "./space/headroom.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
@@ -71,6 +72,7 @@ export class RaftNode implements Consensus {
   readonly #core: RaftCore;
   readonly #settings: NodeSettings;
   readonly #driver: Driver;
+  readonly #headroom: Headroom;
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   readonly #damageAtStart: string | undefined;
   #leading = false;
@@ -110,6 +112,16 @@ export class RaftNode implements Consensus {
         start.options.onFailed?.(error);
       },
     });
+    this.#headroom = new Headroom(deps, start.core, (input) => this.#driver.input(input));
+  }
+
+  /** Size of the commands that this process has applied. */
+  get appliedBytes(): number {
+    return this.#driver.applier.appliedBytes;
+  }
+
+  lacksRoom(bytes: number): boolean {
+    return this.#headroom.lacksRoom(bytes);
   }
 
   /** Starts the driver. For `openRaftNode` only. */
@@ -137,6 +149,7 @@ export class RaftNode implements Consensus {
       configurationIndex: status.configurationIndex,
       votedFor: status.votedFor,
       diskProblem: status.diskProblem,
+      isDiskShort: this.#deps.space?.isShort,
       repairFromIndex: status.repair?.index,
       damage: this.#driver.scrubber.damage ?? this.#startDamage(status),
       lastContactMs:
@@ -289,12 +302,19 @@ export class RaftNode implements Consensus {
     if (!this.#leading) return Promise.reject(new NotLeaderError());
     const startMs = clock.monotonicMs();
     metrics.count("raft.apply");
+    const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
+    this.#headroom.pendingBytes += bytes;
     return new Promise((resolve, reject) => {
+      const failed: typeof reject = (error) => {
+        this.#headroom.pendingBytes -= bytes;
+        reject(error);
+      };
       const done = (value: unknown): void => {
+        this.#headroom.pendingBytes -= bytes;
         metrics.timer("raft.commitTime", clock.monotonicMs() - startMs);
         resolve(value);
       };
-      const proposalId = driver.pending.entry({ decoded, resolve: done, reject });
+      const proposalId = driver.pending.entry({ decoded, resolve: done, reject: failed });
       driver.propose({ kind: "propose", proposalId, entries }, startMs);
     });
   }

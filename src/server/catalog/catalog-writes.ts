@@ -16,6 +16,8 @@ import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
 import { consensusIn } from "../namespaces/binding.ts";
+import { requireRoom } from "../space/admission.ts";
+import { addsRows } from "../space/new-data.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
@@ -28,6 +30,7 @@ const register = endpoint({
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
     for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
+    requireRoom(server.consensus, () => addsRows(scope, body));
     const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
     const consensus = inSequence(server, caller);
     const refusal = await propose(consensus, registerCommand, logged).catch((error: unknown) => {

@@ -1,7 +1,7 @@
 /**
  * The only way into the log for a command that may write keys. The stages run in this order:
  *
- *     feature gate → mirror check → receipt lookup → TTL conversion → token removal → stamp → proposal
+ *     feature gate → mirror check → receipt lookup → disk space → TTL conversion → token removal → stamp → proposal
  *
  * Permissions, lock delays and the gates of locks and claims come before. The state machine checks quotas.
  */
@@ -18,6 +18,7 @@ import { mirrorAccessor } from "../../domain/mirrors.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { allServersKeepAttempts } from "../queues/claim-level.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
+import { requireRoom } from "../space/admission.ts";
 
 /** Only a caller's writes are checked against the mirrors. A caller without an authorizer has no name in histories. */
 export type Author =
@@ -34,6 +35,8 @@ export interface KeyWrite<Body extends LeaderFields, Result> {
   /** Shown in the key history. */
   readonly cause?: "expire" | "revert";
   readonly idempotency?: Idempotency | undefined;
+  /** Tests if the write must be refused while the servers are short of disk space. */
+  readonly addsData?: () => boolean;
   /** Wraps the stages after the receipt lookup, so a repetition skips it. It may rewrite the body and the result. */
   readonly around?:
     | ((
@@ -91,6 +94,7 @@ function logWrite<Body extends LeaderFields, Result>(
   const { consensus, clock, expiryClock } = leader.server;
   const { command, body: given, largeBytes: capacity } = write;
   const { keys } = command;
+  if (write.addsData !== undefined) requireRoom(consensus, write.addsData, capacity);
   // The leader's own expiry times are on its clock already, and a batch has none.
   const expiring =
     write.author.kind === "caller" && capacity === undefined && keys.withExpiries !== undefined

@@ -27,6 +27,7 @@ import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeKeyWrite } from "./key-write.ts";
 import { type SlicedWork, forEachSliced, stepsPerYield } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { txnOpAddsData } from "../space/new-data.ts";
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.
@@ -63,6 +64,7 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
       command: txnCommand,
       body: TxnRequest.make({ Datacenter, Ops }),
       author: { kind: "caller", caller },
+      addsData: () => Ops.some((op) => txnOpAddsData(caller.scope, op)),
       largeBytes,
     },
   ).catch(mirroredKeysResponse);

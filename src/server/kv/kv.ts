@@ -27,6 +27,7 @@ import { keyRead } from "../../wire/acl/row-checks.ts";
 import { type KeyWrite, admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { kvIdempotency } from "../txn/idempotency-gate.ts";
+import { addsValue } from "../space/new-data.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
@@ -45,6 +46,7 @@ async function write(server: ServerContext, request: KVSRequest, caller: Caller)
     command: kvsCommand,
     body: ReturnsIndex ? { ...request, ReturnsIndex: false } : request,
     author: { kind: "caller", caller },
+    addsData: () => addsValue(caller.scope, { Verb: Op, DirEnt, TTL: request.TTL }),
     idempotency: kvIdempotency(request),
     around:
       Op === "delete-tree" && caller.scope.namespace !== ""

@@ -29,6 +29,8 @@ import {
 import type { LeaseRows } from "./definition.ts";
 import { Renewals } from "./renewals.ts";
 import { proposeTxn } from "../txn/propose-txn.ts";
+import { requireRoom } from "../space/admission.ts";
+import { txnOpAddsData } from "../space/new-data.ts";
 
 const leasesMax = 50_000;
 /** A transaction is planned again if another writer changed one of its rows. */
@@ -61,6 +63,7 @@ export class LeaseStore {
             throw leaseConflict(agentNodeText(lease.Node));
           if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
             throw new RpcError(`${codes.leaseLimit.text}: a datacenter holds at most ${leasesMax}`);
+          requireRoom(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
           return ops;
         },
         lease,

@@ -327,7 +327,7 @@ export class MirrorRun {
     unlessRefused(
       await proposeKeyWrite(
         { server, scope: server.store },
-        { command: mirrorCommand, body, author, ...size },
+        { command: mirrorCommand, body, author, addsData: () => (body.Puts ?? []).length > 0, ...size },
       ),
     );
   }

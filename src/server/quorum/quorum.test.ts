@@ -82,6 +82,7 @@ describe("diagnose", () => {
       "quorum-lost replaced down not-a-member",
       [idle("a"), down("b"), down("c"), { ...fresh("d", 3), Address: addressOf("b") }],
     ],
+    ["warning", "disk-short", [up("a"), up("b", { DiskShort: true }), up("c")]],
     ["critical", "disks down disk-full", [idle("a"), idle("b", { Disk: "full" }), down("c")]],
     [
       "critical",
@@ -207,6 +208,11 @@ describe("judgeStop for b", () => {
     ["no other server can lead: a does not respond", false, [down("a"), up("b", inEtcd)]],
     ["a is stopping", false, [up("a", { ...inEtcd, ...going }), up("b", inEtcd)]],
     ["a cannot use the log", false, [up("a", withoutEtcd), up("b", inEtcd)]],
+    [
+      "no successor",
+      false,
+      [up("a", { ...inEtcd, Role: "follower" }), up("b", { ...withoutEtcd, Role: "leader" })],
+    ],
     ["this server cannot lead", true, [up("a", withoutEtcd), up("b", withoutEtcd)]],
     ["no other running server has its state", false, [down("a"), up("b", withoutEtcd)]],
     ["no other running server has", false, [up("a", { ...inEtcd, LastIndex: 9 }), up("b", withoutEtcd)]],

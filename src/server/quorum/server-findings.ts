@@ -176,6 +176,12 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
       `The disk of ${Name} is full, so it neither votes nor stores entries.`,
       "Free some space. Delete nothing in its raft directory.",
     );
+  else if (Report.DiskShort)
+    warn(
+      "disk-short",
+      `${Name} is short of disk space and uses its reserve. New data is refused unless a quorum has room.`,
+      "Free some space, enlarge the volume or delete keys. Delete nothing in its raft directory.",
+    );
   if (Report.Disk === "stalled")
     warn(
       "disk-stalled",

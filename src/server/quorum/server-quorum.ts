@@ -156,6 +156,7 @@ export class ServerQuorum implements QuorumService {
       Configuration: status.servers.map(toConfiguredServer),
       Alive: serverMembers(pool).flatMap(({ member, info }) => (member.status === "alive" ? [info.id] : [])),
       Disk: status.diskProblem ?? "",
+      DiskShort: status.isDiskShort === true,
       Repairing: status.repairFromIndex !== undefined,
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,

@@ -12,7 +12,7 @@ import { refuseHeldLocks } from "../locks/held-locks.ts";
 import { unlessRefused } from "../refused.ts";
 import { withExactWrites } from "../exact-writes.ts";
 
-type TxnWrite = Pick<KeyWrite<TxnRequest, TxnResponse>, "body" | "author" | "idempotency">;
+type TxnWrite = Pick<KeyWrite<TxnRequest, TxnResponse>, "body" | "author" | "idempotency" | "addsData">;
 
 /**
  * Results and errors refer to the given operations. The leader's scope keeps the receipt. Rejects like

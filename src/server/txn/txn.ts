@@ -24,6 +24,7 @@ import { txnIdempotency } from "./idempotency-gate.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import { countTreeKeys } from "./txn-trees.ts";
+import { txnOpAddsData } from "../space/new-data.ts";
 
 /** A read holds its results across time slices, so long ones take turns to bound the memory. */
 const longReadsMax = 2;
@@ -48,6 +49,7 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
     {
       body: { ...request, Ops: hideUnreadableRows(txn, ops) },
       author: { kind: "caller", caller },
+      addsData: () => ops.some((op) => txnOpAddsData(txn.tenantOf(op).caller.scope, op)),
       // Reads need no permission, so their receipts would let any caller evict those of others.
       idempotency: ops.some(isTxnWrite) ? txnIdempotency(request) : undefined,
     },

@@ -11,6 +11,7 @@ export const leaseList = read("Lease.List", {
   tenancy: "namespace",
 });
 export const leaseRegister = write("Lease.Register", {
+  addsData: "endpoint decides",
   request: LeaseRegisterRequest,
   reply: Lease,
   access: {

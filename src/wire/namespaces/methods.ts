@@ -15,6 +15,7 @@ import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../txn
 import { serviceRead, txnAccess } from "../acl/row-checks.ts";
 
 export const namespaceWrite = write("Namespace.Write", {
+  addsData: "always",
   request: NamespaceWriteRequest,
   reply: Namespace,
   access: {
@@ -60,6 +61,7 @@ export const namespaceAdmit = read("Namespace.Admit", {
 
 /** The operations name their namespaces. An older server would skip the names, but refuses the methods. */
 export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", {
+  addsData: "endpoint decides",
   request: TxnRequest,
   reply: TxnResponse,
   access: txnAccess,

@@ -13,6 +13,7 @@ function overGrpc<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
 
 export const peeringGenerateToken = overGrpc(
   write("Peering.GenerateToken", {
+    addsData: "always",
     request: requests.GenerateTokenRequest,
     reply: requests.GenerateTokenResponse,
     access: { requires: "peering:write" },
@@ -21,6 +22,7 @@ export const peeringGenerateToken = overGrpc(
 );
 export const peeringEstablish = overGrpc(
   write("Peering.Establish", {
+    addsData: "always",
     request: requests.EstablishRequest,
     reply: requests.PeeringDone,
     access: { checks: peerWrite },

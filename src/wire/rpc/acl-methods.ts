@@ -27,6 +27,7 @@ export const aclTokenBatchRead = read("ACL.TokenBatchRead", {
   tenancy: "namespace",
 });
 export const aclTokenClone = write("ACL.TokenClone", {
+  addsData: "always",
   request: acl.AclTokenSetRequest,
   reply: AclToken,
   access: { requires: "acl:write" },
@@ -34,6 +35,7 @@ export const aclTokenClone = write("ACL.TokenClone", {
   rateClass: "read",
 });
 export const aclTokenSet = write("ACL.TokenSet", {
+  addsData: "always",
   request: acl.AclTokenSetRequest,
   reply: AclToken,
   access: { requires: "acl:write" },
@@ -73,6 +75,7 @@ export const aclPolicyResolve = read("ACL.PolicyResolve", {
   tenancy: "namespace",
 });
 export const aclPolicySet = write("ACL.PolicySet", {
+  addsData: "always",
   request: acl.AclPolicySetRequest,
   reply: AclPolicy,
   access: { requires: "acl:write" },
@@ -112,6 +115,7 @@ export const aclRoleResolve = read("ACL.RoleResolve", {
   tenancy: "namespace",
 });
 export const aclRoleSet = write("ACL.RoleSet", {
+  addsData: "always",
   request: acl.AclRoleSetRequest,
   reply: AclRole,
   access: { requires: "acl:write" },
@@ -138,6 +142,7 @@ export const aclBindingRuleRead = read("ACL.BindingRuleRead", {
   tenancy: "namespace",
 });
 export const aclBindingRuleSet = write("ACL.BindingRuleSet", {
+  addsData: "always",
   request: acl.AclBindingRuleSetRequest,
   reply: AclBindingRule,
   access: { requires: "acl:write" },
@@ -165,6 +170,7 @@ export const aclAuthMethodRead = read("ACL.AuthMethodRead", {
   carriesRestrictions: true,
 });
 export const aclAuthMethodSet = write("ACL.AuthMethodSet", {
+  addsData: "always",
   request: acl.AclAuthMethodSetRequest,
   reply: AclAuthMethod,
   access: { requires: "acl:write" },

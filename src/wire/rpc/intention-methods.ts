@@ -6,6 +6,7 @@ import { intentionRead, intentionWrite, qualifiedServiceRead } from "../acl/row-
 
 /** Returns the ID of a legacy intention, otherwise "". */
 export const intentionApply = write("Intention.Apply", {
+  addsData: "unless it deletes",
   request: structs.IntentionRequest,
   reply: str,
   access: { checks: intentionWrite },

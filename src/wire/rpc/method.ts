@@ -40,6 +40,11 @@ interface Traits<Q, R> {
   readonly feature?: Feature;
   /** Marks a write that stores no field of its request, so an older server may drop newer ones. */
   readonly isDeletion?: true;
+  /**
+   * Marks a write that servers refuse while they are short of disk space. `unless it deletes` reads the request's `Op`.
+   * An endpoint that decides by the state does so after its permission checks.
+   */
+  readonly addsData?: "always" | "unless it deletes" | "endpoint decides";
 }
 
 interface Declaration<Q, R> extends Traits<Q, R> {

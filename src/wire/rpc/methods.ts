@@ -27,6 +27,7 @@ const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", {
+  addsData: "endpoint decides",
   request: kv.KVSRequest,
   reply: kv.KVSReply,
   access: { checks: [...keyWrite, ...treeWrite] },
@@ -54,6 +55,7 @@ export const kvsListKeys = read("KVS.ListKeys", {
   isRetainable: true,
 });
 export const txnApply = write("Txn.Apply", {
+  addsData: "endpoint decides",
   request: txn.TxnRequest,
   reply: txn.TxnResponse,
   access: txnAccess,
@@ -98,6 +100,7 @@ export const sessionRenew = write("Session.Renew", {
 });
 
 export const catalogRegister = write("Catalog.Register", {
+  addsData: "endpoint decides",
   request: catalog.RegisterRequest,
   reply: Empty,
   access: {

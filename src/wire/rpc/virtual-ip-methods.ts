@@ -3,6 +3,7 @@ import { ManualVirtualIpsRequest, ManualVirtualIpsResponse } from "../structs/vi
 import { write } from "./method.ts";
 
 export const internalManualVirtualIps = write("Internal.AssignManualServiceVIPs", {
+  addsData: "always",
   request: ManualVirtualIpsRequest,
   reply: ManualVirtualIpsResponse,
   access: { requires: "mesh:write" },

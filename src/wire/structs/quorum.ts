@@ -55,6 +55,7 @@ export const ServerReport = struct("ServerReport", {
   Unreachable: list(FailedProbe),
   Refused: list(RefusedServer),
   Disk: str,
+  DiskShort: bool,
   Repairing: bool,
   Damage: str,
   DamageRepaired: bool,

@@ -13,6 +13,7 @@ import {
 } from "./structs.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
+  addsData: "endpoint decides",
   request: TxnRequest,
   reply: TxnResponse,
   access: txnAccess,
@@ -41,6 +42,7 @@ export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
  * that before it reads a body.
  */
 export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  addsData: "endpoint decides",
   request: KVBatchRequest,
   reply: KVBatchResponse,
   access: { requires: [{ permission: "key:write", extent: "some" }], checks: [...keyWrite, ...keyRead] },

@@ -257,7 +257,10 @@ export class TestServer {
   }
 
   /** Answers one AppendEntries. */
-  respond(requestId: number, o: { to: string; success: boolean; lastLog?: number; term?: number }): Effects {
+  respond(
+    requestId: number,
+    o: { to: string; success: boolean; lastLog?: number; term?: number; lacksRoom?: boolean },
+  ): Effects {
     return this.step({
       kind: "response",
       requestId,
@@ -268,6 +271,7 @@ export class TestServer {
         lastLog: logIndex(o.lastLog ?? 0),
         success: o.success,
         noRetryBackoff: !o.success,
+        ...(o.lacksRoom === true && { lacksRoom: true }),
       },
     });
   }

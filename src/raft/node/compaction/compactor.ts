@@ -6,7 +6,7 @@ import type { Rng } from "../../../lib/rng.ts";
 import type { RaftCore } from "../../core/core.ts";
 import type { Input } from "../../core/effects.ts";
 import type { Applier } from "../applier.ts";
-import type { DiskSpace } from "../disk-space.ts";
+import type { DiskSpace } from "../space/disk-space.ts";
 import type { Snapshotter } from "../snapshotter.ts";
 import type { Stores } from "../stored-log.ts";
 import { discardThrough, triggerBytes, type Budget, type SnapshotSettings } from "./policy.ts";

@@ -5,7 +5,7 @@
  */
 import { logIndex, type LogIndex } from "../../../domain/log-index.ts";
 import { defaultRaftOptions } from "../../core/options.ts";
-import type { DiskSpace } from "../disk-space.ts";
+import type { DiskSpace } from "../space/disk-space.ts";
 import type { LogStore } from "../log-store.ts";
 
 /** Settings that can be reloaded at run time. See `NodeSettings` and `RaftOptions`. */

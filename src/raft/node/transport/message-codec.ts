@@ -5,8 +5,8 @@
  * Peers before raft 1.3.7 do not know `ID` and `Addr`. Both are omitted when empty, and messages that those peers need
  * also carry `Leader` or `Candidate`.
  *
- * `RepairID`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum (`message-checksum.ts`) are additions, which
- * Consul ignores.
+ * `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum (`message-checksum.ts`) are
+ * additions, which Consul ignores.
  *
  * Source: protocol/raft.md §1, §2.
  */
@@ -103,6 +103,7 @@ const appendRequest = struct("AppendEntriesRequest", {
 });
 const appendResponse = struct("AppendEntriesResponse", {
   ...header,
+  LacksRoom: field(bool, { omitEmptyWire: true }),
   LastLog: counter,
   NoRetryBackoff: bool,
   RepairID: repairIdField,
@@ -352,6 +353,7 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
         Addr: head.Addr,
         ID: head.ID,
         ProtocolVersion: head.ProtocolVersion,
+        LacksRoom: message.lacksRoom === true,
         LastLog: message.lastLog,
         NoRetryBackoff: message.noRetryBackoff,
         RepairID: message.repairId ?? null,
@@ -395,6 +397,7 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
         success: Success,
         noRetryBackoff: NoRetryBackoff,
         ...(RepairID === null ? {} : { repairId: RepairID }),
+        ...(value.LacksRoom ? { lacksRoom: true } : {}),
       };
     }
     case "requestVote": {

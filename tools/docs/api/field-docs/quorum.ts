@@ -44,6 +44,7 @@ Refused: Older servers that this leader does not add as Raft peers.
 Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
+DiskShort: True while the server lives on its reserve of disk space.
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 Mismatches: Raft peers whose data differs from that of this server.

@@ -8,6 +8,8 @@ export interface DiskSpace {
   readonly freeBytes: number;
   /** Room for an election and a compaction: the next snapshot, and the log that is written meanwhile. */
   readonly reserveBytes: number;
+  /** Free bytes beyond the reserve. Absent if the server could not make one. */
+  readonly spareBytes?: number | undefined;
   /** True once less than twice the reserve is free. Compacting now keeps the server from becoming short. */
   readonly isLow: boolean;
   /** True while the server lives on its reserve, and wants no new data. Implies `isLow`. */

@@ -1,0 +1,101 @@
+import { expect, test } from "bun:test";
+import { StorageError } from "../../lib/errors/storage-error.ts";
+import { silentLog } from "../../lib/log.ts";
+import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
+import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
+import type { Ballast } from "./ballast.ts";
+import { Reserve } from "./reserve.ts";
+import { withReserve } from "./reserved-stores.ts";
+
+const mib = 1_048_576;
+
+/** Counts in MiB. */
+class Volume implements Ballast {
+  available = 200;
+  held: number | undefined;
+  applied = 0;
+  readonly warnings: string[] = [];
+
+  measure(): ReturnType<Ballast["measure"]> {
+    return {
+      availableBytes: this.available * mib,
+      heldBytes: this.held === undefined ? undefined : this.held * mib,
+    };
+  }
+  grow(bytes: number): Promise<void> {
+    return this.shrinkTo((this.held ?? 0) * mib + bytes);
+  }
+  shrinkTo(bytes: number): Promise<void> {
+    this.available += (this.held ?? 0) - bytes / mib;
+    this.held = bytes / mib;
+    return Promise.resolve();
+  }
+  async start(): Promise<Reserve> {
+    const log = { ...silentLog, warn: (text: string) => void this.warnings.push(text) };
+    const reserve = new Reserve(this, log, () => this.applied * mib);
+    await reserve.makeRoom();
+    return reserve;
+  }
+}
+
+async function running(applied = 0): Promise<{ volume: Volume; reserve: Reserve }> {
+  const volume = Object.assign(new Volume(), { applied });
+  const reserve = await volume.start();
+  expect(volume.held).toBeUndefined();
+  await reserve.tick();
+  expect(volume.held).toBe(16 + applied);
+  return { volume, reserve };
+}
+
+test("an idle server loses only one step to a program that takes all space, and recovers", async () => {
+  const { volume, reserve } = await running();
+  for (let second = 0; second < 10; second += 1) {
+    volume.available = 0;
+    await reserve.tick();
+  }
+  expect([volume.held, reserve.isShort]).toEqual([12, true]);
+  volume.available = 100;
+  await reserve.tick();
+  expect([volume.held, reserve.isShort]).toEqual([16, false]);
+});
+
+test("a restart on a full disk releases room before the stores open", async () => {
+  const { volume } = await running();
+  volume.available = 0;
+  expect([(await volume.start()).isShort, volume.available]).toEqual([true, 4]);
+});
+
+test("a commit draws on the ballast, and fails only when that is gone", async () => {
+  const { volume, reserve } = await running();
+  const log = new MemoryLogStore();
+  let needed = 7;
+  log.commit = () =>
+    volume.available < needed ? Promise.reject(new StorageError("full", "no space")) : Promise.resolve();
+  const { store } = withReserve({ store: log, snapshots: {} as SnapshotStore }, reserve);
+  volume.available = 0;
+  await store.commit({ changes: [] });
+  expect(volume.held).toBe(8);
+  needed = 17;
+  expect(await store.commit({ changes: [] }).catch(String)).toContain("no space");
+});
+
+test("a snapshot gets its room, and causes no shortage while it is written", async () => {
+  const { volume, reserve } = await running(14);
+  volume.available = 6;
+  await reserve.duringSnapshot(async () => {
+    volume.available -= 14;
+    await reserve.tick();
+    expect([volume.available, reserve.isShort]).toEqual([4, false]);
+    return { sizeBytes: 2 * mib };
+  });
+  expect(reserve.reserveBytes).toBe(18 * mib);
+});
+
+test("a volume without room for the reserve warns once, and refuses nothing", async () => {
+  const volume = Object.assign(new Volume(), { available: 18 });
+  const reserve = await volume.start();
+  await reserve.tick();
+  await reserve.tick();
+  expect([volume.held, reserve.spareBytes, reserve.isShort]).toEqual([undefined, undefined, false]);
+  expect(volume.warnings).toHaveLength(1);
+});

@@ -1,0 +1,85 @@
+/** Lets the log and the snapshots draw on the reserve. */
+import type { LogIndex, Term } from "../../domain/log-index.ts";
+import { StorageError } from "../../lib/errors/storage-error.ts";
+import type { Entry, HardState } from "../../raft/core/entry.ts";
+import type { LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
+import type { Stores } from "../../raft/node/stored-log.ts";
+import type { Reserve } from "./reserve.ts";
+import { blockBytes } from "./segments/record.ts";
+
+const measureEveryBytes = 1_048_576;
+
+/** Closing the returned log closes the reserve. */
+export function withReserve({ store, snapshots }: Stores, reserve: Reserve): Stores {
+  return {
+    store: new ReservedLog(store, reserve),
+    snapshots: {
+      ...(snapshots.integrity === undefined ? {} : { integrity: snapshots.integrity }),
+      newest: async (skipped) => {
+        const meta = await snapshots.newest(skipped);
+        reserve.snapshotBytes = meta?.sizeBytes ?? 0;
+        return meta;
+      },
+      write: (...args) => reserve.duringSnapshot(() => snapshots.write(...args)),
+      remove: (end) => snapshots.remove(end),
+      removeBefore: (end) => snapshots.removeBefore(end),
+      open: (end) => snapshots.open(end),
+    },
+  };
+}
+
+class ReservedLog implements LogStore {
+  readonly integrity?: LogIntegrity;
+  readonly #store: LogStore;
+  readonly #reserve: Reserve;
+  #unmeasuredBytes = 0;
+
+  constructor(store: LogStore, reserve: Reserve) {
+    this.#store = store;
+    this.#reserve = reserve;
+    if (store.integrity !== undefined) this.integrity = store.integrity;
+  }
+
+  get hardState(): HardState {
+    return this.#store.hardState;
+  }
+  get firstIndex(): LogIndex {
+    return this.#store.firstIndex;
+  }
+  get lastIndex(): LogIndex {
+    return this.#store.lastIndex;
+  }
+
+  bytesAfter(index: LogIndex): number {
+    return this.#store.bytesAfter(index);
+  }
+
+  termAt(index: LogIndex): Term | undefined {
+    return this.#store.termAt(index);
+  }
+
+  entries(from: LogIndex, through: LogIndex, bytesMax: number): readonly Entry[] {
+    return this.#store.entries(from, through, bytesMax);
+  }
+
+  commit(commit: LogCommit): Promise<void> {
+    this.#unmeasuredBytes += blockBytes;
+    for (const { entries } of commit.changes)
+      for (const { data } of entries) this.#unmeasuredBytes += data.length;
+    if (this.#unmeasuredBytes < measureEveryBytes) return this.#commit(commit);
+    this.#unmeasuredBytes = 0;
+    return this.#commit(commit).then(() => this.#reserve.makeRoom());
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#reserve.close(), this.#store.close()]);
+  }
+
+  #commit(commit: LogCommit): Promise<void> {
+    return this.#store.commit(commit).catch(async (error: unknown) => {
+      const isFull = error instanceof StorageError && error.reason === "full";
+      if (!isFull || !(await this.#reserve.releaseStep())) throw error;
+      return this.#commit(commit);
+    });
+  }
+}

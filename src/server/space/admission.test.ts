@@ -1,0 +1,127 @@
+/** What a leader refuses while the disks are short of space, and what goes on. */
+import { expect, test } from "bun:test";
+import * as codes from "../../domain/errors/codes.ts";
+import { nodeMaintenanceId, semaphoreFlags } from "../../domain/well-known-names.ts";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { StateStore } from "../../state/store/store.ts";
+import { NodeService } from "../../wire/definitions/service.ts";
+import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
+import { preparedQueryApply } from "../../wire/rpc/prepared-query-methods.ts";
+import { PreparedQueryRequest } from "../../wire/structs/prepared-query.ts";
+import { catalogRegister, kvsApply, txnApply } from "../../wire/rpc/methods.ts";
+import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
+import { kvsApplyBatch, txnApplyExtended } from "../../wire/txn/methods.ts";
+import { KVBatchOp, KVBatchRequest, TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import type { LoginHttp } from "../acl/login-http.ts";
+import { loginEndpoints } from "../acl/login.ts";
+import { leaseEndpoints } from "../leases/endpoints.ts";
+import type { LeaseStore } from "../leases/lease-store.ts";
+import { serverEndpoints } from "../server-endpoints.ts";
+import { Server } from "../server.ts";
+import { InstantConsensus, testContext } from "../testing/kit.ts";
+import { requireDeclaredRoom } from "./admission.ts";
+
+/** The writes that go on, by reason. */
+const exempt = {
+  deletions: `ACL.AuthMethodDelete ACL.BindingRuleDelete ACL.Logout ACL.PolicyDelete ACL.RoleDelete ACL.TokenDelete
+    Catalog.Deregister ConfigEntry.Delete KVS.Purge Lease.Revoke Mirror.Delete Namespace.Delete Peering.PeeringDelete`,
+  health: "Catalog.FailCheck Coordinate.Update FederationState.Apply Health.SetFloor Lease.Renew",
+  coordination: "Coordination.Apply Queue.Apply Session.Apply Session.Renew",
+  credentials: `ACL.BootstrapTokens ACL.Login ACL.OIDCAuthURL ACL.OIDCCallback ConnectCA.ConfigurationSet
+    ConnectCA.Sign ConnectCA.SignIntermediate Peering.ExchangeSecret`,
+  operation: `KVS.SetHistoryLimits Mirror.Pause Mirror.Resume Operator.AutopilotSetConfiguration
+    Operator.RaftRemovePeerByAddress Operator.RaftRemovePeerByID Operator.ReportBackup Operator.ResumeReplication
+    Operator.TransferLeader Operator.WriteGate`,
+};
+
+test("every write declares that it adds data, or is listed as exempt", () => {
+  const writes = [
+    ...serverEndpoints(),
+    ...loginEndpoints({} as LoginHttp),
+    ...leaseEndpoints({} as LeaseStore),
+  ]
+    .map(({ method }) => method)
+    .filter(({ kind }) => kind === "write");
+  const undeclared = writes.filter(({ addsData }) => addsData === undefined).map(({ name }) => name);
+  expect(undeclared.toSorted()).toEqual(Object.values(exempt).join(" ").split(/\s+/u).toSorted());
+  for (const method of writes.filter(
+    ({ addsData }) => addsData === "always" || addsData === "unless it deletes",
+  )) {
+    const admit = (Op: string) => () => requireDeclaredRoom({ lacksRoom: () => true }, method, { Op });
+    expect(admit("create")).toThrow(codes.shortOfSpace.text);
+    if (method.addsData !== "always") expect(admit("delete")).not.toThrow();
+  }
+});
+
+type Write = (server: Server) => Promise<unknown>;
+
+const minuteNs = 60e9;
+const entry = (key: string): DirEntry => DirEntry.make({ Key: key as ByteString });
+const kv =
+  (Op: string, DirEnt: DirEntry, TTL = 0): Write =>
+  (server) =>
+    server.call(kvsApply, KVSRequest.make({ Op, DirEnt, TTL }));
+const txn =
+  (Verb: string, key: string, TTL = 0): Write =>
+  (server) =>
+    server.call(
+      TTL === 0 ? txnApply : txnApplyExtended,
+      TxnRequest.make({ Ops: [TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt: entry(key), TTL }) })] }),
+    );
+const batch =
+  (Verb: string): Write =>
+  (server) =>
+    server.call(
+      kvsApplyBatch,
+      KVBatchRequest.make({ Ops: [KVBatchOp.make({ Verb, Key: "plain" as ByteString })] }),
+    );
+const register =
+  (Node: string, Service: string, CheckID: string): Write =>
+  (server) =>
+    server.call(
+      catalogRegister,
+      RegisterRequest.make({
+        Node,
+        Address: "10.0.0.1",
+        Service: NodeService.make({ Service }),
+        Check: HealthCheck.make({ CheckID, Name: CheckID }),
+      }),
+    );
+const query: Write = (server) => server.call(preparedQueryApply, PreparedQueryRequest.make({ Op: "create" }));
+
+test.each<[string, "refused" | "logged", Write]>([
+  ["a new key", "refused", kv("set", entry("new"))],
+  ["a new value", "refused", kv("set", entry("plain"))],
+  ["a first TTL", "refused", kv("set", entry("plain"), minuteNs)],
+  ["the end of a TTL", "refused", kv("set", entry("expiring"))],
+  ["a renewal", "logged", kv("set", entry("expiring"), minuteNs)],
+  ["a lock", "logged", kv("lock", entry("new"))],
+  ["a semaphore's holders", "logged", kv("cas", { ...entry("new"), Flags: semaphoreFlags })],
+  ["a deletion", "logged", kv("delete-tree", entry("p"))],
+  ["a value in a transaction", "refused", txn("set", "new")],
+  ["a renewal in a transaction", "logged", txn("set", "expiring", minuteNs)],
+  ["a deletion in a transaction", "logged", txn("delete", "plain")],
+  ["a batch of values", "refused", batch("set")],
+  ["a batch of deletions", "logged", batch("delete")],
+  ["a new node", "refused", register("other", "web", "alive")],
+  ["a new service", "refused", register("node", "other", "alive")],
+  ["a new check", "refused", register("node", "web", "other")],
+  ["a check's update", "logged", register("node", "web", "alive")],
+  ["maintenance mode", "logged", register("node", "web", nodeMaintenanceId)],
+  ["a prepared query", "refused", query],
+])("%s is %s", async (_name, expected, write) => {
+  const store = new StateStore();
+  let isShort = false;
+  const consensus = Object.assign(new InstantConsensus(stateMachine(store)), { lacksRoom: () => isShort });
+  const server = new Server(testContext(store, consensus), serverEndpoints());
+  await kv("set", entry("plain"))(server);
+  await kv("set", entry("expiring"), minuteNs)(server);
+  await register("node", "web", "alive")(server);
+  isShort = true;
+  const { lastIndex } = consensus.status();
+  const refused = (await write(server).catch(messageOf)) === codes.shortOfSpace.text;
+  const logged = consensus.status().lastIndex > lastIndex;
+  expect({ refused, logged }).toEqual({ refused: false, logged: false, [expected]: true });
+});
