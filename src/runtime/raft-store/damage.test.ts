@@ -27,6 +27,7 @@ import { snapshotMetaCodec } from "../../raft/node/snapshot-meta.ts";
 import { readSnapshot, type SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import { openLogStore } from "./log-store.ts";
 import { salvageLog } from "./salvage.ts";
+import { manifestCopyName } from "./segments/manifest.ts";
 import { openSnapshotStore } from "./snapshots.ts";
 import { damageFile, damageKinds, type DamageKind } from "./testing/file-damage.ts";
 import { sampleEntries, sampleHardState } from "./testing/kit.ts";
@@ -125,13 +126,16 @@ const [packed, sealed, active, next] = [
   "segment-00000001",
   "segment-00000004",
 ];
-const logFiles = ["data.mdb", "log-end", "manifest", packed, sealed, active, next].sort();
+const manifests = ["manifest", manifestCopyName];
+const metadataFiles = ["meta.json", "meta.json.copy"];
+const smallFiles = ["data.mdb", "log-end", ...manifests];
+const logFiles = [...smallFiles, packed, sealed, active, next].sort();
 
 test("the cases cover every file of the stores", () => {
   const files = readdirSync(original, { recursive: true, encoding: "utf8" }).filter(
     (name) => statSync(join(original, name)).isFile() && !name.endsWith("lock"),
   );
-  const snapshot = ["meta.json", "state.bin"].map((name) => `snapshots/${snapshotId}/${name}`);
+  const snapshot = [...metadataFiles, "state.bin"].map((name) => `snapshots/${snapshotId}/${name}`);
   expect(files.sort()).toEqual([...logFiles.map((name) => `log/${name}`), ...snapshot]);
 });
 
@@ -140,6 +144,8 @@ describe("a stopped server's log", () => {
     for (let round = 0; round < rounds; round += 1) {
       using folder = copy();
       damageFile(join(folder.raft, "log", file), kind, rngOf(file, kind, round));
+      if (smallFiles.includes(file))
+        expect(salvageLog(join(folder.raft, "log"), metadata, entryCodec).entries).toHaveLength(340);
       const damage = await damageOf(async () => {
         // Each close writes a checkpoint, which must not destroy anything either.
         for (const through of [640, 650]) {
@@ -153,10 +159,10 @@ describe("a stopped server's log", () => {
         }
       });
       if (damage !== undefined) expect(damage).toContain(file);
-      if (file === "log-end" || file === "data.mdb") expect(damage).toBeUndefined();
+      if (smallFiles.includes(file)) expect(damage).toBeUndefined();
       const { entries } = salvageLog(join(folder.raft, "log"), metadata, entryCodec);
       expect(Bun.deepEquals(entries, entriesOf(301, 300 + entries.length))).toBe(true);
-      if (file !== "manifest" && file !== sealed) expect(entries.length).toBeGreaterThanOrEqual(300);
+      if (file !== sealed) expect(entries.length).toBeGreaterThanOrEqual(300);
     }
   });
 
@@ -171,14 +177,23 @@ describe("a stopped server's log", () => {
     );
   });
 
-  test("an older copy of the manifest is noticed", async () => {
+  test("one outdated manifest is replaced, and two are noticed", async () => {
     using folder = copy();
     for (let round = 0; round < 2; round += 1) {
       const store = await openLog(folder.raft);
       for (let count = 0; count < 40; count += 1) await append(store, 1);
       await store.close();
     }
-    cpSync(join(original, "log/manifest"), join(folder.raft, "log/manifest"));
+    const revert = (name: string): void =>
+      cpSync(join(original, "log", name), join(folder.raft, "log", name));
+    for (const name of manifests) {
+      revert(name);
+      const store = await openLog(folder.raft);
+      expectIntact(store, 101, 720);
+      expect(await scrub(store.integrity)).toEqual([]);
+      await store.close();
+    }
+    for (const name of manifests) revert(name);
     expect(await damageOf(() => openLog(folder.raft).then((store) => store.close()))).toContain("is damaged");
   });
 });
@@ -196,6 +211,8 @@ describe("a running server's log", () => {
         // A snapshot through 620 has made the older entries unnecessary.
         if (damage !== undefined) await store.integrity?.repair(logIndex(620));
         if (damage !== undefined) expect(damage.message).toContain(file);
+        const [one, other] = manifests.map((name) => readFileSync(join(folder.raft, "log", name)));
+        expect(one).toEqual(other);
         await append(store, 5);
         const first = damage === undefined ? 101 : 621;
         expectIntact(store, first, 650);
@@ -236,13 +253,28 @@ describe("a running server's log", () => {
   );
 });
 
+test.each(casesOf(metadataFiles))(
+  "a snapshot's $file, $kind: costs nothing, and is repaired",
+  async ({ file, kind }) => {
+    using folder = copy();
+    const store = await openSnapshots(folder.raft);
+    const pathOf = (name: string): string => join(folder.raft, "snapshots", snapshotId, name);
+    damageFile(pathOf(file), kind, rngOf(file, kind));
+    expect(await store.newest()).toMatchObject(metadata);
+    expect(await scrub(store.integrity)).toEqual([]);
+    rmSync(pathOf(metadataFiles.find((name) => name !== file)!));
+    expect(await store.newest()).toMatchObject(metadata);
+  },
+);
+
 test.each(casesOf(["meta.json", "state.bin"]))(
-  "a snapshot's $file, $kind: is never read whole",
+  "a snapshot's $file, $kind, without a copy: is never read whole",
   async ({ file, kind }) => {
     for (let round = 0; round < rounds; round += 1) {
       using folder = copy();
       const store = await openSnapshots(folder.raft);
       const path = join(folder.raft, "snapshots", snapshotId, file);
+      rmSync(`${path}.copy`, { force: true });
       damageFile(path, kind, rngOf(file, kind, round));
       const skipped: StorageError[] = [];
       const newest = await store.newest((damage) => skipped.push(damage));

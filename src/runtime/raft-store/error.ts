@@ -1,6 +1,6 @@
 /** Maps disk errors to `StorageError`. */
 import { DecodeError, messageOf, errnoOf } from "../../lib/errors.ts";
-import { StorageError } from "../../lib/errors/storage-error.ts";
+import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 
 export function damageOf(problem: string, file: string, options?: ErrorOptions): StorageError {
@@ -12,6 +12,13 @@ export function toDamage(error: unknown, file: string): unknown {
   const code = errnoOf(error);
   const problem = error instanceof DecodeError ? error.message : unreadable[code];
   return problem === undefined ? error : damageOf(problem, file, { cause: error });
+}
+
+/** Returns the damage of `file` that `error` shows. Throws any other error. */
+export function requireDamage(error: unknown, file: string): StorageError {
+  const damage = toDamage(error, file);
+  if (!isDamage(damage)) throw damage;
+  return damage;
 }
 
 /** EBADMSG and EUCLEAN are the checksum and structure errors of ext4 and XFS. */

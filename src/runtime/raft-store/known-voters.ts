@@ -9,7 +9,7 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import { DurableDirectory } from "../data/durable-folder.ts";
 import { logFolderOf } from "./log-folder.ts";
 import { tableName } from "./lmdb/stub.ts";
-import { manifestName } from "./segments/manifest.ts";
+import { manifestCopyName, manifestName } from "./segments/manifest.ts";
 
 function pathOf(dataDir: string): string {
   return join(dataDir, "known-voters");
@@ -32,7 +32,7 @@ export async function writeKnownVoters(dataDir: string, addresses: readonly stri
 export function requireLog(dataDir: string): void {
   const raft = join(dataDir, "raft");
   const log = logFolderOf(raft);
-  const hasLog = [manifestName, tableName].some((name) => existsSync(join(log, name)));
+  const hasLog = [manifestName, manifestCopyName, tableName].some((name) => existsSync(join(log, name)));
   const hasRest = ["snapshots", "peers.info"].some((name) => existsSync(join(raft, name)));
   if (hasRest && !hasLog && existsSync(pathOf(dataDir)))
     throw new StorageError("corrupt", `${join(log, manifestName)} is missing`);

@@ -6,6 +6,8 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import { change, logStoreContract, someEntries } from "../../raft/node/testing/log-store-contract.ts";
 import type { LogCommit, LogStore } from "../../raft/node/log-store.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
+import { manifestCopyName, manifestName } from "./segments/manifest.ts";
+import { segmentName, segmentsIn } from "./segments/segment-files.ts";
 import { FaultyFolder } from "./testing/faulty-folder.ts";
 import { openOn } from "./testing/kit.ts";
 
@@ -95,6 +97,16 @@ async function run(folder: FaultyFolder, acknowledged: number, turns: number): P
   return count;
 }
 
+/** Checks on clones of the directory that each of two manifests alone leads to the acknowledged vote and entries. */
+async function expectEitherManifestSuffices(folder: FaultyFolder, acknowledged: number): Promise<void> {
+  if (!folder.list().includes(manifestCopyName)) return;
+  for (const lost of [manifestName, manifestCopyName]) {
+    const names = folder.list().filter((name) => name !== lost);
+    const store = await openOn(new FaultyFolder(names.map((name) => [name, folder.read(name)!])));
+    expect(expected.slice(acknowledged, acknowledged + 2)).toContain(picture(store));
+  }
+}
+
 const endings: Record<string, (folder: FaultyFolder) => FaultyFolder> = {
   "a kill": (folder) => folder,
   "a power failure that keeps nothing unsynced": (folder) => folder.losePower(false, () => false),
@@ -122,13 +134,12 @@ describe.each([
             expect(deadAt).toBeGreaterThan(40);
             break;
           }
-          acknowledged = await run(
-            endings[ending]!(folder).restart({ deadAt: 2 + (deadAt % 9), share }),
-            acknowledged,
-            turns,
-          );
+          endings[ending]!(folder);
+          if (turns === 7) await expectEitherManifestSuffices(folder, acknowledged);
+          acknowledged = await run(folder.restart({ deadAt: 2 + (deadAt % 9), share }), acknowledged, turns);
           // Entries that the second process has read must be durable.
           folder.losePower(false, () => false);
+          if (turns === 7) await expectEitherManifestSuffices(folder, acknowledged);
           expect(await run(folder.restart(), acknowledged, turns)).toBe(script.length);
           expect(picture(await openOn(folder.losePower(false, () => false)))).toBe(expected.at(-1)!);
         }
@@ -155,6 +166,25 @@ test("a full disk fails the commit without an effect, and a retry succeeds once 
   expect(new Set(refusals)).toEqual(new Set(["no space left for the raft log in dir"]));
   await store.close();
   expect(picture(await openOn(folder.restart({ isFull: () => true })))).toBe(expected.at(-1)!);
+});
+
+test("a start on a full disk restores the manifest, and a later scrub its copy", async () => {
+  const folder = new FaultyFolder();
+  await run(folder, 0, 0);
+  folder.read(manifestName)![40]! ^= 1;
+  const store = await openOn(folder.restart({ isFull: () => true }));
+  expect([picture(store), folder.sizeOf(manifestCopyName)]).toEqual([expected.at(-1)!, 0]);
+  folder.restart();
+  await Array.fromAsync(store.integrity!.scrub());
+  await store.close();
+  await folder.remove(manifestName);
+  expect(picture(await openOn(folder))).toBe(expected.at(-1)!);
+});
+
+test("the manifest's copy looks like an unlisted segment, which a release without copies removes", async () => {
+  const folder = new FaultyFolder();
+  await openOn(folder);
+  expect(segmentsIn(folder).map(segmentName)).toContain(manifestCopyName);
 });
 
 test("a failed write is fatal, even if the disk works again", async () => {

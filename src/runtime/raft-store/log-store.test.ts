@@ -12,6 +12,7 @@ import { StorageError, type StorageFailure } from "../../lib/errors/storage-erro
 import { dataFormat } from "../data/data-format.ts";
 import { withChecksum } from "./checksum.ts";
 import { openLogStore } from "./log-store.ts";
+import { manifestCopyName } from "./segments/manifest.ts";
 import { toLogStoreError } from "./error.ts";
 
 function temporary(): { readonly path: string } & Disposable {
@@ -81,14 +82,14 @@ test("refuses the manifest of a later format", async () => {
 });
 
 test.each([["manifest"], ["manifest data.mdb"], ["manifest data.mdb log-end"]])(
-  "rejects a log without %s",
+  "rejects a log without the manifest's copy and %s",
   async (names) => {
     using tempDir = temporary();
     const store = await open(tempDir.path);
     for (const index of [1, 2])
       await store.commit({ changes: [change({ entries: someEntries(index, index) })] });
     await store.close();
-    for (const name of names.split(" ")) rmSync(join(tempDir.path, name));
+    for (const name of [manifestCopyName, ...names.split(" ")]) rmSync(join(tempDir.path, name));
     const error = await failure(open(tempDir.path));
     expect([error.reason, error.message]).toEqual([
       "corrupt",

@@ -18,8 +18,14 @@ import { isDiskFull } from "../data/disk-full.ts";
 import { damageOf } from "./error.ts";
 import type { LmdbLog } from "./lmdb/lmdb-log.ts";
 import { ensureStub, hasStub, journalNames, obsoleteNames, tableName } from "./lmdb/stub.ts";
-import type { LogFolder } from "./log-folder.ts";
-import { listedSegments, manifestName, readManifest, stagedManifestName } from "./segments/manifest.ts";
+import { publishFile, type LogFolder } from "./log-folder.ts";
+import {
+  listedSegments,
+  manifestCopyName,
+  manifestName,
+  readManifest,
+  stagedManifestName,
+} from "./segments/manifest.ts";
 import { blockBytes, nonceBytes } from "./segments/record.ts";
 import { SegmentFiles, segmentName, segmentsIn } from "./segments/segment-files.ts";
 import { SegmentedLog, stageLog } from "./segments/segmented-log.ts";
@@ -41,10 +47,10 @@ export interface OpenLogOptions {
 export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
   const { folder, log, acknowledged = 0 } = options;
   if (folder.list().includes(manifestName)) await refuseSecondLog(options);
-  else await createLog(options);
+  else if (!canOpenFromCopy(folder)) await createLog(options);
   // A killed process may have left a change of the directory only in the page cache.
   await folder.sync();
-  const manifest = readManifest(folder);
+  const { manifest, damage: manifestDamage } = readManifest(folder);
   const files = new SegmentFiles({ ...options, nonce: manifest.nonce });
   try {
     const listed = listedSegments(manifest);
@@ -57,12 +63,13 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     const commits = stored.layout.state.sequence - manifest.state.sequence;
     if (commits > 0) log.info("found commits in the journal", { commits, path: folder.path });
     stored.rewriteReplayed();
-    const unlisted = segmentsIn(folder).filter((segment) => !listed.has(segment));
-    for (const name of [
-      ...unlisted.map(segmentName),
-      ...folder.list().filter((one) => obsoleteNames.includes(one)),
-    ])
-      await folder.remove(name);
+    // A rename needs no space.
+    if (manifestDamage !== undefined) await publishFile(folder, manifestCopyName, manifestName);
+    const copyDamage = await stored.ensureManifestCopy();
+    const problem = (manifestDamage ?? copyDamage)?.message;
+    if (problem !== undefined)
+      log.error("found damaged data: restoring it from its copy", { error: problem });
+    await removeUnused(folder, listed);
     await ensureStub(folder).catch((error: unknown) => {
       if (!isDiskFull(error)) throw error;
     });
@@ -71,6 +78,19 @@ export async function openLog(options: OpenLogOptions): Promise<SegmentedLog> {
     files.close();
     throw error;
   }
+}
+
+/** An old log in the place of the stub takes precedence: moving the manifest away selects it. */
+function canOpenFromCopy(folder: LogFolder): boolean {
+  return folder.sizeOf(manifestCopyName) > 0 && (folder.sizeOf(tableName) === 0 || hasStub(folder));
+}
+
+/** Includes a staged manifest, which a later start without a manifest would take for the first one. */
+async function removeUnused(folder: LogFolder, listed: ReadonlySet<number>): Promise<void> {
+  const unlisted = segmentsIn(folder).filter((segment) => !listed.has(segment));
+  const unused = new Set([...unlisted.map(segmentName), ...obsoleteNames, stagedManifestName]);
+  unused.delete(manifestCopyName);
+  for (const name of folder.list()) if (unused.has(name)) await folder.remove(name);
 }
 
 /**

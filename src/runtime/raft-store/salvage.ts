@@ -4,7 +4,7 @@ import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { Entry, SnapshotEnd } from "../../raft/core/entry.ts";
 import type { EntryCodec } from "../../raft/node/log-store.ts";
 import { LmdbLog } from "./lmdb/lmdb-log.ts";
-import { tableName } from "./lmdb/stub.ts";
+import { hasStub, tableName } from "./lmdb/stub.ts";
 import { diskFolder, type LogFolder } from "./log-folder.ts";
 import { segmentBytesDefault } from "./open-log.ts";
 import type { LogState } from "./segments/layout.ts";
@@ -31,7 +31,7 @@ export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, code
   const entries: Entry[] = [];
   let highestTerm: number = after.term;
   try {
-    const isOld = folder.sizeOf(manifestName) === 0 && folder.sizeOf(tableName) > 0;
+    const isOld = folder.sizeOf(manifestName) === 0 && folder.sizeOf(tableName) > 0 && !hasStub(folder);
     using log: ReadableLog = isOld ? new LmdbLog(folder, codec, 0) : openSegments(folder, codec);
     highestTerm = Math.max(highestTerm, log.state.hardState.term);
     if (log.state.firstIndex <= after.index + 1)
@@ -43,7 +43,7 @@ export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, code
 }
 
 function openSegments(folder: LogFolder, codec: EntryCodec): ReadableLog {
-  const manifest = readManifest(folder);
+  const { manifest } = readManifest(folder);
   const files = new SegmentFiles({ folder, codec, nonce: manifest.nonce, segmentBytes: segmentBytesDefault });
   for (const segment of listedSegments(manifest))
     if (folder.sizeOf(segmentName(segment)) > 0) files.open(segment, 0);

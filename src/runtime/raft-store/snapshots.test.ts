@@ -79,6 +79,7 @@ describe("corruption", () => {
       const store = await open(tempDir.path);
       const older = await store.write(metadata(10, 2), state("old state"));
       const newer = await store.write(metadata(20, 2), state("new state"));
+      rmSync(join(tempDir.path, newer.id, "meta.json.copy"));
       damage(join(tempDir.path, newer.id));
       const lines: string[] = [];
       const log: Log = {

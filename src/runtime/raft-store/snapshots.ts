@@ -4,7 +4,7 @@
  * A snapshot is written to `….tmp`, synced, and renamed durably, so a name without `.tmp` was complete. Every
  * read verifies the checksum.
  */
-import { mkdir, open, readdir, readFile, rename, rm, type FileHandle } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm, type FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../lib/clock.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
@@ -24,9 +24,10 @@ import type {
 } from "../../raft/node/snapshot-store.ts";
 import { ignoreMissing } from "../data/missing-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
-import { toDamage } from "./error.ts";
+import { requireDamage } from "./error.ts";
 import { evictFromCache } from "./reread.ts";
 import { setSnapshotAside } from "./set-aside.ts";
+import { SnapshotMetadataFiles } from "./snapshot-metadata.ts";
 
 const retainedMax = 2;
 const removedMax = 256;
@@ -70,14 +71,16 @@ class FileSnapshotStore implements SnapshotStore {
   #onDamage: ((damage: StorageError) => void) | undefined;
   /** IDs of the last snapshots that this store deleted or set aside. A concurrent read finds their files missing. */
   #removed: readonly string[] = [];
+  /** The last repair of metadata, which must not create a file in a directory that is being deleted. */
+  #repairing: Promise<void> | undefined;
   readonly #path: string;
-  readonly #codec: SnapshotMetaCodec;
+  readonly #metadata: SnapshotMetadataFiles;
   readonly #clock: Clock;
   readonly #log: Log;
 
   constructor(options: SnapshotStoreOptions) {
     this.#path = options.path;
-    this.#codec = options.codec;
+    this.#metadata = new SnapshotMetadataFiles(options);
     this.#clock = options.clock;
     this.#log = options.log;
   }
@@ -111,7 +114,7 @@ class FileSnapshotStore implements SnapshotStore {
           `snapshot ${id} was damaged in transit: its checksum does not match`,
         );
       const meta = { ...metadata, id, ...state };
-      await writeSynced(join(temporary, "meta.json"), this.#codec.render(meta));
+      await this.#metadata.write(temporary, meta);
       await syncDirectory(temporary);
       await rename(temporary, join(this.#path, id));
       await syncDirectory(this.#path);
@@ -174,6 +177,8 @@ class FileSnapshotStore implements SnapshotStore {
 
   async *#scrub(): AsyncGenerator<number> {
     for (const meta of await this.#list((id, damage) => this.#damaged(id, damage))) {
+      if (this.#removed.includes(meta.id)) continue;
+      await (this.#repairing = this.#metadata.repair(join(this.#path, meta.id), meta));
       try {
         await using handle = await open(this.#statePath(meta), "r");
         evictFromCache(handle);
@@ -198,15 +203,9 @@ class FileSnapshotStore implements SnapshotStore {
     const found: FileSnapshotMeta[] = [];
     for (const name of await this.#names()) {
       if (!directoryName.test(name)) continue;
-      const file = join(this.#path, name, "meta.json");
-      try {
-        const meta = this.#codec.parse(await readFile(file, "utf8"));
-        if (meta.id !== name) throw new DecodeError(`it has the ID ${meta.id}`);
-        found.push(meta);
-      } catch (error) {
-        const damage = requireDamage(error, file);
-        await skip?.(name, damage);
-      }
+      const meta = await this.#metadata.read(join(this.#path, name));
+      if (isDamage(meta)) await skip?.(name, meta);
+      else found.push(meta);
     }
     return found.sort(newestFirst);
   }
@@ -234,6 +233,7 @@ class FileSnapshotStore implements SnapshotStore {
 
   async #delete({ id }: SnapshotMeta): Promise<void> {
     this.#recordRemoval(id);
+    await this.#repairing;
     await rm(join(this.#path, id), { recursive: true, force: true });
   }
 
@@ -291,19 +291,6 @@ async function* readState(
       throw new DecodeError("its checksum does not match");
     yield chunk;
   }
-}
-
-/** Returns the damage of `file` that `error` shows. Throws any other error. */
-function requireDamage(error: unknown, file: string): StorageError {
-  const damage = toDamage(error, file);
-  if (!isDamage(damage)) throw damage;
-  return damage;
-}
-
-async function writeSynced(path: string, text: string): Promise<void> {
-  await using handle = await open(path, "wx", 0o600);
-  await handle.writeFile(text);
-  await syncAll(handle.fd);
 }
 
 /** Orders snapshots newest first: by term, index, then name. */

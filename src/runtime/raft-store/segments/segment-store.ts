@@ -19,7 +19,7 @@ import { ensureStub } from "../lmdb/stub.ts";
 import { reread } from "../reread.ts";
 import { setLogFilesAside } from "../set-aside.ts";
 import { stateAfter, type Extent } from "./layout.ts";
-import { manifestName } from "./manifest.ts";
+import { manifestCopyName, manifestName } from "./manifest.ts";
 import type { ExtentContents } from "./read-extent.ts";
 import { toLoggedCommit } from "./record.ts";
 import { segmentName } from "./segment-files.ts";
@@ -182,8 +182,8 @@ export class SegmentStore implements LogStore {
   }
 
   /** Starts one if it is due. After a failure, a later commit starts the next. */
-  #startCheckpoint(): void {
-    const isDue = this.#stored.journal.next === undefined || this.#hasDiscarded;
+  #startCheckpoint(isForced = false): void {
+    const isDue = isForced || this.#stored.journal.next === undefined || this.#hasDiscarded;
     const isBusy = this.#checkpointing !== undefined || this.#repairing !== undefined || this.#isClosing;
     if (!isDue || isBusy || !this.#isIntact || performance.now() < this.#retryAtMs) return;
     this.#checkpointing = this.#checkpoint().then(() => {
@@ -223,6 +223,7 @@ export class SegmentStore implements LogStore {
       yield 0;
       if (this.#repairing !== undefined) return;
       stored.verify();
+      if (!stored.hasManifestCopy) this.#startCheckpoint(true);
       const { lastIndex } = this;
       for (let extent = stored.layout.extents[0]; extent !== undefined;) {
         const { damage } = stored.files.read(extent);
@@ -238,7 +239,7 @@ export class SegmentStore implements LogStore {
   }
 
   #fileNames(): readonly string[] {
-    return [manifestName, ...[...this.#stored.files.all.keys()].map(segmentName)];
+    return [manifestName, manifestCopyName, ...[...this.#stored.files.all.keys()].map(segmentName)];
   }
 
   #repair(compactThrough: LogIndex): Promise<void> {

@@ -7,9 +7,9 @@
  * the vote. A commit fills whole blocks, so a segment of small commits is mostly padding. A checkpoint copies its
  * entries into a packed segment, and reuses its file as the next one, which then needs no preallocation.
  */
-import { join } from "node:path";
+import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
 import { DecodeError, messageOf } from "../../../lib/errors.ts";
-import { StorageError } from "../../../lib/errors/storage-error.ts";
+import { isDamage, StorageError } from "../../../lib/errors/storage-error.ts";
 import type { Entry } from "../../../raft/core/entry.ts";
 import { isDiskFull } from "../../data/disk-full.ts";
 import { damageOf } from "../error.ts";
@@ -19,9 +19,11 @@ import { LogLayout, stateAfter, type LogState, type RecordRange } from "./layout
 import {
   encodeManifest,
   listedSegments,
+  manifestCopyName,
   manifestName,
-  readManifest,
+  readManifestFile,
   stagedManifestName,
+  verifyManifestFile,
   type Manifest,
 } from "./manifest.ts";
 import { RecentEntries } from "./recent-entries.ts";
@@ -36,6 +38,7 @@ export class SegmentedLog {
   journal: Journal;
   /** The newest manifest that is known to be durable. */
   #manifest: Manifest;
+  #hasManifestCopy = false;
 
   constructor(files: SegmentFiles, manifest: Manifest) {
     this.files = files;
@@ -48,6 +51,22 @@ export class SegmentedLog {
   /** True if the manifest covers every commit, so that a start has nothing to replay. */
   get isCheckpointed(): boolean {
     return this.#manifest.state.sequence === this.layout.state.sequence;
+  }
+
+  /** False if the disk had no space for it. Each checkpoint tries again. */
+  get hasManifestCopy(): boolean {
+    return this.#hasManifestCopy;
+  }
+
+  /** Brings the copy up to date, before a start changes any segment. Returns its damage, unless it was missing. */
+  async ensureManifestCopy(): Promise<StorageError | undefined> {
+    const { folder } = this.files.options;
+    const copy = readManifestFile(folder, manifestCopyName);
+    const damage = isDamage(copy) && folder.list().includes(manifestCopyName) ? copy : undefined;
+    this.#hasManifestCopy =
+      !isDamage(copy) && sameBytes(encodeManifest(copy), encodeManifest(this.#manifest));
+    if (!this.#hasManifestCopy) await this.#writeManifestCopy(this.#manifest);
+    return damage;
   }
 
   /** Applies the commits after the manifest, up to the first damage, which it returns. Changes no file. */
@@ -111,7 +130,7 @@ export class SegmentedLog {
       next,
     };
     await stageFile(folder, stagedManifestName, encodeManifest(manifest));
-    await publishFile(folder, stagedManifestName, manifestName);
+    await this.#publish(manifest);
     if (listed === undefined) this.journal.next = next;
     await this.#adopt(manifest);
   }
@@ -123,7 +142,7 @@ export class SegmentedLog {
   async rewrite(state: LogState, entries: Iterable<Entry>): Promise<void> {
     const { folder } = this.files.options;
     const manifest = await stageLog(this.files, state, entries);
-    await publishFile(folder, stagedManifestName, manifestName).catch((cause: unknown) => {
+    await this.#publish(manifest).catch((cause: unknown) => {
       // It is unknown which files a start would read.
       throw new StorageError("failed", `the raft log in ${folder.path} failed: ${messageOf(cause)}`, {
         cause,
@@ -138,11 +157,32 @@ export class SegmentedLog {
   verify(): void {
     const { state, active, offset } = this.#manifest;
     const { folder } = this.files.options;
-    if (readManifest(folder).state.sequence < state.sequence)
-      throw damageOf("it was replaced by an older one", join(folder.path, manifestName));
+    verifyManifestFile(folder, manifestName, state.sequence);
+    if (this.#hasManifestCopy) verifyManifestFile(folder, manifestCopyName, state.sequence);
     for (const file of this.files.all.values())
       if (!file.isPresent) throw damageOf("it was removed, replaced or cut short", file.path);
     this.journal.verifyFrom(this.journal.active === active ? offset : 0);
+  }
+
+  /** Publishes the staged manifest, and then its copy. */
+  async #publish(manifest: Manifest): Promise<void> {
+    await publishFile(this.files.options.folder, stagedManifestName, manifestName);
+    await this.#writeManifestCopy(manifest);
+  }
+
+  /** Removes the outdated copy if the disk is full, so that a start or a compaction needs no space for it. */
+  async #writeManifestCopy(manifest: Manifest): Promise<void> {
+    const { folder } = this.files.options;
+    try {
+      await stageFile(folder, stagedManifestName, encodeManifest(manifest));
+      await publishFile(folder, stagedManifestName, manifestCopyName);
+      this.#hasManifestCopy = true;
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      this.#hasManifestCopy = false;
+      for (const name of [manifestCopyName, stagedManifestName]) await folder.remove(name);
+      await folder.sync();
+    }
   }
 
   /** Removes the files that a durable manifest does not list. */
