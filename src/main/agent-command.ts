@@ -22,7 +22,13 @@ import { proxyWarnings } from "../lib/proxy-environment.ts";
 import { pause } from "../lib/async/pause.ts";
 import { buildInfo, type BuildInfo } from "../runtime/build-info.ts";
 import { systemClock } from "../runtime/clock.ts";
-import { claimDataDir, isPidFileInUse, loadOrCreateNodeId, writePidFile } from "../runtime/data/data-dir.ts";
+import {
+  claimDataDir,
+  isPidFileInUse,
+  loadOrCreateNodeId,
+  previousNodeId,
+  writePidFile,
+} from "../runtime/data/data-dir.ts";
 import { hostNodeId } from "../runtime/host/id.ts";
 import { releaseMemoryWhenIdle } from "../runtime/host/memory-release.ts";
 import { onSignals } from "../runtime/host/signals.ts";
@@ -177,6 +183,7 @@ class Session implements Disposable {
     if (typeof configured === "number") return configured;
     const { config, tokens, warnings } = this.#loaded;
     const makeId = (): string => (config.hostNodeId ? hostNodeId() : undefined) ?? systemUuid();
+    const previousId = config.dataDir === undefined ? undefined : previousNodeId(config.dataDir);
     const nodeId =
       config.dataDir === undefined
         ? (config.nodeId ?? makeId())
@@ -188,6 +195,10 @@ class Session implements Disposable {
     const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
     for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...noSyslog])
       this.#log.warn(warning);
+    if (previousId !== undefined && previousId !== nodeId)
+      this.#log.warn("the node ID has changed: if that is unintended, correct the file node-id and restart", {
+        previous: previousId,
+      });
     this.#process = await startAgentProcess({
       config,
       tokens: await openTokens(config, tokens, this.#log),

@@ -61,6 +61,7 @@ describe("the node ID", () => {
   test.each([
     { what: "empty", left: "" },
     { what: "full of zeros", left: "\0".repeat(36) },
+    { what: "garbled", left: first.replace("-", ",") },
     { what: "cut", left: first.slice(0, 9) },
   ])("survives a power failure that leaves its file $what", ({ what, left }) => {
     const path = dataDir(what);
@@ -88,6 +89,7 @@ describe("the node ID", () => {
     writeFileSync(join(server, "node-id"), "");
     expect(() => loadOrCreateNodeId(server, undefined, () => first)).toThrow(DataDirError);
     writeFileSync(join(path, "node-id"), "my-node");
+    rmSync(join(path, "node-id.copy"));
     expect(() => loadOrCreateNodeId(path, undefined, () => first)).toThrow("holds no node id");
   });
 });

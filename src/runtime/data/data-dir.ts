@@ -102,12 +102,17 @@ export function loadOrCreateNodeId(
   return id;
 }
 
+/** Returns the ID of the last start, until `loadOrCreateNodeId` replaces it. Throws `DataDirError`. */
+export function previousNodeId(path: string): string | undefined {
+  return parseNodeId(readIfExists(join(path, "node-id.copy")));
+}
+
 /** Recovers the ID of a damaged file. Returns `undefined` if a client may generate a new one. Throws `DataDirError`. */
 function recoverNodeId(path: string, stored: string): string | undefined {
   const file = join(path, "node-id");
-  const before = parseNodeId(readIfExists(join(path, "node-id.copy")));
-  const left = stored.replaceAll("\0", "").trim().toLowerCase();
-  if (before?.startsWith(left) === true) return before;
+  const before = previousNodeId(path);
+  const left = stored.replaceAll("\0", "").trim();
+  if (before !== undefined) return before;
   if (left !== "") throw new DataDirError(`the file ${file} holds no node id; remove it to get a new one`);
   if (!existsSync(join(path, "raft"))) return undefined;
   throw new DataDirError(
