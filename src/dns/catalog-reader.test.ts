@@ -3,13 +3,14 @@ import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
+import { HealthCheck } from "../wire/structs/catalog.ts";
 import { CatalogReader } from "./catalog-reader.ts";
 import { instance } from "./testing/catalog.ts";
 import { testSettings } from "./testing/kit.ts";
 import { RequestCalls } from "../wire/rpc/namespaces.ts";
 
 /** A follower that lags by `lastContactMs`, and an up-to-date leader. */
-function world(lastContactMs: number) {
+function world(lastContactMs: number, staleInstances = [instance(1)]) {
   const asked: boolean[] = [];
   const followUps: boolean[] = [];
   const counted: string[] = [];
@@ -19,7 +20,7 @@ function world(lastContactMs: number) {
       const { AllowStale } = request as { readonly AllowStale: boolean };
       asked.push(AllowStale);
       const LastContact = AllowStale ? lastContactMs * 1e6 : 0;
-      return Promise.resolve({ Nodes: [instance(AllowStale ? 1 : 2)], LastContact } as never);
+      return Promise.resolve({ Nodes: AllowStale ? staleInstances : [instance(2)], LastContact } as never);
     },
   };
   const metrics = { ...noMetrics, count: (name: string) => void counted.push(name) };
@@ -65,3 +66,23 @@ test("only the first read of a query counts toward a namespace's rate", async ()
   for (const tag of ["v1", ""]) await reader.instances(reading, { ...web, tag, namespace: "team" });
   expect(followUps).toEqual([false, true]);
 });
+
+test.each([
+  { onlyPassing: false, nodes: ["n1", "n2"] },
+  { onlyPassing: true, nodes: ["n1"] },
+])(
+  "omits instances with a critical check, with only_passing $onlyPassing",
+  async ({ onlyPassing, nodes }) => {
+    const instances = ["passing", "warning", "critical"].map((Status, at) => ({
+      ...instance(at + 1),
+      Checks: [HealthCheck.make({ Status: "passing" }), HealthCheck.make({ Status })],
+    }));
+    const reading = {
+      settings: { ...testSettings, onlyPassing },
+      sources: undefined,
+      calls: new RequestCalls(),
+    };
+    const found = await world(0, instances).reader.instances(reading, web);
+    expect(found.map(({ Node }) => Node?.Node ?? "")).toEqual([...nodes]);
+  },
+);
