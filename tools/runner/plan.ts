@@ -5,7 +5,7 @@ import { codeFolders, filesBelow, isTestFile } from "../check/source-files.ts";
 import type { ImportGraph } from "./import-graph.ts";
 import type { TestGroup } from "./process.ts";
 
-/** A year of operation, the npm packages, the web UI in a browser, the manual, the distributions, etcd and Wine. */
+/** A year of operation, packages, the web UI in a browser, the manual, etcd, Wine, and a start per damaged file. */
 const slowPrefixes: readonly string[] = [
   "test/cluster/disk-usage",
   "test/rotation/year",
@@ -15,6 +15,7 @@ const slowPrefixes: readonly string[] = [
   "test/etcd/",
   "test/windows/",
   "test/rotation/",
+  "test/cluster/damage-each-file",
 ];
 
 /** These start no process, but each runs seeded inputs for many seconds. */
