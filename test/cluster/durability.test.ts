@@ -2,8 +2,8 @@
  * Acknowledged writes survive `kill -9`: a real process is killed at random moments and its directory reopened.
  * DURABILITY_ROUNDS sets the number of rounds (default 10).
  *
- * This covers process crashes only. Syncing before the acknowledgement is the log store's guarantee, verified with
- * strace; the simulator drops unsynced writes.
+ * This covers process crashes only. `sync-order.test.ts` verifies the sync before the acknowledgement, and
+ * the simulator drops unsynced writes.
  */
 import { expect, test } from "bun:test";
 import { spawn } from "node:child_process";
