@@ -50,6 +50,9 @@ import { requireServerSupport } from "../runtime/windows/system.ts";
 
 export { agentHelp } from "../config/agent-flags.ts";
 
+const changedIdWarning =
+  "the node ID has changed: if that is unintended, correct the file node-id and restart";
+
 /** Runs an agent until a signal, a leave or a failure ends it. Returns the exit code. */
 export async function runAgent(argv: readonly string[], host: CliHost): Promise<number> {
   host.treatOutputAsLog();
@@ -196,9 +199,7 @@ class Session implements Disposable {
     for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...noSyslog])
       this.#log.warn(warning);
     if (previousId !== undefined && previousId !== nodeId)
-      this.#log.warn("the node ID has changed: if that is unintended, correct the file node-id and restart", {
-        previous: previousId,
-      });
+      this.#log.warn(changedIdWarning, { previous: previousId });
     this.#process = await startAgentProcess({
       config,
       tokens: await openTokens(config, tokens, this.#log),
@@ -216,9 +217,7 @@ class Session implements Disposable {
       },
       ended,
       failed: (error) => {
-        this.#log.error("fatal error, the agent is stopping", {
-          error: messageOf(error),
-        });
+        this.#log.error("fatal error, the agent is stopping", { error: messageOf(error) });
         this.#end(1);
       },
     });
