@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { logIndex } from "../../../domain/log-index.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
-import type { DiskSpace } from "../disk-space.ts";
+import type { DiskSpace } from "../space/disk-space.ts";
 import { text, TestCluster, until, type ClusterOptions } from "../testing/kit.ts";
 
 test("the byte threshold triggers a snapshot and grows with the last snapshot's size", async () => {

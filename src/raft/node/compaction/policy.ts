@@ -20,7 +20,7 @@ export const defaultSchedule = { snapshotIntervalMs: 30_000, snapshotThreshold: 
 
 /** Size of the trailing entries, as a multiple of the log limit. */
 const trailingFactor = 1 / 4;
-/** Bounds the log that a stuck follower retains. A follower that lags this much during one transfer never catches up. */
+/** Bounds the log that a stuck follower retains. One that lags this much during one transfer never catches up. */
 const followerFactor = 16;
 /** Kept for followers on any disk, so that the appends in flight do not turn into snapshots. */
 const followerBytesMin = 4 * 1024 * 1024;

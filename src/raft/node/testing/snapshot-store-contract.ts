@@ -48,29 +48,7 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
       expect(Buffer.compare(state, Buffer.concat(big))).toBe(0);
     });
 
-    test("older snapshots are removed only before one that exists", async () => {
-      await using fixture = await makeFixture();
-      const store = await fixture.open();
-      await store.write(metadata(10, 2), pieces("x"));
-      await store.write(metadata(20, 2), pieces("y"));
-      for (const index of [10, 30]) await store.removeBefore(metadata(index, 2));
-      await using older = await store.open(metadata(10, 2));
-      expect(older).toBeDefined();
-      await store.removeBefore(metadata(20, 2));
-      expect(await store.open(metadata(10, 2))).toBeUndefined();
-      expect((await store.newest())?.index).toBe(logIndex(20));
-    });
-
-    test("a removed snapshot is gone, and the one before it the newest again", async () => {
-      await using fixture = await makeFixture();
-      const store = await fixture.open();
-      await store.write(metadata(10, 2), pieces("x"));
-      await store.write(metadata(20, 2), pieces("y"));
-      await store.remove(metadata(20, 2));
-      await store.remove(metadata(30, 2));
-      expect(await store.open(metadata(20, 2))).toBeUndefined();
-      expect((await (await fixture.open()).newest())?.index).toBe(logIndex(10));
-    });
+    removalContract(makeFixture);
 
     test("the newest two are kept, by term and index", async () => {
       await using fixture = await makeFixture();
@@ -104,5 +82,31 @@ export function snapshotStoreContract(label: string, makeFixture: () => Promise<
       await store.write(metadata(2, 1), pieces("x"));
       expect((await store.newest())?.index as number).toBe(2);
     });
+  });
+}
+
+function removalContract(makeFixture: () => Promise<SnapshotStoreFixture>): void {
+  test("older snapshots are removed only before one that exists", async () => {
+    await using fixture = await makeFixture();
+    const store = await fixture.open();
+    await store.write(metadata(10, 2), pieces("x"));
+    await store.write(metadata(20, 2), pieces("y"));
+    for (const index of [10, 30]) await store.removeBefore(metadata(index, 2));
+    await using older = await store.open(metadata(10, 2));
+    expect(older).toBeDefined();
+    await store.removeBefore(metadata(20, 2));
+    expect(await store.open(metadata(10, 2))).toBeUndefined();
+    expect((await store.newest())?.index).toBe(logIndex(20));
+  });
+
+  test("a removed snapshot is gone, and the one before it the newest again", async () => {
+    await using fixture = await makeFixture();
+    const store = await fixture.open();
+    await store.write(metadata(10, 2), pieces("x"));
+    await store.write(metadata(20, 2), pieces("y"));
+    await store.remove(metadata(20, 2));
+    await store.remove(metadata(30, 2));
+    expect(await store.open(metadata(20, 2))).toBeUndefined();
+    expect((await (await fixture.open()).newest())?.index).toBe(logIndex(10));
   });
 }
