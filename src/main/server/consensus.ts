@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { StateMachine } from "../../ports/consensus.ts";
 import { hostPort } from "../../lib/net.ts";
+import type { LogEnd } from "../../raft/core/entry.ts";
 import { defaultRaftOptions } from "../../raft/core/options.ts";
 import { defaultNodeSettings } from "../../raft/node/driver.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
@@ -65,8 +66,12 @@ async function openRaft(deps: ServerDeps, driven: Driven, machineOf: MachineOf):
   const log = deps.log.named("server.raft");
   const reserve = new Reserve(ballastIn(raft), log, () => opened.node?.appliedBytes ?? 0);
   await reserve.makeRoom();
+  const currentSnapshot = (): LogEnd | undefined => {
+    const status = opened.node?.raftStatus();
+    return status && { index: status.snapshotIndex, term: status.snapshotTerm };
+  };
   const node = await withRepairedStores(dataDir, { clock, log }, (stores, damage) =>
-    start(withReserve(stores, reserve), { damage, space: reserve }),
+    start(withReserve(stores, reserve, currentSnapshot), { damage, space: reserve }),
   );
   // The node learns of a shortage from a measurement, and must know it before it leads.
   await reserve.makeRoom();

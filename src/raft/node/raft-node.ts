@@ -112,7 +112,7 @@ export class RaftNode implements Consensus {
         start.options.onFailed?.(error);
       },
     });
-    this.#headroom = new Headroom(deps, start.core, (input) => this.#driver.input(input));
+    this.#headroom = new Headroom(deps, start.core, this.#driver);
   }
 
   /** Size of the commands that this process has applied. */

@@ -71,7 +71,7 @@ test("a commit draws on the ballast, and fails only when that is gone", async ()
   let needed = 7;
   log.commit = () =>
     volume.available < needed ? Promise.reject(new StorageError("full", "no space")) : Promise.resolve();
-  const { store } = withReserve({ store: log, snapshots: {} as SnapshotStore }, reserve);
+  const { store } = withReserve({ store: log, snapshots: {} as SnapshotStore }, reserve, () => undefined);
   volume.available = 0;
   await store.commit({ changes: [] });
   expect(volume.held).toBe(8);
@@ -80,10 +80,10 @@ test("a commit draws on the ballast, and fails only when that is gone", async ()
 });
 
 test("a snapshot gets its room, and causes no shortage while it is written", async () => {
-  const { volume, reserve } = await running(14);
-  volume.available = 6;
+  const { volume, reserve } = await running(16);
+  volume.available = 17;
   await reserve.duringSnapshot(async () => {
-    volume.available -= 14;
+    volume.available -= 16;
     await reserve.tick();
     expect([volume.available, reserve.isShort]).toEqual([4, false]);
     return { sizeBytes: 2 * mib };
@@ -98,4 +98,23 @@ test("a volume without room for the reserve warns once, and refuses nothing", as
   await reserve.tick();
   expect([volume.held, reserve.spareBytes, reserve.isShort]).toEqual([undefined, undefined, false]);
   expect(volume.warnings).toHaveLength(1);
+});
+
+test("a short server asks for a snapshot while one fits, and its log leaves that room alone", async () => {
+  const { volume, reserve } = await running();
+  reserve.snapshotBytes = 100 * mib;
+  Object.assign(volume, { available: 100, applied: 4 });
+  await reserve.makeRoom();
+  expect(reserve.needsSnapshot).toBe(true);
+  const order: string[] = [];
+  let waiting: Promise<unknown> | undefined;
+  await reserve.duringSnapshot(async () => {
+    Object.assign(volume, { available: 20, applied: 14 });
+    waiting = reserve.makeRoomForLog().then(() => order.push("log"));
+    await new Promise((resolve) => setImmediate(resolve));
+    order.push("snapshot");
+    return { sizeBytes: 100 * mib };
+  });
+  await waiting;
+  expect(order).toEqual(["snapshot", "log"]);
 });

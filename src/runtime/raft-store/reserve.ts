@@ -16,6 +16,8 @@ const mib = 1_048_576;
 const logRoomBytes = 16 * mib;
 /** Stays available for the next commits, checkpoints and the agent's small files. */
 const stepBytes = 4 * mib;
+/** New data ends this far before the reserve: a compacted log still has partial segments, and entries for followers. */
+const marginBytes = 12 * mib;
 /** Limits the disk bandwidth that the ballast takes from the log. */
 const growBytesMax = 32 * mib;
 /** The reserve falls with each snapshot. Following it at once would rewrite the ballast all the time. */
@@ -38,7 +40,9 @@ export class Reserve implements DiskSpace {
   /** True once the volume has had room for the reserve. The ballast's existence records that across restarts. */
   #isEstablished = false;
   /** The free bytes and the applied bytes at the start of the snapshot in progress. */
-  #snapshot: { readonly freeBytes: number; readonly appliedBytes: number } | undefined;
+  #snapshot:
+    | { readonly freeBytes: number; readonly appliedBytes: number; readonly ended: Promise<void> }
+    | undefined;
   #hasSnapshotFailed = false;
   #resizing: Promise<void> = Promise.resolve();
   #resizeCount = 0;
@@ -56,7 +60,20 @@ export class Reserve implements DiskSpace {
   }
 
   get spareBytes(): number | undefined {
-    return this.#isEstablished ? this.freeBytes - this.reserveBytes : undefined;
+    return this.#isEstablished ? this.freeBytes - this.reserveBytes - marginBytes : undefined;
+  }
+
+  /** False if even a snapshot of the last one's size would fill the disk. */
+  get fitsSnapshot(): boolean {
+    return this.freeBytes >= this.snapshotBytes + stepBytes;
+  }
+
+  get needsSnapshot(): boolean {
+    return (
+      this.isShort &&
+      this.#snapshot === undefined &&
+      this.#appliedBytes() - this.#appliedAtSnapshot >= stepBytes
+    );
   }
 
   onMeasured(listener: () => void): Disposable {
@@ -86,6 +103,15 @@ export class Reserve implements DiskSpace {
     return this.#release(stepBytes - this.#availableBytes);
   }
 
+  /**
+   * Like `makeRoom`, but also waits for the snapshot in progress if the log is about to take its room. Otherwise no
+   * later snapshot would fit, and the log could never be compacted.
+   */
+  async makeRoomForLog(): Promise<void> {
+    await this.makeRoom();
+    if (this.isShort && this.freeBytes - this.snapshotBytes < 2 * stepBytes) await this.#snapshot?.ended;
+  }
+
   /** Releases a step after a write has found the disk full. Returns false if nothing was left. */
   async releaseStep(): Promise<boolean> {
     await this.#resizing;
@@ -100,7 +126,8 @@ export class Reserve implements DiskSpace {
     const appliedBytes = this.#appliedBytes();
     await this.#resizing;
     this.#measure();
-    this.#snapshot = { freeBytes: this.freeBytes, appliedBytes };
+    const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+    this.#snapshot = { freeBytes: this.freeBytes, appliedBytes, ended };
     // A leader's snapshot or a restored one may be larger than expected.
     const wanted = this.#hasSnapshotFailed ? Infinity : this.#nextSnapshotBytes() + stepBytes;
     await this.#release(wanted - this.#availableBytes);
@@ -113,6 +140,7 @@ export class Reserve implements DiskSpace {
       return written;
     } finally {
       this.#snapshot = undefined;
+      end();
       await this.makeRoom();
     }
   }
@@ -139,12 +167,12 @@ export class Reserve implements DiskSpace {
     }
     this.reserveBytes = logRoomBytes + this.#nextSnapshotBytes();
     this.freeBytes = this.#withoutSnapshot(this.#availableBytes + this.#heldBytes);
-    const spareBytes = this.freeBytes - this.reserveBytes;
+    const spareBytes = this.freeBytes - this.reserveBytes - marginBytes;
     // The size of the state is unknown until the node runs.
     const isRunning = this.#ticks > 0 || this.#appliedBytes() > 0;
     this.#isEstablished ||= isRunning && spareBytes >= 2 * stepBytes;
-    this.isLow = spareBytes < this.reserveBytes;
     this.isShort = this.#isEstablished && spareBytes < (this.isShort ? 2 : 1) * stepBytes;
+    this.isLow = this.isShort || this.freeBytes < 2 * this.reserveBytes;
     for (const listener of this.#listeners) listener();
   }
 

@@ -1,16 +1,24 @@
 /** Lets the log and the snapshots draw on the reserve. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
-import type { Entry, HardState } from "../../raft/core/entry.ts";
+import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
+import { afterIo } from "../clock.ts";
 import type { Reserve } from "./reserve.ts";
 import { blockBytes } from "./segments/record.ts";
 
 const measureEveryBytes = 1_048_576;
+const compactionMsMax = 2_000;
+const pollMs = 50;
 
-/** Closing the returned log closes the reserve. */
-export function withReserve({ store, snapshots }: Stores, reserve: Reserve): Stores {
+/** Closing the returned log closes the reserve. `current` returns the end of the snapshot that the node relies on. */
+export function withReserve(
+  { store, snapshots }: Stores,
+  reserve: Reserve,
+  current: () => LogEnd | undefined,
+): Stores {
   return {
     store: new ReservedLog(store, reserve),
     snapshots: {
@@ -20,12 +28,31 @@ export function withReserve({ store, snapshots }: Stores, reserve: Reserve): Sto
         reserve.snapshotBytes = meta?.sizeBytes ?? 0;
         return meta;
       },
-      write: (...args) => reserve.duringSnapshot(() => snapshots.write(...args)),
+      write: async (...args) => {
+        // The reserve has room for a second snapshot, but not for a third.
+        if (reserve.isShort) {
+          // The node adopts a snapshot that has just ended in its next step.
+          await new Promise<void>((resolve) => afterIo(resolve));
+          const end = current();
+          if (end !== undefined) await snapshots.removeBefore(end);
+          await awaitCompaction(reserve);
+        }
+        return reserve.duringSnapshot(() => snapshots.write(...args));
+      },
       remove: (end) => snapshots.remove(end),
       removeBefore: (end) => snapshots.removeBefore(end),
       open: (end) => snapshots.open(end),
     },
   };
+}
+
+/** The log frees the space of the last snapshot's entries in the background. */
+async function awaitCompaction(reserve: Reserve): Promise<void> {
+  for (let waitedMs = 0; waitedMs < compactionMsMax; waitedMs += pollMs) {
+    await reserve.makeRoom();
+    if (reserve.fitsSnapshot) return;
+    await sleep(pollMs);
+  }
 }
 
 class ReservedLog implements LogStore {
@@ -68,7 +95,7 @@ class ReservedLog implements LogStore {
       for (const { data } of entries) this.#unmeasuredBytes += data.length;
     if (this.#unmeasuredBytes < measureEveryBytes) return this.#commit(commit);
     this.#unmeasuredBytes = 0;
-    return this.#commit(commit).then(() => this.#reserve.makeRoom());
+    return this.#commit(commit).then(() => this.#reserve.makeRoomForLog());
   }
 
   async close(): Promise<void> {

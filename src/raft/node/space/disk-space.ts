@@ -8,12 +8,14 @@ export interface DiskSpace {
   readonly freeBytes: number;
   /** Room for an election and a compaction: the next snapshot, and the log that is written meanwhile. */
   readonly reserveBytes: number;
-  /** Free bytes beyond the reserve. Absent if the server could not make one. */
+  /** Free bytes that new data may take. Absent if the server could not make one. */
   readonly spareBytes?: number | undefined;
   /** True once less than twice the reserve is free. Compacting now keeps the server from becoming short. */
   readonly isLow: boolean;
   /** True while the server lives on its reserve, and wants no new data. Implies `isLow`. */
   readonly isShort: boolean;
+  /** True if the log is growing into the reserve, so that a later snapshot might not fit. */
+  readonly needsSnapshot?: boolean;
   /** Calls the listener after each measurement. */
   onMeasured(listener: () => void): Disposable;
 }

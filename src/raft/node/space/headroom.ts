@@ -1,7 +1,7 @@
-/** Tells the core when the disk is short of space, and decides whether a leader has room for new data. */
+/** Reacts to a shortage of disk space, and decides whether a leader has room for new data. */
 import type { Log } from "../../../lib/log.ts";
 import type { RaftCore } from "../../core/core.ts";
-import type { Input } from "../../core/effects.ts";
+import type { Driver } from "../driver.ts";
 import type { DiskSpace } from "./disk-space.ts";
 
 export class Headroom {
@@ -14,18 +14,28 @@ export class Headroom {
   constructor(
     { space, log }: { readonly space?: DiskSpace | undefined; readonly log: Log },
     core: RaftCore,
-    input: (input: Input) => void,
+    driver: Pick<Driver, "input" | "isStopped" | "snapshotter">,
   ) {
     this.#space = space;
     this.#core = core;
     let wasShort = false;
+    let askedAtIndex: number | undefined;
     space?.onMeasured(() => {
+      // Asks once for each snapshot. After a failure, the compactor retries at its own pace.
+      if (space.needsSnapshot === true && !driver.isStopped && askedAtIndex !== core.status().snapshotIndex) {
+        askedAtIndex = core.status().snapshotIndex;
+        driver.snapshotter
+          .take()
+          .catch((error: unknown) =>
+            log.warn("failed to take a snapshot within the reserve", { error: String(error) }),
+          );
+      }
       const { isShort, freeBytes: free, reserveBytes: reserve } = space;
       if (isShort === wasShort) return;
       wasShort = isShort;
       if (isShort) log.warn("the disk is short of space: using the reserve", { free, reserve });
       else log.info("the disk has room again", { free, reserve });
-      input({ kind: "diskShort", isShort });
+      driver.input({ kind: "diskShort", isShort });
     });
   }
 
