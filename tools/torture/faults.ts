@@ -6,6 +6,7 @@ import { namespacesMissing } from "../harness/test-network.ts";
 import { clockLibrary } from "./clocks.ts";
 import { doEtcdFault, etcdFaultNames } from "./etcd-faults.ts";
 import { straceMissing } from "./failed-syncs.ts";
+import { fillAllDisks } from "./full-disks.ts";
 import { forcedRecovery, rollingRestart } from "./quorum-faults.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Servers } from "./servers.ts";
@@ -14,7 +15,7 @@ import { isStorageFault, storageFaultNames, type StorageFaults } from "./storage
 /** Names as `--faults` takes them. */
 export const defaultFaultNames = ["kill", "pause", "partition", "disk", "clock"] as const;
 /** These take many seconds each, so they run only on request. */
-export const slowFaultNames = ["restart", "recover", ...storageFaultNames] as const;
+export const slowFaultNames = ["restart", "recover", "disks", ...storageFaultNames] as const;
 export const faultNames = [...defaultFaultNames, ...slowFaultNames, ...etcdFaultNames] as const;
 export type FaultName = (typeof faultNames)[number];
 
@@ -51,6 +52,7 @@ export function faultMissing(name: FaultName, serverCount: number): string | und
       if (serverCount < 2) return "one server has nobody to be cut off from";
       return namespacesMissing();
     case "disk":
+    case "disks":
       if (process.getuid?.() !== 0) return "small disks need root";
       return spawnSync("mount", ["-V"]).status === 0 ? undefined : "small disks need `mount`";
     case "clock":
@@ -84,7 +86,7 @@ export async function injectFaults(deps: FaultDeps, isOver: (count: number) => b
     // Always drawn, so that enabling or disabling a fault kind does not change the rest.
     const candidates = await chooseVictims(deps);
     if (name === undefined || (isStorageFault(name) && storage.isBlocked(name))) continue;
-    const isForAll = name === "restart" || name === "recover";
+    const isForAll = name === "restart" || name === "recover" || name === "disks";
     if (isForAll && names.some(isStorageFault)) await storage.settle();
     const victims = isForAll
       ? deps.servers.numbers()
@@ -109,7 +111,7 @@ async function chooseVictims({ servers, rng }: FaultDeps): Promise<readonly numb
   return (leader === undefined ? rest : [leader, ...rest]).slice(0, count);
 }
 
-/** A partition must leave a server on the other side; one full disk is enough. */
+/** A partition must leave a server on the other side; `disks` fills more than one disk. */
 function victimsMax(name: FaultName, serverCount: number): number {
   if (name === "disk" || name === "etcd-partition" || isStorageFault(name)) return 1;
   return name === "partition" ? serverCount - 1 : serverCount;
@@ -161,6 +163,8 @@ async function doFault(deps: FaultDeps, name: FaultName, victims: readonly numbe
     case "wipe":
     case "sync":
       return deps.storage.inject(name, victims[0] ?? 1);
+    case "disks":
+      return fillAllDisks(servers, rng);
     case "restart":
       return rollingRestart(servers, rng);
     case "recover":

@@ -13,6 +13,7 @@
  * `--agent on` sends part of the KV workload through a client agent.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
+ * `--faults disks` fills the disks of all servers together.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
  * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
  * `--mirrors on` instead checks a mirror between two clusters, under their faults and restores of the source.

@@ -181,7 +181,7 @@ function createServers(options: RunOptions, { names, network, etcd }: Runtime): 
       ...(options.hasLeases === true ? [monitorSettings(network)] : []),
       ...(names.some(isStorageFault) ? [storageSettings] : []),
     ],
-    smallDisks: names.includes("disk"),
+    smallDisks: names.includes("disk") || names.includes("disks"),
     ownClocks: names.includes("clock"),
   });
 }

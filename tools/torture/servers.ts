@@ -1,6 +1,6 @@
 /** Servers under test: real processes, each with its own address and data directory. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must } from "../../src/lib/assert.ts";
 import { Cluster, type ClusterAgent } from "../harness/cluster.ts";
@@ -187,15 +187,21 @@ export class Servers implements AsyncDisposable {
   /** Fills a server's disk. */
   fill(number: number): void {
     try {
-      writeFileSync(this.#ballast(number), new Uint8Array(smallDiskMib * 1_048_576));
+      writeFileSync(this.#filler(number), new Uint8Array(smallDiskMib * 1_048_576));
     } catch (error) {
       // ENOSPC is the goal.
       if (!(error instanceof Error && "code" in error && error.code === "ENOSPC")) throw error;
     }
   }
 
+  /** Reports whether a server holds at least the fixed part of its reserve. */
+  hasReserve(number: number): boolean {
+    const file = statSync(join(this.dataDir(number), "raft", "reserve"), { throwIfNoEntry: false });
+    return (file?.size ?? 0) >= 15 * 1_048_576;
+  }
+
   unfill(number: number): void {
-    rmSync(this.#ballast(number), { force: true });
+    rmSync(this.#filler(number), { force: true });
   }
 
   /** Returns the leader's number as reported by any server, or `undefined`. */
@@ -295,8 +301,8 @@ export class Servers implements AsyncDisposable {
     return join(this.#cluster.folder, `s${number}`);
   }
 
-  #ballast(number: number): string {
-    return join(this.dataDir(number), "ballast");
+  #filler(number: number): string {
+    return join(this.dataDir(number), "filler");
   }
 
   #mount(number: number): void {
