@@ -1,4 +1,4 @@
-/** Follows a server's Raft state: records the other voters, maintains its disk reserve, and reports a repair of its log. */
+/** Records a server's fellow voters, maintains its disk reserve, and reports a repair of its log. */
 import { every } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { readKnownVoters, writeKnownVoters } from "../../runtime/raft-store/known-voters.ts";

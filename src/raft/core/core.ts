@@ -129,11 +129,6 @@ export class RaftCore {
     return voters.length === 1 && voters[0] === this.#state.id;
   }
 
-  /** True on a leader that is short of disk space, or that needs such a follower for its quorum. */
-  get lacksRoom(): boolean {
-    return this.#leading?.lacksRoom() === true;
-  }
-
   isRestoring(proposalId: number): boolean {
     return this.#leading?.restoringId === proposalId;
   }

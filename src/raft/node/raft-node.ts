@@ -19,7 +19,6 @@ import {
   type FoundDamage,
   type StateCheck,
 } from "../../ports/consensus.ts";
-import { must } from "../../lib/assert.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
@@ -33,7 +32,7 @@ import type { SnapshotSettings } from "./compaction/policy.ts";
 import { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import { defaultNodeSettings, Driver, type NodeDeps, type NodeSettings } from "./driver.ts";
-import type { EntryWaiter, Settled } from "./pending.ts";
+import type { Settled } from "./pending.ts";
 import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from "./refusal.ts";
 import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
@@ -363,7 +362,7 @@ export class RaftNode implements Consensus {
   /** Installs the snapshot and settles with the no-op after it. Throws without changing anything if that fails. */
   #completeRestore(proposalId: number, user: UserSnapshot): Promise<unknown> {
     const { pending } = this.#driver;
-    const { promise, waiter } = entryPromise();
+    const { promise, ...waiter } = Promise.withResolvers<unknown>();
     pending.follow(proposalId, waiter);
     try {
       if (!this.#driver.completeRestore(proposalId, user)) throw new LeadershipLostError();
@@ -474,13 +473,6 @@ const emptySnapshotMetadata: SnapshotMetadata = {
   configuration: { servers: [] },
   configurationIndex: logIndex(0),
 };
-
-/** Creates a promise and the waiter that settles it. */
-function entryPromise(): { readonly promise: Promise<unknown>; readonly waiter: EntryWaiter } {
-  let waiter: EntryWaiter | undefined;
-  const promise = new Promise((resolve, reject) => (waiter = { resolve, reject }));
-  return { promise, waiter: must(waiter, "a promise executor must run synchronously") };
-}
 
 function toServers(configuration: Configuration): readonly ConsensusServer[] {
   return configuration.servers.map(({ id, address, suffrage }) => ({

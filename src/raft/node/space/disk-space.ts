@@ -1,7 +1,7 @@
 /**
  * The free space of the volume that holds a server's log and snapshots. Reading a property makes no system call.
  *
- * The space is measured every second, after each MiB of log, around each snapshot, and when a write finds the disk full.
+ * It is measured every second, after each MiB of log, around each snapshot, and when a write finds the disk full.
  */
 export interface DiskSpace {
   /** Bytes that this server can still write, including its reserve. */
