@@ -118,3 +118,13 @@ test("a short server asks for a snapshot while one fits, and its log leaves that
   await waiting;
   expect(order).toEqual(["snapshot", "log"]);
 });
+
+test("the ballast replaces the room that the log takes from a snapshot in progress", async () => {
+  const { volume, reserve } = await running(16);
+  await reserve.duringSnapshot(async () => {
+    volume.available = 10;
+    await reserve.makeRoom();
+    return { sizeBytes: 0 };
+  });
+  expect(volume.available).toBe(20);
+});

@@ -43,6 +43,7 @@ export class Reserve implements DiskSpace {
   #snapshot:
     | { readonly freeBytes: number; readonly appliedBytes: number; readonly ended: Promise<void> }
     | undefined;
+  #isSnapshotting = false;
   #hasSnapshotFailed = false;
   #resizing: Promise<void> = Promise.resolve();
   #resizeCount = 0;
@@ -70,9 +71,7 @@ export class Reserve implements DiskSpace {
 
   get needsSnapshot(): boolean {
     return (
-      this.isShort &&
-      this.#snapshot === undefined &&
-      this.#appliedBytes() - this.#appliedAtSnapshot >= stepBytes
+      this.isShort && !this.#isSnapshotting && this.#appliedBytes() - this.#appliedAtSnapshot >= stepBytes
     );
   }
 
@@ -97,10 +96,11 @@ export class Reserve implements DiskSpace {
       await this.#resize(() => this.#ballast.grow(bytes));
   }
 
-  /** Measures, and releases enough for the next writes. */
+  /** Measures, and releases enough for the next commits and the snapshot in progress. */
   makeRoom(): Promise<void> {
     this.#measure();
-    return this.#release(stepBytes - this.#availableBytes);
+    const snapshotBytes = this.#snapshot === undefined ? 0 : this.#nextSnapshotBytes();
+    return this.#release(snapshotBytes + stepBytes - this.#availableBytes);
   }
 
   /**
@@ -121,9 +121,25 @@ export class Reserve implements DiskSpace {
     return this.#heldBytes < before;
   }
 
-  /** Runs the write of a snapshot, with the room that it needs. */
-  async duringSnapshot<T extends { readonly sizeBytes: number }>(write: () => Promise<T>): Promise<T> {
+  /** Runs the write of a snapshot, with the room that it needs. During a shortage, `prepare` frees space first. */
+  async duringSnapshot<T extends { readonly sizeBytes: number }>(
+    write: () => Promise<T>,
+    prepare?: () => Promise<void>,
+  ): Promise<T> {
     const appliedBytes = this.#appliedBytes();
+    this.#isSnapshotting = true;
+    try {
+      if (this.isShort) await prepare?.();
+      return await this.#writeSnapshot(write, appliedBytes);
+    } finally {
+      this.#isSnapshotting = false;
+    }
+  }
+
+  async #writeSnapshot<T extends { readonly sizeBytes: number }>(
+    write: () => Promise<T>,
+    appliedBytes: number,
+  ): Promise<T> {
     await this.#resizing;
     this.#measure();
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();

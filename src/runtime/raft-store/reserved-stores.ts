@@ -19,6 +19,14 @@ export function withReserve(
   reserve: Reserve,
   current: () => LogEnd | undefined,
 ): Stores {
+  // The reserve has room for a second snapshot, but not for a third.
+  const prepare = async (): Promise<void> => {
+    // The node adopts a snapshot that has just ended in its next step.
+    await new Promise<void>((resolve) => afterIo(resolve));
+    const end = current();
+    if (end !== undefined) await snapshots.removeBefore(end);
+    await awaitCompaction(reserve);
+  };
   return {
     store: new ReservedLog(store, reserve),
     snapshots: {
@@ -28,17 +36,7 @@ export function withReserve(
         reserve.snapshotBytes = meta?.sizeBytes ?? 0;
         return meta;
       },
-      write: async (...args) => {
-        // The reserve has room for a second snapshot, but not for a third.
-        if (reserve.isShort) {
-          // The node adopts a snapshot that has just ended in its next step.
-          await new Promise<void>((resolve) => afterIo(resolve));
-          const end = current();
-          if (end !== undefined) await snapshots.removeBefore(end);
-          await awaitCompaction(reserve);
-        }
-        return reserve.duringSnapshot(() => snapshots.write(...args));
-      },
+      write: (...args) => reserve.duringSnapshot(() => snapshots.write(...args), prepare),
       remove: (end) => snapshots.remove(end),
       removeBefore: (end) => snapshots.removeBefore(end),
       open: (end) => snapshots.open(end),
