@@ -8,6 +8,7 @@ import { statfsSync, statSync } from "node:fs";
 import { open, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
+export const ballastName = "reserve";
 const pieceBytes = 262_144;
 
 /** All methods throw or reject with the system's error. */
@@ -20,7 +21,7 @@ export interface Ballast {
 }
 
 export function ballastIn(raft: string): Ballast {
-  const path = join(raft, "reserve");
+  const path = join(raft, ballastName);
   return {
     measure: () => {
       const exists = statSync(raft, { throwIfNoEntry: false }) !== undefined;

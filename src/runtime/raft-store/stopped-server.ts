@@ -8,6 +8,7 @@ import { checkDataFormat } from "../data/data-format.ts";
 import { liveOwnerPid } from "../data/lock-owner.ts";
 import { syncPathNow } from "../data/sync.ts";
 import { markerPath } from "../etcd/marker.ts";
+import { ballastName } from "./ballast.ts";
 import { lockFile, type DirLock } from "./dir-lock.ts";
 import { logFolderOf } from "./log-folder.ts";
 import { readKnownVoters } from "./known-voters.ts";
@@ -79,6 +80,7 @@ export async function copyDirectory(from: string, to: string, isDurable: boolean
   await mkdir(to, { mode: 0o700 });
   try {
     for (const name of await readdir(from)) {
+      if (name === ballastName) continue;
       const [source, target] = [join(from, name), join(to, name)];
       if ((await stat(source)).isDirectory()) await copyDirectory(source, target, isDurable);
       else {
