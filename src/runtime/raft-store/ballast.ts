@@ -1,15 +1,24 @@
 /**
  * The file `raft/reserve`, which only occupies space. Source: CockroachDB's emergency ballast.
  *
- * It is filled with zeros on the thread pool. `fallocate` is reachable only on the main thread, where a frozen file
- * system would stop the heartbeats. File systems account for the blocks at the write, so nothing is synced.
+ * It is written on the thread pool. `fallocate` is reachable only on the main thread, where a frozen file
+ * system would stop the heartbeats. Its bytes are random, because zeros take no space under compression.
+ *
+ * Only Btrfs needs syncs. It counts blocks as used once they are on disk, and frees an extent only as a whole.
  */
-import { statfsSync, statSync } from "node:fs";
+import { randomFill } from "node:crypto";
+import { statfsSync, statSync, type StatsFs } from "node:fs";
 import { open, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { syncAll } from "../data/sync.ts";
 
 export const ballastName = "reserve";
 const pieceBytes = 262_144;
+/** Source: statfs(2). */
+const btrfsType = 0x9123_683e;
+/** Each sync ends an extent. */
+const piecesPerExtent = 8;
 
 /** All methods throw or reject with the system's error. */
 export interface Ballast {
@@ -20,25 +29,35 @@ export interface Ballast {
   shrinkTo(bytes: number): Promise<void>;
 }
 
-export function ballastIn(raft: string): Ballast {
+type Statfs = (path: string) => Pick<StatsFs, "bavail" | "blocks" | "bsize" | "frsize" | "type">;
+
+export function ballastIn(raft: string, statfs: Statfs = statfsSync): Ballast {
   const path = join(raft, ballastName);
   return {
     measure: () => {
       const exists = statSync(raft, { throwIfNoEntry: false }) !== undefined;
-      const { bavail, bsize, blocks } = statfsSync(exists ? raft : dirname(raft));
+      const { bavail, bsize, frsize, blocks } = statfs(exists ? raft : dirname(raft));
+      // Blocks are counted in `frsize`, if the system has one. On virtiofs, `bsize` is 256 times as large.
+      const blockBytes = frsize || bsize;
       return {
         // Some file systems, such as ramfs, report no size.
-        availableBytes: blocks === 0 ? Number.MAX_SAFE_INTEGER : bavail * bsize,
+        availableBytes: blocks === 0 ? Number.MAX_SAFE_INTEGER : bavail * blockBytes,
         heldBytes: statSync(path, { throwIfNoEntry: false })?.size,
       };
     },
     grow: async (bytes) => {
       await using file = await open(path, "a", 0o600);
       const { size } = await file.stat();
-      const zeros = new Uint8Array(pieceBytes);
+      const piece = new Uint8Array(pieceBytes);
+      const syncs = statfs(raft).type === btrfsType;
       try {
-        for (let left = bytes; left > 0;)
-          left -= (await file.write(zeros, 0, Math.min(left, pieceBytes))).bytesWritten;
+        for (let left = bytes, count = 1; left > 0; count += 1) {
+          await promisify(randomFill)(piece);
+          left -= (await file.write(piece, 0, Math.min(left, pieceBytes))).bytesWritten;
+          if (syncs && (left === 0 || count % piecesPerExtent === 0)) await syncAll(file.fd);
+        }
+        // XFS allocates beyond the end of a growing file, up to its size again. A truncation frees that.
+        await truncate(path, size + bytes);
       } catch (error) {
         await truncate(path, size);
         throw error;
