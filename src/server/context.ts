@@ -28,7 +28,7 @@ import type { ReplicationGuard } from "./federation/guard/guard.ts";
 import type { Checks } from "../wire/acl/access.ts";
 import { enforce } from "../acl/declared-checks.ts";
 import type { OpenMirrorSource } from "../ports/mirror-source.ts";
-import { requireDeclaredRoom } from "./space/admission.ts";
+import { requireRoom } from "./space/admission.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -243,7 +243,7 @@ export type AnyEndpoint = Endpoint<never, unknown>;
  */
 export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
   const requires = (declared.method.access.requires ?? []) as Checks<Q>;
-  const { feature } = declared.method;
+  const { feature, addsData } = declared.method;
   // An `async` function would add two promises to each request.
   const handle: typeof declared.handle = (server, request, caller) => {
     try {
@@ -254,7 +254,7 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       if (requires.some(({ when }) => when?.(request) !== false))
         enforce(caller.authorizer, requires, request);
       if (feature !== undefined) clusterLevel(server).require(feature);
-      requireDeclaredRoom(server.consensus, declared.method, request);
+      if (addsData === "always") requireRoom(server.consensus, () => true);
       return declared.handle(server, request, caller);
     } catch (error) {
       return Promise.reject(error as Error);

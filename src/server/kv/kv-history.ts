@@ -50,6 +50,7 @@ import { admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
+import { requireRoom } from "../space/admission.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
   if (!allServersKeepHistory(server)) return "mixed-cluster";
@@ -127,6 +128,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;
+  requireRoom(server.consensus, () => !Deleted);
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;
   const last = isItem ? await runSliced(server.clock, kvDeletedEntry(caller.scope, Key)) : undefined;
   if (last?.Item !== undefined && last.Item.State !== "") {

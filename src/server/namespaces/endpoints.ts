@@ -48,6 +48,7 @@ import { newChecksError } from "./row-limits.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { servicesIndex } from "../../state/catalog/tables.ts";
+import { requireRoom } from "../space/admission.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -76,6 +77,7 @@ async function write(
   if (problem !== undefined) throw new RpcError(`${codes.invalidNamespace.text}: ${problem}`);
   // Comes before the errors of the default policies.
   server.consensus.admit?.(namespaceFeature(row.Name));
+  requireRoom(server.consensus, () => true);
   const Policy = stored === undefined ? managementPolicy(server) : null;
   const logged = {
     ...row,

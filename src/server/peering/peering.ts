@@ -18,6 +18,7 @@ import { checkDirection, checkNewPeer, readToken } from "./peering-rules.ts";
 import { awaitCa } from "../authority/await-ca.ts";
 import { enforce } from "../../acl/declared-checks.ts";
 import { peerWrite } from "../../wire/acl/row-checks.ts";
+import { requireRoom } from "../space/admission.ts";
 
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
@@ -84,6 +85,7 @@ const establish = peeringEndpoint({
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     enforce(caller.authorizer, peerWrite, "");
+    requireRoom(server.consensus, () => true);
     await awaitCa(server, caller);
     const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {

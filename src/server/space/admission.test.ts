@@ -9,8 +9,8 @@ import { StateStore } from "../../state/store/store.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { preparedQueryApply } from "../../wire/rpc/prepared-query-methods.ts";
-import { PreparedQueryRequest } from "../../wire/structs/prepared-query.ts";
-import { catalogRegister, kvsApply, txnApply } from "../../wire/rpc/methods.ts";
+import { PreparedQuery, PreparedQueryRequest, ServiceQuery } from "../../wire/structs/prepared-query.ts";
+import { catalogRegister, kvsApply, sessionApply, txnApply } from "../../wire/rpc/methods.ts";
 import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { kvsApplyBatch, txnApplyExtended } from "../../wire/txn/methods.ts";
 import { KVBatchOp, KVBatchRequest, TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
@@ -21,14 +21,16 @@ import type { LeaseStore } from "../leases/lease-store.ts";
 import { serverEndpoints } from "../server-endpoints.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { requireDeclaredRoom } from "./admission.ts";
+import { Session, SessionRequest } from "../../wire/sessions/structs.ts";
+import { Namespace, NamespaceWriteRequest } from "../../wire/namespaces/structs.ts";
+import { namespaceWrite } from "../../wire/namespaces/methods.ts";
 
 /** The writes that go on, by reason. */
 const exempt = {
   deletions: `ACL.AuthMethodDelete ACL.BindingRuleDelete ACL.Logout ACL.PolicyDelete ACL.RoleDelete ACL.TokenDelete
     Catalog.Deregister ConfigEntry.Delete KVS.Purge Lease.Revoke Mirror.Delete Namespace.Delete Peering.PeeringDelete`,
   health: "Catalog.FailCheck Coordinate.Update FederationState.Apply Health.SetFloor Lease.Renew",
-  coordination: "Coordination.Apply Queue.Apply Session.Apply Session.Renew",
+  coordination: "Coordination.Apply Queue.Apply Session.Renew",
   credentials: `ACL.BootstrapTokens ACL.Login ACL.OIDCAuthURL ACL.OIDCCallback ConnectCA.ConfigurationSet
     ConnectCA.Sign ConnectCA.SignIntermediate Peering.ExchangeSecret`,
   operation: `KVS.SetHistoryLimits Mirror.Pause Mirror.Resume Operator.AutopilotSetConfiguration
@@ -46,13 +48,11 @@ test("every write declares that it adds data, or is listed as exempt", () => {
     .filter(({ kind }) => kind === "write");
   const undeclared = writes.filter(({ addsData }) => addsData === undefined).map(({ name }) => name);
   expect(undeclared.toSorted()).toEqual(Object.values(exempt).join(" ").split(/\s+/u).toSorted());
-  for (const method of writes.filter(
-    ({ addsData }) => addsData === "always" || addsData === "unless it deletes",
-  )) {
-    const admit = (Op: string) => () => requireDeclaredRoom({ lacksRoom: () => true }, method, { Op });
-    expect(admit("create")).toThrow(codes.shortOfSpace.text);
-    if (method.addsData !== "always") expect(admit("delete")).not.toThrow();
-  }
+  // These are refused before their handler runs, and so must be authorized before it.
+  const early = writes.filter(({ addsData }) => addsData === "always");
+  expect(early.filter(({ access }) => (access.requires ?? []).length === 0).map(({ name }) => name)).toEqual(
+    [],
+  );
 });
 
 type Write = (server: Server) => Promise<unknown>;
@@ -78,18 +78,41 @@ const batch =
       KVBatchRequest.make({ Ops: [KVBatchOp.make({ Verb, Key: "plain" as ByteString })] }),
     );
 const register =
-  (Node: string, Service: string, CheckID: string): Write =>
+  (
+    Node: string,
+    Service: string,
+    CheckID: string,
+    { tag = "", Output = "", Status = "passing" } = {},
+  ): Write =>
   (server) =>
     server.call(
       catalogRegister,
       RegisterRequest.make({
         Node,
         Address: "10.0.0.1",
-        Service: NodeService.make({ Service }),
-        Check: HealthCheck.make({ CheckID, Name: CheckID }),
+        Service: NodeService.make({ Service, Tags: [tag] }),
+        Check: HealthCheck.make({ CheckID, Name: CheckID, Output, Status }),
       }),
     );
-const query: Write = (server) => server.call(preparedQueryApply, PreparedQueryRequest.make({ Op: "create" }));
+const query: Write = (server) =>
+  server.call(
+    preparedQueryApply,
+    PreparedQueryRequest.make({
+      Op: "create",
+      Query: PreparedQuery.make({ Name: "web", Service: ServiceQuery.make({ Service: "web" }) }),
+    }),
+  );
+const session =
+  (Name: string): Write =>
+  (server) =>
+    server.call(
+      sessionApply,
+      SessionRequest.make({ Op: "create", Session: Session.make({ Node: "node", Name }) }),
+    );
+const namespace: Write = (server) =>
+  server.call(namespaceWrite, NamespaceWriteRequest.make({ Namespace: Namespace.make({ Name: "team" }) }));
+const sized = (key: string, bytes: number): DirEntry => ({ ...entry(key), Value: new Uint8Array(bytes) });
+const long = "x".repeat(20_000);
 
 test.each<[string, "refused" | "logged", Write]>([
   ["a new key", "refused", kv("set", entry("new"))],
@@ -111,6 +134,27 @@ test.each<[string, "refused" | "logged", Write]>([
   ["a check's update", "logged", register("node", "web", "alive")],
   ["maintenance mode", "logged", register("node", "web", nodeMaintenanceId)],
   ["a prepared query", "refused", query],
+  ["a namespace", "refused", namespace],
+  ["a lock with a large value", "refused", kv("lock", sized("new", 20_000))],
+  ["a release with a large value", "refused", kv("unlock", sized("plain", 20_000))],
+  [
+    "a large value with a semaphore's flags",
+    "refused",
+    kv("cas", { ...sized("new", 20_000), Flags: semaphoreFlags }),
+  ],
+  ["a lock that keeps a large value", "logged", kv("lock", sized("large", 100_000))],
+  ["a renewal of about the same size", "logged", kv("set", sized("large", 101_000), minuteNs)],
+  ["a growing renewal", "refused", kv("set", sized("large", 115_000), minuteNs)],
+  ["a growing service", "refused", register("node", "web", "alive", { tag: long })],
+  ["a large service's check", "logged", register("node", "large", "up", { tag: long, Output: "ok" })],
+  ["a growing output", "refused", register("node", "web", "alive", { Output: long })],
+  [
+    "a failure with a long output",
+    "logged",
+    register("node", "web", "alive", { Output: long, Status: "critical" }),
+  ],
+  ["a session", "logged", session("worker")],
+  ["a large session", "refused", session(long)],
 ])("%s is %s", async (_name, expected, write) => {
   const store = new StateStore();
   let isShort = false;
@@ -119,6 +163,8 @@ test.each<[string, "refused" | "logged", Write]>([
   await kv("set", entry("plain"))(server);
   await kv("set", entry("expiring"), minuteNs)(server);
   await register("node", "web", "alive")(server);
+  await kv("set", sized("large", 100_000), minuteNs)(server);
+  await register("node", "large", "up", { tag: long })(server);
   isShort = true;
   const { lastIndex } = consensus.status();
   const refused = (await write(server).catch(messageOf)) === codes.shortOfSpace.text;

@@ -1,21 +1,11 @@
 /** Refuses new data before it enters the log, while the servers live on their reserve of disk space. */
 import * as codes from "../../domain/errors/codes.ts";
 import type { Consensus } from "../../ports/consensus.ts";
-import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 
 type Room = Pick<Consensus, "lacksRoom">;
 
 /** Throws `RpcError`. Calls `addsData` only during a shortage. `bytes` is the size of a command of many megabytes. */
 export function requireRoom(consensus: Room, addsData: () => boolean, bytes = 0): void {
   if (consensus.lacksRoom?.(bytes) === true && addsData()) throw new RpcError(codes.shortOfSpace.text);
-}
-
-/** Like `requireRoom`, for what a method declares. */
-export function requireDeclaredRoom(
-  consensus: Room,
-  { addsData }: Pick<RpcMethod<unknown, unknown>, "addsData">,
-  request: unknown,
-): void {
-  if (addsData === undefined || addsData === "endpoint decides") return;
-  requireRoom(consensus, () => addsData === "always" || (request as { readonly Op: string }).Op !== "delete");
 }

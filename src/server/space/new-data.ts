@@ -6,34 +6,64 @@ import { kvGet } from "../../state/kv/kv.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
+import { growsLargeField, sizeOf } from "../namespaces/row-limits.ts";
 
-/** Exempts locks, a semaphore's list of holders, and renewals: a write with a TTL over a key that has one. */
+const blockBytes = 16 * 1024;
+
+/**
+ * Reports whether a row needs more blocks than it has. A new one gets one block. Unlike a limit on each write's
+ * growth, this also stops a row that grows in small steps.
+ */
+export function outgrows(before: object | undefined, after: object): boolean {
+  const blocks = Math.max(1, Math.ceil(sizeOf(before) / blockBytes));
+  return sizeOf(after) > blocks * blockBytes && growsLargeField(before, after);
+}
+
+/**
+ * Exempts locks, a semaphore's list of holders, and renewals: a write with a TTL over a key that has one. None may
+ * outgrow the stored entry.
+ */
 export function addsValue(
   scope: Scope,
   { Verb, DirEnt, TTL }: Pick<TxnKVOp, "Verb" | "DirEnt" | "TTL">,
 ): boolean {
-  if (kvVerb(Verb).effect !== "store" || Verb === "lock") return false;
-  if (Verb === "cas" && BigInt(DirEnt.Flags) === semaphoreFlags) return false;
-  return TTL === 0 || Verb === "sequence" || (kvGet(scope, DirEnt.Key).entry?.ExpiresAt ?? 0) === 0;
+  if (kvVerb(Verb).effect !== "store" && Verb !== "unlock") return false;
+  const { Key, Value, Flags } = DirEnt;
+  const stored = kvGet(scope, Key).entry;
+  if (outgrows(stored && { Key, Value: stored.Value }, { Key, Value })) return true;
+  if (Verb === "lock" || Verb === "unlock") return false;
+  if (Verb === "cas" && BigInt(Flags) === semaphoreFlags) return false;
+  return TTL === 0 || Verb === "sequence" || (stored?.ExpiresAt ?? 0) === 0;
 }
 
 /** Existing rows may change, since an agent sends a check's node and service with each update of the check. */
-export function addsRows(scope: Scope, { Node, Service, Check, Checks }: RegisterRequest): boolean {
-  if (getNode(scope, Node) === undefined) return true;
-  if (Service !== null && getService(scope, Node, Service.ID || Service.Service) === undefined) return true;
-  return [Check, ...(Checks ?? [])].some((check) => check !== null && isNewCheck(scope, Node, check));
+export function addsRows(scope: Scope, request: RegisterRequest): boolean {
+  const { Node, Address, TaggedAddresses, NodeMeta: Meta, Service, Check, Checks } = request;
+  if (addsRow(getNode(scope, Node), { Address, TaggedAddresses, Meta })) return true;
+  if (Service !== null && addsRow(getService(scope, Node, Service.ID || Service.Service), Service))
+    return true;
+  return [Check, ...(Checks ?? [])].some((check) => check !== null && addsCheck(scope, Node, check));
 }
 
 export function txnOpAddsData(scope: Scope, { KV, Node, Service, Check }: TxnOp): boolean {
   if (KV !== null) return addsValue(scope, KV);
   const verb = (Node ?? Service ?? Check)?.Verb;
   if (verb !== "set" && verb !== "cas") return false;
-  if (Node !== null) return getNode(scope, Node.Node.Node) === undefined;
-  if (Service !== null) return getService(scope, Service.Node, Service.Service.ID) === undefined;
-  return Check !== null && isNewCheck(scope, Check.Check.Node, Check.Check);
+  if (Node !== null) return addsRow(getNode(scope, Node.Node.Node), Node.Node);
+  if (Service !== null) return addsRow(getService(scope, Service.Node, Service.Service.ID), Service.Service);
+  return Check !== null && addsCheck(scope, Check.Check.Node, Check.Check);
 }
 
-/** Maintenance mode is a check, and must stay available to take an instance out of discovery. */
-function isNewCheck(scope: Scope, node: string, { CheckID }: HealthCheck): boolean {
-  return !isMaintenanceCheck(CheckID) && getCheck(scope, node, CheckID) === undefined;
+/** Compares the fields that both have, since a stored row's others would carry it into the next block. */
+function addsRow(stored: object | undefined, given: object): boolean {
+  if (stored === undefined) return true;
+  const set = new Set(Object.entries(given).flatMap(([name, value]) => (sizeOf(value) > 0 ? name : [])));
+  return outgrows(Object.fromEntries(Object.entries(stored).filter(([name]) => set.has(name))), given);
+}
+
+/** A change of status and maintenance mode must stay available to take an instance out of discovery. */
+function addsCheck(scope: Scope, node: string, check: HealthCheck): boolean {
+  const stored = getCheck(scope, node, check.CheckID);
+  if (stored === undefined) return !isMaintenanceCheck(check.CheckID) || outgrows(undefined, check);
+  return addsRow(stored, stored.Status === check.Status ? check : { ...check, Output: "" });
 }

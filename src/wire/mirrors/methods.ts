@@ -31,7 +31,7 @@ export const mirrorFeeds = leaderRead("Mirror.Feeds", {
   tenancy: "namespace",
 });
 export const mirrorWrite = write("Mirror.Write", {
-  addsData: "always",
+  addsData: "endpoint decides",
   ...writing,
   request: MirrorWriteRequest,
   reply: Mirror,

@@ -15,7 +15,7 @@ import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../txn
 import { serviceRead, txnAccess } from "../acl/row-checks.ts";
 
 export const namespaceWrite = write("Namespace.Write", {
-  addsData: "always",
+  addsData: "endpoint decides",
   request: NamespaceWriteRequest,
   reply: Namespace,
   access: {

@@ -22,7 +22,7 @@ export const peeringGenerateToken = overGrpc(
 );
 export const peeringEstablish = overGrpc(
   write("Peering.Establish", {
-    addsData: "always",
+    addsData: "endpoint decides",
     request: requests.EstablishRequest,
     reply: requests.PeeringDone,
     access: { checks: peerWrite },

@@ -6,7 +6,7 @@ import { read, write } from "./method.ts";
 import { entryRead, entryWrite } from "../acl/entry-checks.ts";
 
 export const configEntryApply = write("ConfigEntry.Apply", {
-  addsData: "always",
+  addsData: "endpoint decides",
   request: requests.ConfigEntryRequest,
   reply: bool,
   access: { checks: entryWrite },

@@ -28,7 +28,7 @@ export const kvsDeleted = read("KVS.Deleted", {
 });
 /** Returns false for a failed check-and-set. */
 export const kvsRevert = write("KVS.Revert", {
-  addsData: "always",
+  addsData: "endpoint decides",
   request: KeyRevertRequest,
   reply: bool,
   access: { checks: keyWrite },

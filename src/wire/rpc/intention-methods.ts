@@ -6,7 +6,7 @@ import { intentionRead, intentionWrite, qualifiedServiceRead } from "../acl/row-
 
 /** Returns the ID of a legacy intention, otherwise "". */
 export const intentionApply = write("Intention.Apply", {
-  addsData: "unless it deletes",
+  addsData: "endpoint decides",
   request: structs.IntentionRequest,
   reply: str,
   access: { checks: intentionWrite },

@@ -41,10 +41,10 @@ interface Traits<Q, R> {
   /** Marks a write that stores no field of its request, so an older server may drop newer ones. */
   readonly isDeletion?: true;
   /**
-   * Marks a write that servers refuse while they are short of disk space. `unless it deletes` reads the request's `Op`.
-   * An endpoint that decides by the state does so after its permission checks.
+   * Marks a write that servers refuse while they are short of disk space. `always` follows `access.requires`.
+   * An endpoint that checks permissions or forwards in its handler decides there, afterwards.
    */
-  readonly addsData?: "always" | "unless it deletes" | "endpoint decides";
+  readonly addsData?: "always" | "endpoint decides";
 }
 
 interface Declaration<Q, R> extends Traits<Q, R> {

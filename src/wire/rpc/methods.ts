@@ -68,6 +68,7 @@ export const txnRead = read("Txn.Read", {
   tenancy: "namespace",
 });
 export const sessionApply = write("Session.Apply", {
+  addsData: "endpoint decides",
   request: session.SessionRequest,
   reply: str,
   access: { checks: sessionWrite },

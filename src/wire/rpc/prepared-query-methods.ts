@@ -7,7 +7,7 @@ import { queryRead, queryWrite, instanceRead } from "../acl/row-checks.ts";
 
 /** Returns the query's ID. */
 export const preparedQueryApply = write("PreparedQuery.Apply", {
-  addsData: "unless it deletes",
+  addsData: "endpoint decides",
   request: query.PreparedQueryRequest,
   reply: str,
   access: { checks: queryWrite },

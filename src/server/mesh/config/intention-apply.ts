@@ -27,6 +27,7 @@ import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { deleteCasMinor, findConsulBefore } from "../../older-consul.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
+import { requireRoom } from "../../space/admission.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -197,6 +198,7 @@ async function write(
     if (changed.kind === "refused") throw new RpcError(changed.why);
     const { entry } = changed;
     if (entry === before) return;
+    requireRoom(server.consensus, () => op !== "delete");
     const isGone = entry === undefined;
     if (isGone && findConsulBefore(server, deleteCasMinor) !== undefined) {
       // The mutation is atomic too, and that server applies it.
