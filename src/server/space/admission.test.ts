@@ -81,8 +81,7 @@ const register =
   (
     Node: string,
     Service: string,
-    CheckID: string,
-    { tag = "", Output = "", Status = "passing" } = {},
+    { CheckID = "alive", tag = "", Output = "", Status = "passing" } = {},
   ): Write =>
   (server) =>
     server.call(
@@ -128,11 +127,11 @@ test.each<[string, "refused" | "logged", Write]>([
   ["a deletion in a transaction", "logged", txn("delete", "plain")],
   ["a batch of values", "refused", batch("set")],
   ["a batch of deletions", "logged", batch("delete")],
-  ["a new node", "refused", register("other", "web", "alive")],
-  ["a new service", "refused", register("node", "other", "alive")],
-  ["a new check", "refused", register("node", "web", "other")],
-  ["a check's update", "logged", register("node", "web", "alive")],
-  ["maintenance mode", "logged", register("node", "web", nodeMaintenanceId)],
+  ["a new node", "refused", register("other", "web")],
+  ["a new service", "refused", register("node", "other")],
+  ["a new check", "refused", register("node", "web", { CheckID: "other" })],
+  ["a check's update", "logged", register("node", "web")],
+  ["maintenance mode", "logged", register("node", "web", { CheckID: nodeMaintenanceId })],
   ["a prepared query", "refused", query],
   ["a namespace", "refused", namespace],
   ["a lock with a large value", "refused", kv("lock", sized("new", 20_000))],
@@ -145,14 +144,14 @@ test.each<[string, "refused" | "logged", Write]>([
   ["a lock that keeps a large value", "logged", kv("lock", sized("large", 100_000))],
   ["a renewal of about the same size", "logged", kv("set", sized("large", 101_000), minuteNs)],
   ["a growing renewal", "refused", kv("set", sized("large", 115_000), minuteNs)],
-  ["a growing service", "refused", register("node", "web", "alive", { tag: long })],
-  ["a large service's check", "logged", register("node", "large", "up", { tag: long, Output: "ok" })],
-  ["a growing output", "refused", register("node", "web", "alive", { Output: long })],
+  ["a growing service", "refused", register("node", "web", { tag: long })],
   [
-    "a failure with a long output",
+    "a large service's check",
     "logged",
-    register("node", "web", "alive", { Output: long, Status: "critical" }),
+    register("node", "large", { CheckID: "up", tag: long, Output: "ok" }),
   ],
+  ["a growing output", "refused", register("node", "web", { Output: long })],
+  ["a failure with a long output", "logged", register("node", "web", { Output: long, Status: "critical" })],
   ["a session", "logged", session("worker")],
   ["a large session", "refused", session(long)],
 ])("%s is %s", async (_name, expected, write) => {
@@ -162,9 +161,9 @@ test.each<[string, "refused" | "logged", Write]>([
   const server = new Server(testContext(store, consensus), serverEndpoints());
   await kv("set", entry("plain"))(server);
   await kv("set", entry("expiring"), minuteNs)(server);
-  await register("node", "web", "alive")(server);
+  await register("node", "web")(server);
   await kv("set", sized("large", 100_000), minuteNs)(server);
-  await register("node", "large", "up", { tag: long })(server);
+  await register("node", "large", { CheckID: "up", tag: long })(server);
   isShort = true;
   const { lastIndex } = consensus.status();
   const refused = (await write(server).catch(messageOf)) === codes.shortOfSpace.text;
