@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { silentLog } from "../../lib/log.ts";
 import { MemoryLogStore } from "../../raft/node/memory-log-store.ts";
-import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
+import type { SnapshotMeta, SnapshotStore } from "../../raft/node/snapshot-store.ts";
 import type { Ballast } from "./ballast.ts";
 import { Reserve } from "./reserve.ts";
 import { withReserve } from "./reserved-stores.ts";
@@ -89,6 +89,23 @@ test("a snapshot gets its room, and causes no shortage while it is written", asy
     return { sizeBytes: 2 * mib };
   });
   expect(reserve.reserveBytes).toBe(18 * mib);
+});
+
+test("a restored or received snapshot that is larger than the last one draws on the ballast", async () => {
+  const { volume, reserve } = await running(16);
+  volume.available = 40;
+  const write: SnapshotStore["write"] = async (metadata, chunks) => {
+    for await (const { length } of chunks) {
+      volume.available -= length / mib;
+      if (volume.available < 0) throw new StorageError("full", "no space");
+    }
+    return { ...metadata, id: "restored", sizeBytes: 60 * mib };
+  };
+  const stores = { store: new MemoryLogStore(), snapshots: { write } as SnapshotStore };
+  const chunk = new Uint8Array(mib);
+  const chunks = Array.from({ length: 60 }, () => chunk);
+  await withReserve(stores, reserve, () => undefined).snapshots.write({} as SnapshotMeta, chunks);
+  expect([volume.available, volume.held]).toEqual([4, 8]);
 });
 
 test("a volume without room for the reserve warns once, and refuses nothing", async () => {

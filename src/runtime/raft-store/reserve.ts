@@ -44,7 +44,6 @@ export class Reserve implements DiskSpace {
     | { readonly freeBytes: number; readonly appliedBytes: number; readonly ended: Promise<void> }
     | undefined;
   #isSnapshotting = false;
-  #hasSnapshotFailed = false;
   #resizing: Promise<void> = Promise.resolve();
   #resizeCount = 0;
   #ticks = 0;
@@ -112,6 +111,12 @@ export class Reserve implements DiskSpace {
     if (this.isShort && this.freeBytes - this.snapshotBytes < 2 * stepBytes) await this.#snapshot?.ended;
   }
 
+  /** Measures, and releases enough for the next `bytes` of a snapshot, which may be larger than expected. */
+  makeRoomForChunk(bytes: number): Promise<void> {
+    this.#measure();
+    return this.#release(bytes + stepBytes - this.#availableBytes);
+  }
+
   /** Releases a step after a write has found the disk full. Returns false if nothing was left. */
   async releaseStep(): Promise<boolean> {
     await this.#resizing;
@@ -144,13 +149,9 @@ export class Reserve implements DiskSpace {
     this.#measure();
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     this.#snapshot = { freeBytes: this.freeBytes, appliedBytes, ended };
-    // A leader's snapshot or a restored one may be larger than expected.
-    const wanted = this.#hasSnapshotFailed ? Infinity : this.#nextSnapshotBytes() + stepBytes;
-    await this.#release(wanted - this.#availableBytes);
-    this.#hasSnapshotFailed = true;
+    await this.#release(this.#nextSnapshotBytes() + stepBytes - this.#availableBytes);
     try {
       const written = await write();
-      this.#hasSnapshotFailed = false;
       this.snapshotBytes = written.sizeBytes;
       this.#appliedAtSnapshot = appliedBytes;
       return written;

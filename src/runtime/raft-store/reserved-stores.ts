@@ -4,6 +4,7 @@ import type { LogIndex, Term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { Entry, HardState, LogEnd } from "../../raft/core/entry.ts";
 import type { LogCommit, LogIntegrity, LogStore } from "../../raft/node/log-store.ts";
+import type { Chunks } from "../../raft/node/snapshot-store.ts";
 import type { Stores } from "../../raft/node/stored-log.ts";
 import { afterIo } from "../clock.ts";
 import type { Reserve } from "./reserve.ts";
@@ -36,12 +37,26 @@ export function withReserve(
         reserve.snapshotBytes = meta?.sizeBytes ?? 0;
         return meta;
       },
-      write: (...args) => reserve.duringSnapshot(() => snapshots.write(...args), prepare),
+      write: (metadata, chunks, crc) =>
+        reserve.duringSnapshot(() => snapshots.write(metadata, withRoom(chunks, reserve), crc), prepare),
       remove: (end) => snapshots.remove(end),
       removeBefore: (end) => snapshots.removeBefore(end),
       open: (end) => snapshots.open(end),
     },
   };
+}
+
+/** Draws on the ballast as a snapshot grows: a leader's or a restored one can have any size. */
+async function* withRoom(chunks: Chunks, reserve: Reserve): AsyncGenerator<Uint8Array> {
+  let unmeasuredBytes = 0;
+  for await (const chunk of chunks) {
+    unmeasuredBytes += chunk.length;
+    if (unmeasuredBytes >= measureEveryBytes) {
+      unmeasuredBytes = 0;
+      await reserve.makeRoomForChunk(chunk.length);
+    }
+    yield chunk;
+  }
 }
 
 /** The log frees the space of the last snapshot's entries in the background. */
