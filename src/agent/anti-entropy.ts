@@ -84,7 +84,7 @@ export class AntiEntropy {
   #timer: Disposable | undefined;
   /** Monotonic time at which the timer fires. */
   #dueMs = Infinity;
-  /** Rows that their namespace has no room for. They wait for a change or a full sync, to spare its rate. */
+  /** Rows that their namespace or the disks have no room for. They wait for a change or a full sync. */
   #refused = new WeakSet<Row<unknown>>();
   /** The timer was set by `serverUp`. A pass that ends meanwhile must not postpone it. */
   #isServerUp = false;
@@ -330,7 +330,7 @@ export class AntiEntropy {
       return denial;
     } catch (error) {
       if (!isTransient(error)) row.syncError = messageOf(error);
-      if (isNamespaceFull(error)) this.#refused.add(row);
+      if (isNamespaceFull(error) || hasCode(error, codes.shortOfSpace)) this.#refused.add(row);
       throw error;
     }
   }

@@ -58,6 +58,8 @@ export class Snapshotter {
   #receivedCount = 0;
   #isStopped = false;
   #last: LastSnapshot;
+  /** The core learns of a snapshot only in its next step. */
+  #takenIndex = 0;
 
   constructor(deps: SnapshotterDeps) {
     this.#deps = deps;
@@ -75,13 +77,14 @@ export class Snapshotter {
       const startMs = clock.monotonicMs();
       const { metadata, chunks } = await applier.capture();
       const { appliedBytes } = applier;
-      if (metadata.index === snapshotIndex()) {
+      if (metadata.index === snapshotIndex() || metadata.index === this.#takenIndex) {
         await using present = await store.open(metadata);
         if (present !== undefined) return this.#record(present.meta, appliedBytes);
       }
       log.info("starting snapshot up to", { index: metadata.index });
       const meta = await store.write(metadata, chunks);
       this.#record(meta, appliedBytes);
+      this.#takenIndex = meta.index;
       const tookMs = clock.monotonicMs() - startMs;
       metrics.timer("raft.snapshot.takeSnapshot", tookMs);
       log.info("snapshot complete up to", {

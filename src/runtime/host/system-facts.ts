@@ -97,9 +97,10 @@ export function hostUsage(path: string): HostUsage {
 function diskUsage(path: string): HostUsage["disk"] {
   try {
     const space = statfsSync(path);
-    const size = space.blocks * space.bsize;
-    const available = space.bavail * space.bsize;
-    const used = size - space.bfree * space.bsize;
+    const blockBytes = space.frsize || space.bsize;
+    const size = space.blocks * blockBytes;
+    const available = space.bavail * blockBytes;
+    const used = size - space.bfree * blockBytes;
     return { size, used, available, used_percent: size === 0 ? 0 : (100 * used) / size };
   } catch {
     return {}; // The directory was removed, or its disk failed.

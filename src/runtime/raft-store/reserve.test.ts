@@ -117,12 +117,12 @@ test("a volume without room for the reserve warns once, and refuses nothing", as
   expect(volume.warnings).toHaveLength(1);
 });
 
-test("a short server asks for a snapshot while one fits, and its log leaves that room alone", async () => {
+test("a short server's log leaves the room of its snapshot alone", async () => {
   const { volume, reserve } = await running();
   reserve.snapshotBytes = 100 * mib;
   Object.assign(volume, { available: 100, applied: 4 });
   await reserve.makeRoom();
-  expect(reserve.needsSnapshot).toBe(true);
+  expect(reserve.isShort).toBe(true);
   const order: string[] = [];
   let waiting: Promise<unknown> | undefined;
   await reserve.duringSnapshot(async () => {

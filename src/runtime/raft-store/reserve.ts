@@ -43,7 +43,6 @@ export class Reserve implements DiskSpace {
   #snapshot:
     | { readonly freeBytes: number; readonly appliedBytes: number; readonly ended: Promise<void> }
     | undefined;
-  #isSnapshotting = false;
   #resizing: Promise<void> = Promise.resolve();
   #resizeCount = 0;
   #ticks = 0;
@@ -66,12 +65,6 @@ export class Reserve implements DiskSpace {
   /** False if even a snapshot of the last one's size would fill the disk. */
   get fitsSnapshot(): boolean {
     return this.freeBytes >= this.snapshotBytes + stepBytes;
-  }
-
-  get needsSnapshot(): boolean {
-    return (
-      this.isShort && !this.#isSnapshotting && this.#appliedBytes() - this.#appliedAtSnapshot >= stepBytes
-    );
   }
 
   onMeasured(listener: () => void): Disposable {
@@ -132,19 +125,7 @@ export class Reserve implements DiskSpace {
     prepare?: () => Promise<void>,
   ): Promise<T> {
     const appliedBytes = this.#appliedBytes();
-    this.#isSnapshotting = true;
-    try {
-      if (this.isShort) await prepare?.();
-      return await this.#writeSnapshot(write, appliedBytes);
-    } finally {
-      this.#isSnapshotting = false;
-    }
-  }
-
-  async #writeSnapshot<T extends { readonly sizeBytes: number }>(
-    write: () => Promise<T>,
-    appliedBytes: number,
-  ): Promise<T> {
+    if (this.isShort) await prepare?.();
     await this.#resizing;
     this.#measure();
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();

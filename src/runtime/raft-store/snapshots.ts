@@ -141,7 +141,9 @@ class FileSnapshotStore implements SnapshotStore {
 
   async removeBefore(end: { readonly index: number; readonly term: number }): Promise<void> {
     try {
-      const older = (await this.#list()).filter(({ index }) => index < end.index);
+      const all = await this.#list();
+      const repeated = all.filter(({ index, term }) => index === end.index && term === end.term).slice(1);
+      const older = [...repeated, ...all.filter(({ index }) => index < end.index)];
       if (older.length === 0) return;
       await using retained = await this.open(end);
       if (retained === undefined) return;

@@ -180,7 +180,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
     warn(
       "disk-short",
       `${Name} is short of disk space and uses its reserve. New data is refused unless a quorum has room.`,
-      "Free some space, enlarge the volume or delete keys. Delete nothing in its raft directory.",
+      'Free some space, or delete keys and run "kv purge" on them. Delete nothing in its raft directory.',
     );
   if (Report.Disk === "stalled")
     warn(

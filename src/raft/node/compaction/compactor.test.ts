@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { logIndex } from "../../../domain/log-index.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
 import type { DiskSpace } from "../space/disk-space.ts";
@@ -188,4 +188,23 @@ test("a slow follower retains only what fits when space is low", async () => {
   cluster.space.measure(18e6);
   await cluster.pass(1);
   expect(cluster.logLength()).toBe(30);
+});
+
+test("a short server takes a snapshot after 4 MiB, however large its reserve is", async () => {
+  await using cluster = await start(1, {}, 1_500_000);
+  cluster.space.reserveBytes = 1e9;
+  cluster.space.measure(1e8);
+  await cluster.pass(10);
+  await cluster.overwrite(3);
+  expect(cluster.node.status().lastSnapshotIndex).toBe(cluster.node.status().lastIndex);
+});
+
+test("two requests at once write one snapshot", async () => {
+  await using cluster = await start(1);
+  await cluster.overwrite(1);
+  const writes = spyOn(cluster.snapshots, "write");
+  const both = Promise.all([cluster.node.snapshot(), cluster.node.snapshot()]);
+  await cluster.pass(10);
+  await both;
+  expect(writes).toHaveBeenCalledTimes(1);
 });

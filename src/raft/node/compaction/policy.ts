@@ -25,15 +25,19 @@ const followerFactor = 16;
 /** Kept for followers on any disk, so that the appends in flight do not turn into snapshots. */
 const followerBytesMin = 4 * 1024 * 1024;
 
+/** Most new entries on a disk that is short. With more, the next snapshot might not fit into the reserve. */
+const shortTriggerBytes = 4 * 1024 * 1024;
+
 export interface Budget {
   readonly settings: SnapshotSettings;
   /** The log limit: `snapshotLogBytes`, or the last snapshot's size if that is larger. */
   readonly limitBytes: number;
-  readonly space: Pick<DiskSpace, "isLow" | "freeBytes" | "reserveBytes"> | undefined;
+  readonly space: Pick<DiskSpace, "isLow" | "isShort" | "freeBytes" | "reserveBytes"> | undefined;
 }
 
 /** Returns the size of new entries that triggers a snapshot, at the periodic check or as entries apply. */
 export function triggerBytes({ settings, limitBytes, space }: Budget, check: "periodic" | "apply"): number {
+  if (space?.isShort === true) return Math.min(limitBytes, space.reserveBytes / 4, shortTriggerBytes);
   // The reserve exceeds a snapshot, so snapshots write at most four times as much as the log.
   if (space?.isLow === true) return Math.min(limitBytes, space.reserveBytes / 4);
   if (settings.snapshotThreshold > defaultSchedule.snapshotThreshold) return Infinity;

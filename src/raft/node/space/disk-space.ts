@@ -14,8 +14,6 @@ export interface DiskSpace {
   readonly isLow: boolean;
   /** True while the server lives on its reserve, and wants no new data. Implies `isLow`. */
   readonly isShort: boolean;
-  /** True if the log is growing into the reserve, so that a later snapshot might not fit. */
-  readonly needsSnapshot?: boolean;
   /** Calls the listener after each measurement. */
   onMeasured(listener: () => void): Disposable;
 }

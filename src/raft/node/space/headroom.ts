@@ -14,22 +14,12 @@ export class Headroom {
   constructor(
     { space, log }: { readonly space?: DiskSpace | undefined; readonly log: Log },
     core: RaftCore,
-    driver: Pick<Driver, "input" | "isStopped" | "snapshotter">,
+    driver: Pick<Driver, "input">,
   ) {
     this.#space = space;
     this.#core = core;
     let wasShort = false;
-    let askedAtIndex: number | undefined;
     space?.onMeasured(() => {
-      // Asks once for each snapshot. After a failure, the compactor retries at its own pace.
-      if (space.needsSnapshot === true && !driver.isStopped && askedAtIndex !== core.status().snapshotIndex) {
-        askedAtIndex = core.status().snapshotIndex;
-        driver.snapshotter
-          .take()
-          .catch((error: unknown) =>
-            log.warn("failed to take a snapshot within the reserve", { error: String(error) }),
-          );
-      }
       const { isShort, freeBytes: free, reserveBytes: reserve } = space;
       if (isShort === wasShort) return;
       wasShort = isShort;
