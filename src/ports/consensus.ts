@@ -130,6 +130,8 @@ export interface Consensus {
    * needs. `propose` does not check this.
    */
   lacksRoom?(bytes: number): boolean;
+  /** Reports whether this server has no space left beyond the room for an election and a compaction. */
+  isReserveSpent?(): boolean;
   /** Resolves when everything committed before the call is applied here. */
   barrier(): Promise<void>;
   /** Resolves once a quorum has confirmed, after the call, that this server is still the leader. */

@@ -78,6 +78,7 @@ export function delegateConsensus(consensus: Consensus & Proposer): Consensus & 
     status: () => consensus.status(),
     propose: (command, decoded) => consensus.propose(command, decoded),
     lacksRoom: (bytes) => consensus.lacksRoom?.(bytes) === true,
+    isReserveSpent: () => consensus.isReserveSpent?.() === true,
     barrier: () => consensus.barrier(),
     verifyLeader: () => consensus.verifyLeader(),
     onLeadership: (listener) => consensus.onLeadership(listener),

@@ -119,6 +119,10 @@ export class RaftNode implements Consensus {
     return this.#driver.applier.appliedBytes;
   }
 
+  isReserveSpent(): boolean {
+    return this.#headroom.isReserveSpent();
+  }
+
   lacksRoom(bytes: number): boolean {
     return this.#headroom.lacksRoom(bytes);
   }
@@ -474,12 +478,8 @@ const emptySnapshotMetadata: SnapshotMetadata = {
   configurationIndex: logIndex(0),
 };
 
-function toServers(configuration: Configuration): readonly ConsensusServer[] {
-  return configuration.servers.map(({ id, address, suffrage }) => ({
-    id,
-    address,
-    voter: suffrage === "voter",
-  }));
+function toServers({ servers }: Configuration): readonly ConsensusServer[] {
+  return servers.map(({ id, address, suffrage }) => ({ id, address, voter: suffrage === "voter" }));
 }
 
 function fromServers(servers: readonly ConsensusServer[]): Configuration {

@@ -36,7 +36,7 @@ export interface KeyWrite<Body extends LeaderFields, Result> {
   readonly cause?: "expire" | "revert";
   readonly idempotency?: Idempotency | undefined;
   /** Tests if the write must be refused while the servers are short of disk space. */
-  readonly addsData?: () => boolean;
+  readonly addsData?: (isSpent: boolean) => boolean;
   /** Wraps the stages after the receipt lookup, so a repetition skips it. It may rewrite the body and the result. */
   readonly around?:
     | ((

@@ -64,7 +64,7 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
       command: txnCommand,
       body: TxnRequest.make({ Datacenter, Ops }),
       author: { kind: "caller", caller },
-      addsData: () => Ops.some((op) => txnOpAddsData(caller.scope, op)),
+      addsData: (isSpent) => Ops.some((op) => txnOpAddsData(caller.scope, op, isSpent)),
       largeBytes,
     },
   ).catch(mirroredKeysResponse);

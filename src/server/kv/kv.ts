@@ -46,7 +46,7 @@ async function write(server: ServerContext, request: KVSRequest, caller: Caller)
     command: kvsCommand,
     body: ReturnsIndex ? { ...request, ReturnsIndex: false } : request,
     author: { kind: "caller", caller },
-    addsData: () => addsValue(caller.scope, { Verb: Op, DirEnt, TTL: request.TTL }),
+    addsData: (isSpent) => addsValue(caller.scope, { Verb: Op, DirEnt, TTL: request.TTL }, isSpent),
     idempotency: kvIdempotency(request),
     around:
       Op === "delete-tree" && caller.scope.namespace !== ""

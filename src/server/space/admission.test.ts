@@ -170,3 +170,15 @@ test.each<[string, "refused" | "logged", Write]>([
   const logged = consensus.status().lastIndex > lastIndex;
   expect({ refused, logged }).toEqual({ refused: false, logged: false, [expected]: true });
 });
+
+test("only small entries go on once the reserve is spent", async () => {
+  const store = new StateStore();
+  let isSpent = false;
+  const room = { lacksRoom: () => isSpent, isReserveSpent: () => isSpent };
+  const consensus = Object.assign(new InstantConsensus(stateMachine(store)), room);
+  const server = new Server(testContext(store, consensus), serverEndpoints());
+  const put = (bytes: number) => kv("set", sized("key", bytes), minuteNs)(server).catch(messageOf);
+  await put(2_000);
+  isSpent = true;
+  expect([await put(2_000), await put(500)]).toEqual([codes.shortOfSpace.text, true]);
+});

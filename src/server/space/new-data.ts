@@ -9,6 +9,8 @@ import type { TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
 import { growsLargeField, sizeOf } from "../namespaces/row-limits.ts";
 
 const blockBytes = 16 * 1024;
+/** Size of an entry once only the reserve is left. Even an overwrite adds data, since history keeps the old value. */
+const spentBytesMax = 1024;
 
 /**
  * Reports whether a row needs more blocks than it has. A new one gets one block. Unlike a limit on each write's
@@ -26,9 +28,11 @@ export function outgrows(before: object | undefined, after: object): boolean {
 export function addsValue(
   scope: Scope,
   { Verb, DirEnt, TTL }: Pick<TxnKVOp, "Verb" | "DirEnt" | "TTL">,
+  isSpent: boolean,
 ): boolean {
   if (kvVerb(Verb).effect !== "store" && Verb !== "unlock") return false;
   const { Key, Value, Flags } = DirEnt;
+  if (isSpent && Key.length + (Value?.length ?? 0) > spentBytesMax) return true;
   const stored = kvGet(scope, Key).entry;
   if (outgrows(stored && { Key, Value: stored.Value }, { Key, Value })) return true;
   if (Verb === "lock" || Verb === "unlock") return false;
@@ -45,8 +49,8 @@ export function addsRows(scope: Scope, request: RegisterRequest): boolean {
   return [Check, ...(Checks ?? [])].some((check) => check !== null && addsCheck(scope, Node, check));
 }
 
-export function txnOpAddsData(scope: Scope, { KV, Node, Service, Check }: TxnOp): boolean {
-  if (KV !== null) return addsValue(scope, KV);
+export function txnOpAddsData(scope: Scope, { KV, Node, Service, Check }: TxnOp, isSpent = false): boolean {
+  if (KV !== null) return addsValue(scope, KV, isSpent);
   const verb = (Node ?? Service ?? Check)?.Verb;
   if (verb !== "set" && verb !== "cas") return false;
   if (Node !== null) return addsRow(getNode(scope, Node.Node.Node), Node.Node);

@@ -49,7 +49,7 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
     {
       body: { ...request, Ops: hideUnreadableRows(txn, ops) },
       author: { kind: "caller", caller },
-      addsData: () => ops.some((op) => txnOpAddsData(txn.tenantOf(op).caller.scope, op)),
+      addsData: (isSpent) => ops.some((op) => txnOpAddsData(txn.tenantOf(op).caller.scope, op, isSpent)),
       // Reads need no permission, so their receipts would let any caller evict those of others.
       idempotency: ops.some(isTxnWrite) ? txnIdempotency(request) : undefined,
     },

@@ -29,6 +29,12 @@ export class Headroom {
     });
   }
 
+  /** See `Consensus.isReserveSpent`. */
+  isReserveSpent(): boolean {
+    const space = this.#space;
+    return space?.isShort === true && space.freeBytes - 2 * this.pendingBytes < space.reserveBytes;
+  }
+
   /** See `Consensus.lacksRoom`. */
   lacksRoom(bytes: number): boolean {
     if (this.#core.status().lacksRoom) return true;
