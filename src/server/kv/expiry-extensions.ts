@@ -29,9 +29,16 @@ export class ExpiryExtensions {
   /** By the length's logarithm to base 4. Merging similar waits bounds the old values that they keep in memory. */
   readonly #waits = new Map<number, Recorded>();
 
-  /** With `continues`, the keys that the last outage still protects lose nothing. */
-  recordOutage(outage: Interruption, { continues }: { readonly continues: boolean }): void {
-    const fromMs = Math.min(outage.fromMs, continues ? (this.#outage?.fromMs ?? Infinity) : Infinity);
+  /** Keys that only the last outage has kept alive lose nothing. */
+  recordOutage(outage: Interruption): void {
+    const [first] = outage.entries.values();
+    const last = this.#outage;
+    const continues =
+      last !== undefined &&
+      first !== undefined &&
+      first.ExpiresAt <= outage.untilMs &&
+      this.afterOutageMs(first) > Math.max(first.ExpiresAt, outage.fromMs);
+    const fromMs = continues ? Math.min(last.fromMs, outage.fromMs) : outage.fromMs;
     this.#outage = { ...outage, fromMs, steppedMs: 0 };
   }
 

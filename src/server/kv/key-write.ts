@@ -9,6 +9,7 @@ import { propose, proposeLarge } from "../../fsm/propose.ts";
 import type { Command } from "../../fsm/command.ts";
 import type { Draft, KeyCommand, LeaderFields } from "../../fsm/kv/key-command.ts";
 import type { Caller, ScopedContext } from "../context.ts";
+import { kvs } from "../../state/kv/tables.ts";
 import { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { Idempotency, ReceiptHead } from "../txn/idempotency-gate.ts";
 import { allServersKeepHistory, announceDiscard, changeStamp } from "../change-stamp.ts";
@@ -94,7 +95,12 @@ function logWrite<Body extends LeaderFields, Result>(
   const { consensus, clock, expiryClock } = leader.server;
   const { command, body: given, largeBytes: capacity } = write;
   const { keys } = command;
-  if (write.addsData !== undefined) requireRoom(consensus, write.addsData, capacity);
+  try {
+    if (write.addsData !== undefined) requireRoom(consensus, write.addsData, capacity);
+  } catch (error) {
+    if (capacity === undefined) reportRefusedRenewal(leader, write);
+    throw error;
+  }
   // The leader's own expiry times are on its clock already, and a batch has none.
   const expiring =
     write.author.kind === "caller" && capacity === undefined && keys.withExpiries !== undefined
@@ -107,6 +113,17 @@ function logWrite<Body extends LeaderFields, Result>(
   return capacity === undefined
     ? propose(consensus, plain, body)
     : proposeLarge(consensus, plain, { body, capacity, clock });
+}
+
+/** Keeps keys from expiring while the writes that renew them are refused for their values. */
+function reportRefusedRenewal<Body extends LeaderFields, Result>(
+  { server, scope }: ScopedContext,
+  { command: { keys }, body }: KeyWrite<Body, Result>,
+): void {
+  let longestNs = 0;
+  keys.withExpiries?.(body, (ttlNs) => (longestNs = Math.max(longestNs, ttlNs)));
+  if (longestNs > 0 && keys.touches(body).some(({ key }) => (kvs.get(scope, key)?.ExpiresAt ?? 0) !== 0))
+    server.writeWaits.recordRefusal(scope.namespace, Math.ceil(longestNs / millisecondNs));
 }
 
 /** Returns `null`, which discards the history, while a server keeps none. */

@@ -120,6 +120,20 @@ describe("a key with a TTL", () => {
     expect(world.has("a")).toBe(false);
   });
 
+  test("stays while its large value is refused for lack of space, and expires once abandoned", async () => {
+    const world = new World();
+    const put = () => world.put("a", 60 * second, { value: "v".repeat(2_000) });
+    await put();
+    Object.assign(world.consensus, { lacksRoom: () => true, isReserveSpent: () => true });
+    for (let round = 0; round < 10; round += 1) {
+      await world.clock.pass(50_000);
+      for (const write of [put, put]) expect(await rejection(write())).toThrow("no space");
+    }
+    expect(world.has("a")).toBe(true);
+    await world.clock.pass(80_000);
+    expect(world.has("a")).toBe(false);
+  });
+
   test.each([60, 700, 3_000])("expires unless renewed while every write takes %d ms", async (waitMs) => {
     const world = new World();
     const { clock } = world;

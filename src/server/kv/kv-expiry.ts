@@ -123,16 +123,20 @@ export class KvExpiry {
   }
 
   #recordOutage(sinceMs: number): void {
-    this.#extensions.recordOutage(this.#since(sinceMs), { continues: this.#held.length > 0 });
+    this.#extensions.recordOutage(this.#since(sinceMs));
     this.#held = [];
   }
 
-  #recordWait({ lengthMs, hasFailed }: WriteWait): void {
-    if (kvs.scanIndex(this.#options.store, "byExpiry").size === 0 || !this.#followSteps()) return;
+  #recordWait(wait: WriteWait): void {
+    const { store } = this.#options;
+    const { kind, lengthMs } = wait;
+    if (kind === "refused" && wait.namespace !== store.namespace) return;
+    if (kvs.scanIndex(store, "byExpiry").size === 0 || !this.#followSteps()) return;
     const sinceMs = this.#nowMs() - lengthMs;
+    if (kind === "refused") return this.#recordOutage(sinceMs);
     this.#extensions.recordWait(this.#since(sinceMs));
     // Slow writes do not prolong a grace period, or steady load would never let it end.
-    if (lengthMs > outageMsMin && (hasFailed || this.#held.length === 0)) this.#recordOutage(sinceMs);
+    if (lengthMs > outageMsMin && (kind === "failed" || this.#held.length === 0)) this.#recordOutage(sinceMs);
   }
 
   /** Returns the deadline of an entry that no outage protects. A write in flight since before may still extend it. */
@@ -186,7 +190,7 @@ export class KvExpiry {
     this.#timer = clock.after(delayMs, () => {
       const lateMs = Math.ceil(clock.monotonicMs() - armedMs - delayMs);
       if (lateMs > outageMsMin) return this.#wake(generation, armedMs);
-      if (lateMs >= waitMsMin) this.#recordWait({ lengthMs: lateMs + readMs, hasFailed: false });
+      if (lateMs >= waitMsMin) this.#recordWait({ kind: "slow", lengthMs: lateMs + readMs });
       this.#wake(generation, undefined);
     });
   }

@@ -12,11 +12,10 @@ export const waitMsMin = 25;
 /** A failure shows that writes fail for this long afterwards, unless one succeeds. */
 const failureMs = 2_000;
 
-export interface WriteWait {
-  readonly lengthMs: number;
-  /** Writes failed during it. */
-  readonly hasFailed: boolean;
-}
+export type WriteWait =
+  | { readonly kind: "slow" | "failed"; readonly lengthMs: number }
+  /** `lengthMs` is the renewal's TTL, within which its sender tries again. */
+  | { readonly kind: "refused"; readonly lengthMs: number; readonly namespace: string };
 
 export class WriteWaits {
   #waitingSinceMs: number | undefined;
@@ -48,7 +47,12 @@ export class WriteWaits {
     };
   }
 
-  /** Calls `listener` at the end of each wait of at least `waitMsMin`. */
+  /** Reports a renewal that never reached the engine, for lack of disk space. */
+  recordRefusal(namespace: string, ttlMs: number): void {
+    for (const listener of this.#listeners) listener({ kind: "refused", lengthMs: ttlMs, namespace });
+  }
+
+  /** Calls `listener` at each refusal, and at the end of each wait of at least `waitMsMin`. */
   onWait(listener: (wait: WriteWait) => void): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
@@ -81,6 +85,7 @@ export class WriteWaits {
     this.#failures = undefined;
     const lengthMs = Math.ceil(nowMs - (failingSinceMs ?? sinceMs));
     if (lengthMs < waitMsMin) return;
-    for (const listener of this.#listeners) listener({ lengthMs, hasFailed: failingSinceMs !== undefined });
+    for (const listener of this.#listeners)
+      listener({ kind: failingSinceMs === undefined ? "slow" : "failed", lengthMs });
   }
 }

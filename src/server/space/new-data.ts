@@ -1,6 +1,7 @@
 /** Tells the writes that add keys or catalog rows from those that keep existing ones alive and current. */
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { isMaintenanceCheck, semaphoreFlags } from "../../domain/well-known-names.ts";
+import { sameBytes } from "../../lib/bytes/same-bytes.ts";
 import { getCheck, getNode, getService } from "../../state/catalog/tables.ts";
 import { kvGet } from "../../state/kv/kv.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -32,11 +33,14 @@ export function addsValue(
 ): boolean {
   if (kvVerb(Verb).effect !== "store" && Verb !== "unlock") return false;
   const { Key, Value, Flags } = DirEnt;
-  if (isSpent && Key.length + (Value?.length ?? 0) > spentBytesMax) return true;
   const stored = kvGet(scope, Key).entry;
   if (outgrows(stored && { Key, Value: stored.Value }, { Key, Value })) return true;
-  if (Verb === "lock" || Verb === "unlock") return false;
-  if (Verb === "cas" && BigInt(Flags) === semaphoreFlags) return false;
+  const isSemaphore = Verb === "cas" && BigInt(Flags) === semaphoreFlags;
+  if (isSemaphore && stored !== undefined) return false;
+  // Consul's client sends the lock's value again with the release.
+  if (Verb === "unlock" && sameBytes(stored?.Value ?? null, Value)) return false;
+  if (isSpent && Key.length + (Value?.length ?? 0) > spentBytesMax) return true;
+  if (Verb === "lock" || Verb === "unlock" || isSemaphore) return false;
   return TTL === 0 || Verb === "sequence" || (stored?.ExpiresAt ?? 0) === 0;
 }
 
