@@ -1,8 +1,8 @@
 /**
  * Keeps links from outside the repository working.
  *
- * Installed programs and copied deploy files link to the manual. `published-links.txt` lists their targets, and
- * the sections that have moved since a release. To move a listed section, keep its heading with a one-line pointer.
+ * Installed programs and copied deploy files link to the manual. `published-links.txt` lists the targets of all
+ * releases. Only these keep a heading with a one-line pointer when their section moves.
  */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -43,4 +43,16 @@ test("links are found in descriptions and in plain text", () => {
     "docs/reference/filters.md",
     "docs/secure/acl.md",
   ]);
+});
+
+test("a heading only redirects if a release links to it", () => {
+  const pages = filesBelow(root, "docs").filter((path) => path.endsWith(".md"));
+  const redirects = pages.flatMap((page) =>
+    Array.from(
+      read(page).matchAll(/\n#+ (.+)\n\nSee \[[^\]]+\]\([^)]+\)\.(?=\n\n#|\n$)/gu),
+      ([, title = ""]) => `${page}#${title.toLowerCase().replaceAll(" ", "-")}`,
+    ),
+  );
+  expect(redirects).not.toBeEmpty();
+  expect(redirects.filter((link) => !published.includes(link))).toEqual([]);
 });

@@ -14,8 +14,8 @@ test("every note appears in its reference", () => {
   expect(notes.filter((path) => !isShown(path))).toEqual([]);
 });
 
-test("a note holds only headings and one-line links: explanations belong on a guide page", () => {
-  const isPointer = (paragraph: string): boolean => /^(#+ .+|.*\]\([^)]+\).*)$/u.test(paragraph);
+test("a note holds only one-line links: explanations belong on a guide page", () => {
+  const isPointer = (paragraph: string): boolean => /^.*\]\([^)]+\).*$/u.test(paragraph);
   const paragraphs = filesBelow(root, "tools/docs/notes").flatMap((path) => read(path).trim().split("\n\n"));
   expect(paragraphs.filter((paragraph) => !isPointer(paragraph))).toEqual([]);
 });

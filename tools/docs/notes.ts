@@ -1,7 +1,7 @@
 /**
  * Pointers that end a section of a generated reference: `notes/REFERENCE/SECTION.md`.
  *
- * Their headings keep published links working. Explanations belong on the guide page of their subject.
+ * Explanations belong on the guide page of their subject.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
