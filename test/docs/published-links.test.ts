@@ -49,8 +49,8 @@ test("a heading only redirects if a release links to it", () => {
   const pages = filesBelow(root, "docs").filter((path) => path.endsWith(".md"));
   const redirects = pages.flatMap((page) =>
     Array.from(
-      read(page).matchAll(/\n#+ (.+)\n\nSee \[[^\]]+\]\([^)]+\)\.(?=\n\n#|\n$)/gu),
-      ([, title = ""]) => `${page}#${title.toLowerCase().replaceAll(" ", "-")}`,
+      read(page).matchAll(/\n(#+) (.+)\n\nSee \[[^\]]+\]\([^)]+\)\.(?=\n\n(?!\1#)#|\n$)/gu),
+      ([, , title = ""]) => `${page}#${title.toLowerCase().replaceAll(" ", "-")}`,
     ),
   );
   expect(redirects).not.toBeEmpty();

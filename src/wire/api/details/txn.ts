@@ -16,6 +16,6 @@ The body can also be \`{"If": [...], "Then": [...], "Else": [...]}\`, where \`If
 then has the results of one branch, and \`Succeeded\` is \`true\` for \`Then\`. Permissions and lock delays are checked for
 both branches. \`OpIndex\` and the limit on operations count through all three lists.
 
-Each operation may name [its own namespace](#transactions-across-namespaces).
+Each operation may name [its own namespace](../secure/namespaces.md#transactions-across-namespaces).
 
 A transaction that can write has its log index in \`X-Proconsul-Index\`, unless it is rolled back.`;
