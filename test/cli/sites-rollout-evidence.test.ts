@@ -164,16 +164,29 @@ test("a record of 0.3 is continued", async () => {
 });
 
 test.each([
-  ["Permission denied", "nyc: Permission denied"],
-  ["Key is mirrored: by m", "nyc: a mirror would bypass the waves"],
-])("the plan finds the refusal %s", async (What, message) => {
+  ["Permission denied", "-yes", 1, "nyc: Permission denied"],
+  ["Permission denied", "-dry-run", 0, "Warning: write access was not checked at nyc."],
+  ["Key is mirrored: by m", "-dry-run", 1, "nyc: a mirror would bypass the waves"],
+])("the plan finds the refusal %s with %s", async (What, flag, code, message) => {
   const fleet = await Fleet.start();
   const intercept: Interceptor = async (name, { method }, forward) =>
     name === "nyc" && method === "PUT"
       ? { status: 409, body: JSON.stringify({ Errors: [{ What }] }) }
       : forward();
-  const { exit, stderr } = await fleet.rollOut("good", { intercept }, "-dry-run");
-  expect([exit, stderr]).toEqual([1, expect.stringContaining(message)]);
+  const { exit, stderr } = await fleet.rollOut("good", { intercept }, flag);
+  expect([exit, stderr]).toEqual([code, expect.stringContaining(message)]);
+  expect(await fleet.values()).toEqual([before, before, before]);
+});
+
+test("a token that only reads can preview a change that needs a batch, and cannot run it", async () => {
+  const fleet = await Fleet.start();
+  const files = Object.fromEntries(Array.from({ length: 130 }, (_, index) => [`dir/k${index}`, "x"]));
+  const intercept: Interceptor = async (_, { method }, forward) =>
+    method === "PUT" ? { status: 403, body: "Permission denied" } : forward();
+  const { exit, stdout, stderr } = await fleet.rollOut("good", { intercept, files }, "-dry-run");
+  expect([exit, stdout]).toEqual([0, expect.stringContaining("shop/k0")]);
+  expect(stderr).toContain("write access was not checked");
+  expect((await fleet.rollOut("good", { intercept, files })).exit).toBe(1);
 });
 
 test("the plan finds a token that may not write the history, and so could not end the roll-out", async () => {

@@ -1,4 +1,5 @@
 /** Reads what a roll-out would do at each site, and how far an earlier run has come. Writes nothing. */
+import { problemOf } from "../../http/problem.ts";
 import { isChange, type SyncSource, type SyncStep } from "../../kv/sync.ts";
 import { answersOf, askAll, failuresOf, type AskOptions, type SiteOutcome } from "../ask-all.ts";
 import { healthOf, readGates, type ServiceHealth } from "./gates.ts";
@@ -7,7 +8,7 @@ import { Survey, type Standing } from "./survey.ts";
 import { digestOf, readRecord, RolloutError, runOf, type RolloutRecord, type SiteTarget } from "./record.ts";
 import {
   checkCapacity,
-  checkPermission,
+  findWriteDenial,
   fingerprintOf,
   planSite,
   refuseOverlap,
@@ -81,6 +82,8 @@ export interface SitePlan<Summary = unknown> {
   /** Index of the latest write of a file's key, if an earlier run has applied the change; else 0. */
   readonly lastWriteIndex: number;
   readonly health: readonly ServiceHealth[];
+  /** Set in a preview whose token may not make the writes. */
+  readonly writeDenial?: string | undefined;
 }
 
 export interface PlanRequest<Summary> {
@@ -89,12 +92,14 @@ export interface PlanRequest<Summary> {
   readonly claim: RolloutRecord;
   /** Reduces a site's steps to what the operator sees. The steps themselves hold all values, and are dropped. */
   readonly summarize: (steps: readonly SyncStep[]) => Summary;
+  /** Accepts a token that can only read. */
+  readonly isPreview: boolean;
 }
 
 /** Plans the sites that answered. One fails if it has another roll-out's record, or has lost this one's change. */
 export function planSites<Summary>(
   survey: Survey,
-  { source, claim, summarize }: PlanRequest<Summary>,
+  { source, claim, summarize, isPreview }: PlanRequest<Summary>,
   scope: RolloutScope,
 ): Promise<readonly SiteOutcome<SitePlan<Summary>>[]> {
   const plan = async (target: SiteTarget, site: Site): Promise<SitePlan<Summary>> => {
@@ -111,8 +116,15 @@ export function planSites<Summary>(
     await refuseOverlap(target);
     target.renew();
     const steps = await planSite(target, source);
-    await checkCapacity(target, steps, claim);
-    await checkPermission(target, steps);
+    const writeDenial = await checkCapacity(target, steps, claim)
+      .then(() => findWriteDenial(target, steps))
+      .catch((error: unknown) => {
+        // Even the empty batch that tests for capacity needs a token that may write.
+        const problem = problemOf(error);
+        if (isPreview && problem?.kind === "denied") return problem.text;
+        throw error;
+      });
+    if (writeDenial !== undefined && !isPreview) throw new RolloutError(writeDenial);
     const changeCount = steps.filter(isChange).length;
     return {
       site,
@@ -122,6 +134,7 @@ export function planSites<Summary>(
       changeCount,
       fingerprint: fingerprintOf(steps),
       lastWriteIndex: 0,
+      writeDenial,
     };
   };
   return atSites([...survey.standings.keys()], plan, scope);

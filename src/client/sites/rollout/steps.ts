@@ -90,24 +90,29 @@ export async function checkCapacity(
   await checkQuota(target, steps, head);
 }
 
-/** Rejects with `RolloutError` if the token or a mirror forbids the writes. Its transactions always roll back. */
-export async function checkPermission(target: SiteTarget, steps: readonly SyncStep[]): Promise<void> {
-  await tryWriting(target, [recordKey(target.prefix), ...steps.filter(isChange).map(({ key }) => key)]);
+/**
+ * Returns the denial if the token may not make the writes. Rejects with `RolloutError` if a mirror forbids them. Its
+ * transactions always roll back.
+ */
+export async function findWriteDenial(
+  target: SiteTarget,
+  steps: readonly SyncStep[],
+): Promise<string | undefined> {
+  const keys = [recordKey(target.prefix), ...steps.filter(isChange).map(({ key }) => key)];
   // Apart, because the change may fill a transaction.
-  await tryWriting(target, [historyKey(target.prefix)]);
+  return (await tryWriting(target, keys)) ?? tryWriting(target, [historyKey(target.prefix)]);
 }
 
 async function tryWriting(
   { client, signal, renew, wait }: SiteTarget,
   keys: readonly string[],
-): Promise<void> {
+): Promise<string | undefined> {
   const index = Number.MAX_SAFE_INTEGER;
   const attempts = keys.map((key): KvOperation => ({ verb: "cas", key, index }));
   const errors = await commitKv(client, attempts, { signal, onSent: renew, wait });
   const mirrored = errors.find((error) => hasCode(error, codes.mirroredKey));
   if (mirrored !== undefined) throw new RolloutError(`a mirror would bypass the waves. ${mirrored}`);
-  const denial = errors.find(isDenial);
-  if (denial !== undefined) throw new RolloutError(denial);
+  return errors.find(isDenial);
 }
 
 /** Rejects with `RolloutError` if a roll-out to an enclosing or enclosed prefix is unfinished. */

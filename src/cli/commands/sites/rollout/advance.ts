@@ -41,7 +41,8 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
   }
   if (reverted !== undefined) return report.refuseReverted(reverted);
   const claim = claimOf(context, { ID, Sites: sites.map(({ name }) => name) }, earlier);
-  const request = { source, claim, summarize: summarize(context.flags, source) };
+  const isPreview = context.flags["dry-run"];
+  const request = { source, claim, isPreview, summarize: summarize(context.flags, source) };
   const outcomes = await withSiteProgress(context, { doing: "Planning", sites }, (options) =>
     planSites(survey, request, { ...surveyed.scope, ...options }),
   );

@@ -81,6 +81,14 @@ export class RolloutReport {
     for (const warning of new Set([...groups.keys()].flatMap(({ warnings }) => warnings)))
       this.#context.err(warning);
     for (const warning of gateWarnings(claim, plans)) this.#context.err(escapeInline(warning));
+    const denied = plans.filter(({ writeDenial }) => writeDenial !== undefined);
+    const denial = denied[0]?.writeDenial;
+    if (denial !== undefined)
+      this.#context.err(
+        escapeInline(
+          `Warning: write access was not checked at ${namesOf(denied.map(({ site }) => site))}. A real run needs a token that may write: ${denial}`,
+        ),
+      );
   }
 
   /** Shows what `-revert` or `-abandon` will do. */
