@@ -2,7 +2,6 @@ import { expect, test } from "bun:test";
 import { silentLog, type Log } from "../lib/log.ts";
 import { healthServiceNodes } from "../wire/rpc/methods.ts";
 import { any } from "../wire/schema/collections.ts";
-import { str } from "../wire/schema/scalars.ts";
 import { struct } from "../wire/schema/struct.ts";
 import { CheckServiceNode, HealthCheck, IndexedCheckServiceNodes } from "../wire/structs/catalog.ts";
 import type { HealthFilterField } from "./health-filter.ts";
@@ -10,13 +9,14 @@ import { testMethod, startTestRpcServer } from "./testing/kit.ts";
 
 const statuses = ["passing", "warning", "critical"];
 const Nodes = statuses.map((Status) => CheckServiceNode.make({ Checks: [HealthCheck.make({ Status })] }));
-const method = { ...healthServiceNodes, request: struct("Newer", { ServiceName: str, Invented: any }) };
 
 /** Returns the statuses in the response to each value of the field, and the logged fields. */
 async function send(
   healthFilterField: HealthFilterField | undefined,
   values: readonly (bigint | boolean | string)[],
+  field = "Invented",
 ): Promise<unknown> {
+  const method = { ...healthServiceNodes, request: struct("Newer", { [field]: any }) };
   const logged: unknown[] = [];
   const record: Log["warn"] = (_, fields) => void logged.push(fields);
   const { pool, server } = await startTestRpcServer({
@@ -27,8 +27,8 @@ async function send(
     healthFilterField,
   });
   const found: unknown[] = [];
-  for (const Invented of values) {
-    const reply = await pool.call(server, { method, request: { ServiceName: "web", Invented } });
+  for (const value of values) {
+    const reply = await pool.call(server, { method, request: { [field]: value } });
     found.push(reply.Nodes?.map(({ Checks }) => Checks?.[0]?.Status));
   }
   return { found, logged };
@@ -49,5 +49,19 @@ test("the named field drops instances by its value, and is not reported as unkno
       { field: "Invented", value: "3" },
       { field: "Invented", value: "7" },
     ],
+  });
+});
+
+test.each(["", "Invented"])("HealthFilterType is honoured if the configured field is %p", async (name) => {
+  expect(await send({ name, passingValues: [] }, [0n, 1n, 2n], "HealthFilterType")).toEqual({
+    found: [statuses, ["passing", "warning"], ["passing"]],
+    logged: ["1", "2"].map((value) => ({ field: "HealthFilterType", value })),
+  });
+});
+
+test("the configuration overrides the values of HealthFilterType", async () => {
+  const name = "HealthFilterType";
+  expect(await send({ name, passingValues: ["1"] }, [1n, 2n], name)).toMatchObject({
+    found: [["passing"], ["passing", "warning"]],
   });
 });

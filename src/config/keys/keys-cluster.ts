@@ -87,7 +87,7 @@ export const clusterKeys = [
   ["rpc.enable_streaming", "bool", unset, "restart", "RPCConfig.EnableStreaming",
     "Enables streaming subscriptions on this server. Defaults to true on servers."],
   ["rpc.health_filter.field", "string", unset, "restart", "",
-    "Request field with which agents of Consul 1.19 and newer ask this server to drop critical instances. See [Newer agents](../from-consul/newer-versions.md#newer-agents)."],
+    "Request field with which agents of Consul 1.19 and newer ask this server to drop critical instances. `HealthFilterType` needs no setting. See [Newer agents](../from-consul/newer-versions.md#newer-agents)."],
   ["rpc.health_filter.passing_values", "strings", [], "restart", "",
     "Values of that field that also drop instances in the warning state."],
   ["use_streaming_backend", "bool", true, "restart", "UseStreamingBackend",
