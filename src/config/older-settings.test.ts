@@ -104,8 +104,7 @@ describe("ports.grpc", () => {
   test.each([
     ["a certificate and HTTPS", [certificate, https]],
     ["a server's certificate", [certificate, { server: true }]],
-    ["auto_encrypt and HTTPS", [autoEncrypt, https]],
-    ["auto_config and HTTPS", [autoConfig, https]],
+    ["use_auto_cert and HTTPS", [autoEncrypt, https, autoCert(true)]],
     ["use_auto_cert", [autoEncrypt, autoCert(true)]],
   ])("serves only TLS with %s", (_, files) => {
     const { config, warnings } = load(grpc, ...files);
@@ -127,6 +126,16 @@ describe("ports.grpc", () => {
   ])("stays plaintext with %s", (_, files) => {
     expect(load(grpc, ...files).config.ports.grpc).toBe(8502);
     expect(warningsOf(grpc, ...files)).not.toContain("serves TLS");
+  });
+
+  test.each([
+    ["auto_encrypt", autoEncrypt],
+    ["auto_config", autoConfig],
+  ])("accepts both with %s, HTTPS and no tls block", (_, issued) => {
+    const { config, warnings } = load(grpc, https, issued, { addresses: { grpc: "10.0.0.5" } });
+    expect(config.addresses.grpc).toEqual([{ kind: "tcp", host: "10.0.0.5", port: 8502 }]);
+    expect(config.addresses.grpcTls).toEqual(config.addresses.grpc);
+    expect(warnings.join("\n")).toMatch(/accepts both.*use_auto_cert = true.*grpc_tls = -1/u);
   });
 
   test("keeps its address, and does not verify clients because of verify_incoming", () => {

@@ -24,10 +24,18 @@ function grpcTlsReason(settings: Settings): string | undefined {
   return hasHttps ? issuedWithHttps : undefined;
 }
 
+/** Not a key: no file can set it, so two listeners that are given the same address still conflict. */
+const sharedGrpcMarker = "ports.grpc_is_shared";
+
+/** Reports whether one listener serves both `ports.grpc` and `ports.grpc_tls`. */
+export function isGrpcPortShared({ tree }: Settings): boolean {
+  return settingAt(tree, sharedGrpcMarker) === true;
+}
+
 /**
  * Moves a `ports.grpc` that meant TLS before Consul 1.14 to `ports.grpc_tls`, with its addresses. Any value of
  * `ports.grpc_tls` selects today's meaning. So does a `tls` block in `given`, which Consul has since 1.12, if Consul
- * 1.16 accepts the configuration.
+ * 1.16 accepts the configuration. Without that block, such a file can have either meaning, so the port serves both.
  */
 function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTree): SettingTree {
   const settings = new Settings(tree);
@@ -42,14 +50,21 @@ function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTr
     );
     return tree;
   }
+  const address = settings.text("addresses.grpc");
+  const rest = withoutSetting(withSetting(tree, "ports.grpc_tls", port), "addresses.grpc_tls");
+  const withTls = address === undefined ? rest : withSetting(rest, "addresses.grpc_tls", address);
+  if (reason === issuedWithHttps) {
+    problems.warn(
+      `ports.grpc (${port}) accepts both plaintext and TLS, because ${reason}. ` +
+        "For only TLS, set tls.grpc.use_auto_cert = true. For only plaintext, set ports.grpc_tls = -1.",
+    );
+    return withSetting(withTls, sharedGrpcMarker, true);
+  }
   problems.warn(
     `ports.grpc (${port}) serves TLS, as before Consul 1.14, because ${reason} and ports.grpc_tls is not set. ` +
       "To keep TLS, rename ports.grpc and addresses.grpc to grpc_tls. For plaintext, set ports.grpc_tls = -1.",
   );
-  const moved = withSetting(withSetting(tree, "ports.grpc", -1), "ports.grpc_tls", port);
-  const address = settings.text("addresses.grpc");
-  const rest = withoutSetting(withoutSetting(moved, "addresses.grpc"), "addresses.grpc_tls");
-  return address === undefined ? rest : withSetting(rest, "addresses.grpc_tls", address);
+  return withoutSetting(withSetting(withTls, "ports.grpc", -1), "addresses.grpc");
 }
 
 /** Clears `connect.native` of services without a port, which Consul 1.9 accepts and today's catalog rejects. */

@@ -1,6 +1,7 @@
 /** Detects configuration changes that a reload cannot apply. */
 import type { Config } from "./config.ts";
 import { allKeys } from "./keys/keys.ts";
+import { isGrpcPortShared } from "./older-settings.ts";
 import { settingAt } from "./settings.ts";
 
 /** Returns the settings path of a key. For keys of list or map elements, that is the container's path. */
@@ -36,4 +37,9 @@ export function restartWarnings(current: Config, next: Config): readonly string[
   return restartKeys(current, next).map(
     (path) => `The value of '${path}' changed, but takes effect only when the agent is restarted`,
   );
+}
+
+/** Reports whether a shared gRPC port refuses plaintext, which would bypass required client certificates. */
+export function refusesGrpcPlaintext(started: Config, current: Config): boolean {
+  return isGrpcPortShared(started.settings) && current.tls.grpc.verifyIncoming;
 }

@@ -2,6 +2,7 @@
 import { arch, cpus } from "node:os";
 import type { AgentHost, AgentMember } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
+import { refusesGrpcPlaintext } from "../config/reload.ts";
 import type { GossipNode } from "../gossip/node/gossip-node.ts";
 import type { ConsensusStatus } from "../ports/consensus.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -36,6 +37,8 @@ export interface AgentHostDeps {
   readonly consensus?: () => ConsensusStatus;
   /** Returns the number of servers that a client knows. */
   readonly knownServers: () => number;
+  /** Returns the configuration of the latest reload. */
+  currentConfig(): Config;
   debugConfig(): JsonObject;
   readonly quorum: QuorumService;
   leave(): Promise<void>;
@@ -66,7 +69,7 @@ export function createAgentHost(deps: AgentHostDeps): AgentHost {
       return coordinate === undefined ? null : shownCoordinate(coordinate);
     },
     hostInfo,
-    xds: () => shownXds(config),
+    xds: () => shownXds(config, deps.currentConfig()),
   };
 }
 
@@ -74,10 +77,11 @@ export function createAgentHost(deps: AgentHostDeps): AgentHost {
 const envoyVersions = ["1.40.2", "1.36.4"] as const;
 
 /** Returns the supported Envoy versions and the xDS ports, for tools that launch Envoy. */
-function shownXds({ addresses: { grpc, grpcTls } }: Config): JsonObject | null {
+function shownXds(started: Config, current: Config): JsonObject | null {
+  const { grpc, grpcTls } = started.addresses;
   if (grpc.length + grpcTls.length === 0) return null;
   const portOf = (listed: typeof grpc): number => listed.find((one) => one.kind === "tcp")?.port ?? -1;
-  const [Plaintext, TLS] = [portOf(grpc), portOf(grpcTls)];
+  const [Plaintext, TLS] = [refusesGrpcPlaintext(started, current) ? -1 : portOf(grpc), portOf(grpcTls)];
   return {
     SupportedProxies: { envoy: envoyVersions },
     Port: TLS > 0 ? TLS : Plaintext,

@@ -37,7 +37,7 @@ import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import { AgentTls } from "../runtime/tls/agent-tls.ts";
 import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text-log.ts";
-import { createAgentHost } from "./agent-host.ts";
+import { createAgentHost, type AgentHostDeps } from "./agent-host.ts";
 import { agentReload, agentSettings } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
 import { issuedTls } from "./client/auto-config.ts";
@@ -125,7 +125,8 @@ async function startCore(
   const shared = { log, rng, tls, retention, ownCertificates: new OwnCertificates(config, tls) };
   const core = await openCore(deps, { ...shared, registry, isUnsynced });
   try {
-    const { consensus, access } = core;
+    const { access } = core;
+    const current = { config };
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
     tokens.onUpdate(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
@@ -151,18 +152,7 @@ async function startCore(
       files: files ?? noFiles,
       io: checkIo(certificates),
       ...(config.remoteExec ? { runProgram: programRunner(deps.ended) } : {}),
-      host: createAgentHost({
-        config,
-        nodeId: deps.nodeId,
-        version: deps.build.compatibleVersion,
-        pools: core.pools,
-        ...(consensus === undefined ? {} : { consensus: () => consensus.status() }),
-        knownServers: () => core.knownServers(),
-        debugConfig: () => deps.debugConfig(),
-        quorum: core.quorum,
-        leave: () => deps.leave(),
-        reload: () => deps.reload(),
-      }),
+      host: createAgentHost(hostDeps(deps, core, current)),
       logs: {
         subscribe: ({ level, json }, fn) => {
           // A monitor may ask for the request log, which a repeated response would bypass.
@@ -173,7 +163,7 @@ async function startCore(
         },
       },
     });
-    return await assemble({ ...shared, deps, core, agent, certificates, telemetry, permits });
+    return await assemble({ ...shared, deps, core, agent, certificates, telemetry, permits, current });
   } catch (error) {
     await core.close();
     throw error;
@@ -215,6 +205,23 @@ async function openCore(
   return startClientCore({ ...coreDeps, ...(configured === undefined ? {} : { configured }) });
 }
 
+function hostDeps(deps: AgentProcessDeps, core: AgentCore, current: Assembly["current"]): AgentHostDeps {
+  const { consensus } = core;
+  return {
+    config: deps.config,
+    nodeId: deps.nodeId,
+    version: deps.build.compatibleVersion,
+    pools: core.pools,
+    ...(consensus === undefined ? {} : { consensus: () => consensus.status() }),
+    knownServers: () => core.knownServers(),
+    currentConfig: () => current.config,
+    debugConfig: () => deps.debugConfig(),
+    quorum: core.quorum,
+    leave: () => deps.leave(),
+    reload: () => deps.reload(),
+  };
+}
+
 type Level = "trace" | "debug" | "info" | "warn" | "error";
 const levels: readonly Level[] = ["trace", "debug", "info", "warn", "error"];
 
@@ -224,7 +231,7 @@ export function levelOf(name: string): Level {
   return lower === "err" ? "error" : (levels.find((level) => level === lower) ?? "info");
 }
 
-interface Assembly {
+interface Assembly extends Pick<Reloadable, "current"> {
   readonly deps: AgentProcessDeps;
   readonly log: Log;
   readonly core: AgentCore;
@@ -243,8 +250,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const { deps, log, core, agent, telemetry, rng } = assembly;
   const { config } = deps;
   const profiles = new ProcessProfiles(config, systemClock);
-  const current = { config };
-  const app = openApp(assembly, profiles, current);
+  const app = openApp(assembly, profiles);
   const ending = new AbortController();
   const election = core.firstElection;
   const serving = election?.over ?? Promise.resolve();
@@ -287,7 +293,6 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   );
   const running: Reloadable = {
     ...assembly,
-    current,
     reporting,
     listeners: clientListeners,
     watches,
@@ -359,8 +364,8 @@ async function applyReload(loaded: LoadedConfig, running: Reloadable, applied: (
 }
 
 /** Builds the HTTP handler, without listeners. */
-function openApp(assembly: Assembly, profiles: ProcessProfiles, current: { readonly config: Config }): App {
-  const { deps, core, agent } = assembly;
+function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
+  const { deps, core, agent, current } = assembly;
   const { config } = deps;
   const log = assembly.log.named("http");
   const ui = openUi(() => current.config, deps.build, { log, retention: assembly.retention });

@@ -228,7 +228,7 @@ test.each<[string, boolean, Cluster]>([
   ["grpc-becomes-tls", true, { version: "1.12.0", config: grpc }],
   ["grpc-becomes-tls", false, { version: "1.12.0", config: grpc, settings: { HTTPSPort: 8501 } }],
   ["grpc-becomes-tls", false, { version: "1.13.2", config: grpc }],
-  ["grpc-becomes-tls", true, { version: "1.14.0", config: issued }],
+  ["grpc-becomes-tls", false, { version: "1.14.0", config: issued }],
   [
     "grpc-becomes-plaintext",
     true,

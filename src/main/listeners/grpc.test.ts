@@ -2,7 +2,7 @@
 import { Retention } from "../../lib/retention/retention.ts";
 import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer, type AddressInfo } from "node:net";
+import { createConnection, createServer, type AddressInfo, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type ConnectionOptions } from "node:tls";
@@ -12,6 +12,8 @@ import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { systemClock } from "../../runtime/clock.ts";
+import { until } from "../../runtime/testing/until.ts";
+import type { DynamicTls } from "../../runtime/tls/agent-tls.ts";
 import { testAuthority } from "../../runtime/tls/testing/authority.ts";
 import { freePortRun } from "../../../tools/harness/free-ports.ts";
 import { openGrpcListeners, type GrpcListeners } from "./grpc.ts";
@@ -22,15 +24,20 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 /** Builds a client configuration with a gRPC TLS listener on this loopback port. */
 function configOf(port: number, tls: object = {}): Config {
   const file = { ports: { grpc_tls: port }, client_addr: "127.0.0.1", tls: { grpc: tls } };
+  return load(file);
+}
+
+function load(file: object): Config {
   return testLoad("-config-file f.json", { "f.json": file }).config;
 }
 
+const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0";
 const nothing = { issued: undefined, clientAuthorities: [] };
 const nobody = { call: () => Promise.reject(new Error("nobody is asked")) };
 
 async function* neverAny(): AsyncGenerator<ProxyState> {}
 
-function open(config: Config): Promise<GrpcListeners> {
+function open(config: Config, given: DynamicTls = nothing): Promise<GrpcListeners> {
   return openGrpcListeners({
     config,
     clock: systemClock,
@@ -38,7 +45,7 @@ function open(config: Config): Promise<GrpcListeners> {
     metrics: noMetrics,
     rpc: nobody,
     leaves: { get: () => Promise.reject(new Error("no leaf is asked for")) },
-    given: () => nothing,
+    given: () => given,
     servers: undefined,
     answerDns: () => Promise.resolve(undefined),
     retention: new Retention(),
@@ -56,7 +63,7 @@ function greet(port: number, options: ConnectionOptions): Promise<string> {
       ALPNProtocols: ["h2"],
       checkServerIdentity: () => undefined,
     });
-    socket.on("secureConnect", () => socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0"));
+    socket.on("secureConnect", () => socket.write(preface));
     socket.on("data", () => {
       resolve(`${String(socket.alpnProtocol)} ${socket.getPeerCertificate().subjectaltname ?? ""}`);
       socket.destroy();
@@ -113,7 +120,6 @@ test("a ports.grpc with a certificate serves TLS, also after a reload that asks 
   const authority = await testAuthority(mkdtempSync(join(folder, "older-")));
   const { certFile, keyFile } = await authority.issue(["old.test"]);
   const port = await freePortRun(1);
-  const load = (file: object): Config => testLoad("-config-file f.json", { "f.json": file }).config;
   const listeners = await open(load({ ports: { grpc: port }, cert_file: certFile, key_file: keyFile }));
   try {
     const options = { ca: readFileSync(authority.caFile), servername: "old.test" };
@@ -124,4 +130,46 @@ test("a ports.grpc with a certificate serves TLS, also after a reload that asks 
   } finally {
     await listeners.close();
   }
+});
+
+/** Reports whether the listener answers HTTP/2 in plaintext. Leaves the connection open. */
+function speaksPlaintext(socket: Socket): Promise<boolean> {
+  return new Promise((resolve) => {
+    socket.on("data", () => resolve(true));
+    for (const event of ["error", "close"]) socket.on(event, () => resolve(false));
+    socket.write(preface);
+  });
+}
+
+test("a shared ports.grpc accepts TLS and plaintext, except while client certificates are required", async () => {
+  const authority = await testAuthority(mkdtempSync(join(folder, "shared-")));
+  const { cert, key } = await authority.issue(["issued.test"]);
+  const ca = readFileSync(authority.caFile, "utf8");
+  const port = await freePortRun(1);
+  const dial = (): Socket => createConnection(port, "127.0.0.1");
+  const file = { ports: { grpc: port, https: 8501 }, auto_encrypt: { tls: true }, verify_incoming: true };
+  const issued = { cert, key, serverAuthorities: [ca], clientAuthorities: [], verifyServerHostname: false };
+  const listeners = await open(load(file), { ...nothing, issued });
+  try {
+    const [established, silent] = [dial(), dial()];
+    expect(await speaksPlaintext(established)).toBe(true);
+    expect(await greet(port, { ca })).toBe("h2 DNS:issued.test");
+    listeners.prepareReload(
+      load({ ...file, tls: { grpc: { verify_incoming: true, ca_file: authority.caFile } } }),
+    )();
+    expect([await speaksPlaintext(silent), await speaksPlaintext(dial())]).toEqual([false, false]);
+    await until("the plaintext connection closes", () => established.destroyed);
+    expect(await greet(port, { ca })).toBe("refused");
+    expect(await greet(port, { ca, cert, key })).toBe("h2 DNS:issued.test");
+    listeners.prepareReload(load(file))();
+    expect(await speaksPlaintext(dial())).toBe(true);
+  } finally {
+    await listeners.close();
+  }
+});
+
+test("ports.grpc and ports.grpc_tls conflict if a file gives them the same number", async () => {
+  const port = await freePortRun(1);
+  const refusal = await open(load({ ports: { grpc: port, grpc_tls: port } })).then(() => "open", String);
+  expect(refusal).toContain("address already in use");
 });

@@ -1,6 +1,8 @@
 /** Opens the configured gRPC listeners. */
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Config, ListenAddress } from "../../config/config.ts";
+import { isGrpcPortShared } from "../../config/older-settings.ts";
+import { refusesGrpcPlaintext } from "../../config/reload.ts";
 import type { Access } from "../../acl/access.ts";
 import { aclService } from "../../grpc/acl.ts";
 import { auditedGrpc } from "../../grpc/audited.ts";
@@ -24,8 +26,14 @@ import { buildInfo } from "../../runtime/build-info.ts";
 import { openSystemRoots } from "../../runtime/envoy/system-roots.ts";
 import { ClientCounts } from "../../runtime/net/client-counts.ts";
 import { openGrpcSessions, type GrpcSessions } from "../../runtime/net/grpc-acceptor.ts";
-import { listenGrpc, type GrpcListener, type SniRoute } from "../../runtime/net/grpc-listener.ts";
+import {
+  listenGrpc,
+  type GrpcListener,
+  type GrpcListenOptions,
+  type SniRoute,
+} from "../../runtime/net/grpc-listener.ts";
 import { ListenError } from "../../runtime/net/listen-target.ts";
+import { remoteOf } from "../../runtime/tls/listener-handshakes.ts";
 import {
   ListenerCertificate,
   type ListenerCertificateDeps,
@@ -59,20 +67,30 @@ export interface GrpcListeners {
 /** Consul's limit on concurrent streams per connection. */
 const streamsMax = 2_048;
 
-const tlsRules: ListenerTlsRules = {
-  stanza: "grpc",
-  rules: ({ addresses }) => ({ isOpen: addresses.grpcTls.length > 0, handshakeTimeoutMs: 10_000 }),
-};
+/** A shared port takes its TLS settings from every reload, even if the new files would open no TLS port. */
+function tlsRulesOf(isShared: boolean): ListenerTlsRules {
+  return {
+    stanza: "grpc",
+    rules: ({ addresses }) => ({
+      isOpen: isShared || addresses.grpcTls.length > 0,
+      handshakeTimeoutMs: 10_000,
+    }),
+  };
+}
 
 /** Listens on all addresses or none. Rejects with `ListenError` or `TlsSetupError`. */
 export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcListeners> {
   const { config } = deps;
   const { grpc, grpcTls } = config.addresses;
-  const certificate = new ListenerCertificate(deps, tlsRules);
+  const isShared = isGrpcPortShared(config.settings);
+  const certificate = new ListenerCertificate(deps, tlsRulesOf(isShared));
   const services = servicesOf(deps);
   const peerServices = peerServicesOf(deps);
   const counts = new ConnectionCounts(deps.metrics);
-  const sessions = openSessions(deps, [healthService(services), ...services, ...peerServices], counts);
+  const openAll = (): GrpcSessions =>
+    openSessions(deps, [healthService(services), ...services, ...peerServices], counts);
+  const sessions = openAll();
+  const plaintext = isShared ? openSharedPlaintext(deps, openAll()) : undefined;
   // Peer clusters are exempt from client certificates, so they get only the peering services.
   const others = peerServices.length === 0 ? undefined : openSessions(deps, peerServices, counts);
   const clients = new ClientCounts(config.limits.grpcMaxConnsPerClient);
@@ -81,11 +99,13 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
     await Promise.all(listeners.map((listener) => listener.close()));
     sessions.close();
     others?.close();
+    plaintext?.close();
   };
   try {
-    for (const address of grpc) listeners.push(...(await listen(deps, { address, sessions, clients })));
+    for (const address of isShared ? [] : grpc)
+      listeners.push(...(await listen(deps, { address, sessions, clients })));
     for (const address of grpcTls)
-      listeners.push(...(await listen(deps, { address, sessions, others, clients, certificate })));
+      listeners.push(...(await listen(deps, { address, sessions, others, clients, certificate, plaintext })));
   } catch (error) {
     await close();
     throw error;
@@ -95,10 +115,39 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
       const applyCertificate = certificate.prepareReload(next);
       return () => {
         applyCertificate();
+        plaintext?.reload(next);
         clients.limit(next.limits.grpcMaxConnsPerClient);
       };
     },
     close,
+  };
+}
+
+/** The plaintext connections of a port that also serves TLS. */
+interface SharedPlaintext {
+  readonly accept: GrpcListenOptions["onPlaintext"];
+  /** Closes the connections and refuses new ones if `next` requires client certificates. */
+  reload(next: Config): void;
+  close(): void;
+}
+
+function openSharedPlaintext({ config, log }: GrpcListenerDeps, sessions: GrpcSessions): SharedPlaintext {
+  let isRefused = refusesGrpcPlaintext(config, config);
+  const reason = "client certificates are required";
+  return {
+    accept: (socket) => {
+      if (!isRefused) return sessions.accept(socket);
+      log.named("grpc.external").warn("refused a plaintext connection", { from: remoteOf(socket), reason });
+      socket.destroy();
+    },
+    reload: (next) => {
+      isRefused = refusesGrpcPlaintext(config, next);
+      if (!isRefused) return;
+      sessions.close();
+      if (next.addresses.grpc.length > 0)
+        log.warn("ports.grpc refuses plaintext only until the agent restarts", { reason });
+    },
+    close: () => sessions.close(),
   };
 }
 
@@ -187,12 +236,13 @@ interface Wanted {
   readonly clients: ClientCounts;
   /** Absent for plaintext. */
   readonly certificate?: ListenerCertificate;
+  readonly plaintext?: SharedPlaintext | undefined;
 }
 
 /** Opens one listener. Returns none if a default port is in use. */
 async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly GrpcListener[]> {
   const { config, log, metrics } = deps;
-  const { address, sessions, others, clients, certificate } = wanted;
+  const { address, sessions, others, clients, certificate, plaintext } = wanted;
   const isTls = certificate !== undefined;
   const refused = (from: string, reason: string): void =>
     log.named("grpc.external").warn("refused a TLS connection", { from, reason });
@@ -201,6 +251,7 @@ async function listen(deps: GrpcListenerDeps, wanted: Wanted): Promise<readonly 
     const listener = await listenGrpc(listenTarget(address, config), {
       sessions,
       clients,
+      onPlaintext: plaintext?.accept,
       onRejected: () => metrics.count("grpc.server.connection.refused", 1, externalLabels),
       ...(isTls ? { tls: { tls: () => certificate.current(), refused } } : {}),
       ...(isTls && others !== undefined ? { others: peersAt(certificate, others) } : {}),

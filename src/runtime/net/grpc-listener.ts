@@ -1,7 +1,12 @@
-/** gRPC listener for plaintext or TLS. */
+/** gRPC listener for plaintext, TLS or both. */
 import { createServer, type Server, type Socket } from "node:net";
+import { assert } from "../../lib/assert.ts";
 import { peekServerName } from "../tls/sni.ts";
-import { ListenerHandshakes, type ListenerHandshakeOptions } from "../tls/listener-handshakes.ts";
+import {
+  ListenerHandshakes,
+  sniffProtocol,
+  type ListenerHandshakeOptions,
+} from "../tls/listener-handshakes.ts";
 import type { ClientCounts } from "./client-counts.ts";
 import type { GrpcSessions } from "./grpc-acceptor.ts";
 import { bindServer, type ListenTarget } from "./listen-target.ts";
@@ -17,6 +22,8 @@ export interface GrpcListenOptions {
   readonly tls?: Pick<ListenerHandshakeOptions, "tls" | "refused">;
   /** Routes some clients elsewhere by SNI. Requires `tls`. */
   readonly others?: SniRoute;
+  /** Takes over connections whose first byte is plaintext. Requires `tls`, and excludes `others`. */
+  readonly onPlaintext?: ((socket: Socket) => void) | undefined;
 }
 
 /** Separate sessions and certificate for clients selected by SNI. */
@@ -39,10 +46,19 @@ const clientHelloTimeoutMs = 10_000;
 
 /** Rejects with `ListenError` or `SocketOwnerError`. */
 export async function listenGrpc(target: ListenTarget, options: GrpcListenOptions): Promise<GrpcListener> {
-  const { sessions, clients, onRejected, tls, others } = options;
+  const { sessions, clients, onRejected, tls, others, onPlaintext } = options;
+  assert(others === undefined || onPlaintext === undefined, "a listener routes by SNI or by protocol");
   const handshakes = tls && handshakesFor(sessions, tls);
   const otherHandshakes = tls && others && handshakesFor(others.sessions, { ...tls, tls: others.tls });
+  const undecided = new Set<Socket>();
   const accept = async (socket: Socket): Promise<void> => {
+    if (onPlaintext !== undefined) {
+      undecided.add(socket);
+      const protocol = await sniffProtocol(socket, clientHelloTimeoutMs);
+      undecided.delete(socket);
+      if (protocol === "request") return onPlaintext(socket);
+      if (protocol !== "handshake") return void socket.destroy();
+    }
     if (others === undefined) return handshakes?.begin(socket);
     const name = await peekServerName(socket, clientHelloTimeoutMs);
     if (name === undefined) return void socket.destroy();
@@ -66,6 +82,7 @@ export async function listenGrpc(target: ListenTarget, options: GrpcListenOption
     port: typeof address === "object" && address !== null ? address.port : 0,
     close: async () => {
       server.close();
+      for (const socket of undecided) socket.destroy();
       handshakes?.close();
       otherHandshakes?.close();
     },

@@ -91,7 +91,7 @@ export function remoteOf({ remoteAddress, remotePort }: Socket): string {
 type SniffedProtocol = "handshake" | "request" | "late" | "gone";
 
 /** Peeks at the client's first byte without consuming it. */
-function sniffProtocol(socket: Socket, timeoutMs: number): Promise<SniffedProtocol> {
+export function sniffProtocol(socket: Socket, timeoutMs: number): Promise<SniffedProtocol> {
   return new Promise((resolve) => {
     const settle = (protocol: SniffedProtocol): void => {
       clearTimeout(late);
