@@ -135,8 +135,15 @@ export type ServiceFiles =
 
 /** Configuration files, as the agent reads them; provided by the composition root. */
 export interface ConfigTools {
-  /** Validates files and directories together. `format` is "json", "hcl", or "" to use file extensions. */
-  validate(paths: readonly string[], format: string): Promise<ConfigVerdict>;
+  /**
+   * Validates files and directories together. `format` is "json", "hcl", or "" to use file extensions. `defaults` holds
+   * values for top-level keys that the files omit.
+   */
+  validate(
+    paths: readonly string[],
+    format: string,
+    defaults?: Readonly<Record<string, string | boolean>>,
+  ): Promise<ConfigVerdict>;
   /** Returns the services defined in files and directories, in order. Ignores other settings. */
   services(paths: readonly string[]): Promise<ServiceFiles>;
 }

@@ -189,11 +189,13 @@ export function validateFiles(
   paths: readonly string[],
   options: {
     readonly format?: ConfigFormat | undefined;
+    /** Settings that the files override. */
+    readonly defaults?: SettingTree;
     /** Returns warnings about the files that the configuration names. */
     readonly inspect?: (config: Config) => readonly string[];
   } = {},
 ): readonly string[] {
   const args: AgentArgs = { ...noArgs, configPaths: paths, configFormat: options.format };
-  const { config, warnings } = loadConfig({ ...host, args });
+  const { config, warnings } = loadConfig({ ...host, args, learned: options.defaults ?? {} });
   return [...warnings, ...ignoredKeyWarnings(config), ...(options.inspect?.(config) ?? [])];
 }

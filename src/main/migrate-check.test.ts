@@ -21,10 +21,22 @@ interface Cluster {
   readonly settings?: object;
   /** Content of the configuration file. */
   readonly config?: object;
+  readonly isClient?: boolean;
   readonly servers?: readonly string[];
   readonly failure?: readonly [path: string, reply: FakeReply];
 }
 
+const defaultSettings = {
+  DataDir: "/var/lib/consul",
+  PrimaryDatacenter: "",
+  ACLsEnabled: false,
+  ConnectEnabled: true,
+  GRPCPort: -1,
+  HTTPSPort: -1,
+  RetryJoinLAN: [],
+  RetryJoinWAN: [],
+  Telemetry: {},
+};
 const indexes = { CreateIndex: 1n, ModifyIndex: 1n };
 const key = (Key: string, Value: string, more = {}) => [2, { Key, Value, ...indexes, ...more }] as const;
 const node = { Node: "s1", Address: "10.0.0.1" };
@@ -55,17 +67,17 @@ function member(Name: string, version: string, tags = {}): object {
     Addr: "10.0.0.1",
     Port: 8301,
     Status: 1,
-    Tags: { role: "node", dc: "dc1", build: `${version}:a`, ...tags },
+    Tags: { role: "node", dc: "dc1", raft_vsn: "3", build: `${version}:a`, ...tags },
   };
 }
 
-function validateSettings(settings: object | undefined): ConfigVerdict {
+function validateSettings(settings: object | undefined, defaults = {}): ConfigVerdict {
   using folder = openTempDirectory("validate-");
   writeFileSync(
     join(folder.path, "a.json"),
     JSON.stringify({ data_dir: folder.path, bind_addr: "127.0.0.1", ...settings }),
   );
-  return validate([folder.path], "");
+  return validate([folder.path], "", defaults);
 }
 
 async function run(cluster: Cluster, ...flags: readonly string[]) {
@@ -80,15 +92,20 @@ async function run(cluster: Cluster, ...flags: readonly string[]) {
       Servers: servers.map((Node) => ({ Node, Voter: true, Leader: Node === "s1" })),
     },
     "/v1/agent/self": {
-      Config: { Datacenter: "dc1", NodeName: "s1", Server: true },
-      DebugConfig: cluster.settings,
+      Config: { Datacenter: "dc1", NodeName: "s1", Server: cluster.isClient !== true },
+      DebugConfig: { ...defaultSettings, ...cluster.settings },
+      Stats: {
+        serf_lan: { members: `${lan.length}` },
+        ...(cluster.wan && !cluster.isClient && { serf_wan: { members: `${cluster.wan.length}` } }),
+      },
     },
+    "/v1/catalog/datacenters": cluster.wan === undefined ? ["dc1"] : ["dc1", "dc2"],
     "/v1/agent/members?segment=_all": lan,
     "/v1/agent/members?wan=1": cluster.wan ?? [],
   };
   return runFake(["migrate", "check", ...flags], {
     snapshotTools,
-    config: { validate: async () => validateSettings(cluster.config) },
+    config: { validate: async (_paths, _format, defaults) => validateSettings(cluster.config, defaults) },
     respond: ({ target }) => {
       if (target === failure?.[0]) return failure[1];
       return { body: target === "/v1/snapshot" ? archive : JSON.stringify(json[target]) };
@@ -137,6 +154,41 @@ test.each<[code: string, exit: number, items: readonly string[], cluster: Cluste
   ["agents-too-old", 3, ["r.dc2 (1.4.0)"], { wan: remote("1.4.0") }],
   ["legacy-tokens", 3, ["accessor"], { version: "1.10.3", records: [legacyToken] }],
   ["legacy-tokens-ignored", 0, ["accessor"], { records: [legacyToken] }],
+  ["legacy-tokens", 3, ["accessor"], { version: "", records: [legacyToken] }],
+  [
+    "legacy-tokens-unchecked",
+    2,
+    [],
+    { wan: remote("1.10.0"), settings: { ACLsEnabled: true, PrimaryDatacenter: "dc2" } },
+  ],
+  ["agents-unchecked", 2, ["r.dc2"], { wan: remote("") }],
+  [
+    "agents-unchecked",
+    2,
+    ["unlisted WAN members: 1"],
+    {
+      wan: [...remote("1.16.4"), member("hidden.dc2", "1.6.0")],
+      failure: ["/v1/agent/members?wan=1", { body: JSON.stringify(remote("1.16.4")) }],
+    },
+  ],
+  [
+    "agents-unchecked",
+    2,
+    ["unlisted LAN members: 2"],
+    {
+      servers: ["s1"],
+      failure: ["/v1/agent/members?segment=_all", { body: JSON.stringify([member("s1", "1.16.4")]) }],
+    },
+  ],
+  ["wan-unchecked", 2, ["dc2"], { wan: remote("1.6.0"), isClient: true }],
+  ["answers-incomplete", 2, ["DebugConfig.ACLsEnabled"], { settings: { ACLsEnabled: undefined } }],
+  [
+    "answers-incomplete",
+    2,
+    ["the Raft protocol of s4"],
+    { servers: ["s1", "s4"], members: [member("s4", "1.16.4", { raft_vsn: undefined })] },
+  ],
+  ["records-unchecked", 2, ["ACLPolicy: 1"], { records: [[19, { ID: ["SECRET"] }]] }],
   ["records-lost", 3, ["kv a: dropped Owner"], { records: [key("a", "1", { Owner: "x" })] }],
   ["snapshot-refused", 3, ["records of unknown types: type 99 (1 record)"], { records: [[99, {}]] }],
   ["servers-down", 3, ["s4"], { servers: ["s1", "s4"] }],
@@ -212,6 +264,34 @@ test("an invalid configuration blocks the switch", async () => {
   ]);
 });
 
+test("settings that the agent got as flags do not block the switch", async () => {
+  const config = { data_dir: undefined, bootstrap_expect: 3 };
+  expect(await assess({ config }, "-config-dir=d")).toMatchObject({
+    exit: 0,
+    Findings: [{ Code: "config-needs-flags", Items: ["-data-dir", "-server"] }],
+  });
+  expect((await assess({ config, isClient: true }, "-config-dir=d")).exit).toBe(3);
+  expect((await assess({ config: { advertise_reconnect_timeout: "1h" } }, "-config-dir=d")).exit).toBe(0);
+  using empty = openTempDirectory("migrate-");
+  expect(validate([empty.path], "", { data_dir: empty.path, bind_addr: "127.0.0.1" }).kind).toBe("invalid");
+});
+
+test("no failed or empty answer gives exit code 0", async () => {
+  const wan = remote("1.16.4");
+  const { exit, sent } = await run({ wan });
+  expect(exit).toBe(0);
+  const replies = [
+    ...[403, 404, 500].map((status) => ({ status })),
+    ...["", "null", "{}", "[]", "[{}]"].map((body) => ({ body })),
+  ];
+  for (const { target } of sent)
+    for (const reply of replies)
+      expect(
+        (await run({ wan, failure: [target, reply] })).exit,
+        `${target}: ${JSON.stringify(reply)}`,
+      ).not.toBe(0);
+});
+
 test("bootstrap_expect causes no warning", async () => {
   const { exit } = await assess({ config: { server: true, bootstrap_expect: 3 } }, "-config-dir=d");
   expect(exit).toBe(0);
@@ -257,6 +337,16 @@ test("the steps follow the cluster", async () => {
     const { Snapshot } = (await assess({ settings: { ACLsEnabled } })).Steps;
     expect(/acl bootstrap[^]*snapshot restore/u.test(Snapshot.join("\n"))).toBe(ACLsEnabled);
   }
+  expect(await steps({ version: "1.15.0" })).toContain("transfer-leader");
+  expect(await steps({ version: "1.14.0" })).not.toContain("transfer-leader");
+  expect(
+    await steps({
+      records: [
+        [0, node],
+        [3, { ID: "5e551011-0000-4000-8000-000000000000", Node: "s1" }],
+      ],
+    }),
+  ).toContain('"consul lock"');
   expect(await steps({ servers: ["s1"] })).toContain("Do not replace a server in place");
   const federated = (PrimaryDatacenter: string, version: string): Promise<string> =>
     steps({ wan: remote(version), settings: { ACLsEnabled: true, PrimaryDatacenter } });

@@ -4,13 +4,18 @@ import type { ConfigVerdict } from "../cli/host.ts";
 import { parseConfigFile } from "../cli/snapshot-agent/config-files.ts";
 import { buildConfig, MissingSetting } from "../cli/snapshot-agent/config.ts";
 import { validateFiles } from "../config/load.ts";
+import type { SettingTree } from "../config/settings.ts";
 import { findSources } from "../config/sources.ts";
 import { configHost, verdict } from "./config-host.ts";
 import type { Config } from "../config/config.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 
-export function validate(paths: readonly string[], formatName: string): ConfigVerdict {
+export function validate(
+  paths: readonly string[],
+  formatName: string,
+  defaults: SettingTree = {},
+): ConfigVerdict {
   const format = formatName === "json" || formatName === "hcl" ? formatName : undefined;
   const host = configHost();
   const refusals: string[] = [];
@@ -29,7 +34,9 @@ export function validate(paths: readonly string[], formatName: string): ConfigVe
         .map(parseConfigFile);
       const hasAgent =
         files.length === 0 || files.length < sources.length || files.some(({ isShared }) => isShared);
-      const warnings = [...(hasAgent ? validateFiles(host, paths, { format, inspect }) : skipped)];
+      // Defaults must not make a directory without configuration files pass.
+      const options = { format, inspect, defaults: sources.length > 0 ? defaults : {} };
+      const warnings = [...(hasAgent ? validateFiles(host, paths, options) : skipped)];
       try {
         warnings.push(
           ...buildConfig(

@@ -2,7 +2,14 @@
 import { consulBetween } from "./cluster-facts.ts";
 import { clusterRules } from "./cluster-rules.ts";
 import type { Finding, MigrationFacts } from "./finding.ts";
-import { hasAgentBefore, needsTokenConversion, oldSecondaries, versionRules } from "./version-rules.ts";
+import {
+  hasAgentBefore,
+  hasLegacyPrimary,
+  hasServerBetween,
+  needsTokenConversion,
+  oldSecondaries,
+  versionRules,
+} from "./version-rules.ts";
 
 export interface Assessment {
   readonly Status: "passing" | "warning" | "critical";
@@ -39,16 +46,11 @@ function present(steps: readonly (string | false)[]): readonly string[] {
 }
 
 function federationStep(facts: MigrationFacts): string | false {
-  const { agent, remote } = facts;
   const secondaries = oldSecondaries(facts);
   if (secondaries.length > 0) return `Migrate the secondary datacenters first: ${secondaries.join(", ")}.`;
-  // A secondary's snapshot lacks the tokens that it does not replicate.
   return (
-    agent.hasAcls &&
-    consulBetween(remote, { before: "1.11" }).some(
-      ({ datacenter }) => datacenter === agent.primaryDatacenter,
-    ) &&
-    `Run this check in the primary datacenter, ${agent.primaryDatacenter}, and convert its legacy tokens.`
+    hasLegacyPrimary(facts) &&
+    `Run this check in the primary datacenter, ${facts.agent.primaryDatacenter}, and convert its legacy tokens.`
   );
 }
 
@@ -61,6 +63,8 @@ function rollingSteps(facts: MigrationFacts): readonly string[] {
       `directory. On SIGTERM, a client leaves by default, which releases its locks.${envoyStep(facts)}`;
   return present([
     'Save a snapshot with "consul snapshot save", and keep it.',
+    "session" in facts.replay.counts &&
+      'Move the jobs of "consul lock" off each host before its turn: replacing their agent ends them.',
     hasNewerClients && clients,
     serverStep(facts),
     historyStep(facts),
@@ -88,6 +92,9 @@ function serverStep(facts: MigrationFacts): string | false {
     facts.lan.some(({ tags }) => tags["bootstrap"] === "1") &&
       "Omit bootstrap and bootstrap_expect = 1 on the new servers.",
     inPlace,
+    hasServerBetween(facts, { before: "1.15" })
+      ? "Stopping the leader stalls requests until the others have elected a new one."
+      : 'Before you stop the leader, run "consul operator raft transfer-leader", which shortens the stall of requests.',
     hasAgentBefore(facts, "1.16") &&
       "Use no new feature until the last one is replaced: old servers drop the fields that they do not know.",
   ]).join(" ");

@@ -15,6 +15,13 @@ export interface MemberFacts {
   readonly tags: AgentMember["Tags"];
 }
 
+/** A setting that configuration files need, and that is often given as a flag instead. */
+export interface FlagSetting {
+  readonly flag: string;
+  readonly key: string;
+  readonly value: string | boolean;
+}
+
 /** Settings of the queried agent. */
 export interface AgentFacts {
   readonly name: string;
@@ -29,6 +36,11 @@ export interface AgentFacts {
   readonly hasHttpsPort: boolean;
   readonly usesCirconus: boolean;
   readonly unsupportedProviders: readonly string[];
+  readonly flagSettings: readonly FlagSetting[];
+  /** Sizes of the gossip pools, which ACLs do not filter. They include the members that have left. */
+  readonly poolSizes: { readonly lan: number; readonly wan: number };
+  /** Fields that every supported version reports, and this agent did not. */
+  readonly missingFields: readonly string[];
 }
 
 const [aliveStatus, leftStatus] = [1, 3];
@@ -43,10 +55,24 @@ export function memberFactsOf(members: readonly AgentMember[]): readonly MemberF
       isServer: Tags["role"] === "consul",
       isAlive: Status === aliveStatus,
       isProconsul: featureLevelOf({ tags: Tags }) > 0,
-      version: /^\d+\.\d+\.\d+/u.exec(Tags["build"] ?? "")?.[0] ?? "",
+      version: parseVersion(Tags["build"]),
       tags: Tags,
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Returns "" unless the text begins with a version. */
+export function parseVersion(text = ""): string {
+  return /^\d+\.\d+\.\d+/u.exec(text)?.[0] ?? "";
+}
+
+/** Returns the version of each Raft peer, or "". In the WAN pool, names have a `suffix` such as ".dc1". */
+export function peerVersions(
+  peers: readonly { readonly Node: string }[],
+  members: readonly MemberFacts[],
+  suffix = "",
+): readonly string[] {
+  return peers.map(({ Node }) => members.find(({ name }) => name === Node + suffix)?.version ?? "");
 }
 
 /** Selects the Consul agents from the release series `from` up to, but excluding, `before`. Both are like "1.9". */
@@ -56,13 +82,45 @@ export function consulBetween(
 ): readonly MemberFacts[] {
   return members.filter(
     ({ isProconsul, version }) =>
-      !isProconsul && version !== "" && rankOf(version) >= rankOf(from) && rankOf(version) < rankOf(before),
+      !isProconsul && version !== "" && !isBefore(version, from) && isBefore(version, before),
   );
+}
+
+export function isBefore(version: string, series: string): boolean {
+  return rankOf(version) < rankOf(series);
 }
 
 function rankOf(version: string): number {
   const [major = 0, minor = 0] = version.split(".").map(Number);
   return major * 1_000 + minor;
+}
+
+const expectedFields = [
+  ...["NodeName", "Datacenter", "Server"].map((name) => `Config.${name}`),
+  ...[
+    "PrimaryDatacenter",
+    "ACLsEnabled",
+    "ConnectEnabled",
+    "GRPCPort",
+    "HTTPSPort",
+    "RetryJoinLAN",
+    "RetryJoinWAN",
+    "Telemetry",
+  ].map((name) => `DebugConfig.${name}`),
+  "Stats.serf_lan.members",
+];
+
+function flagSettingsOf(self: unknown): readonly FlagSetting[] {
+  return [
+    { flag: "-data-dir", key: "data_dir", value: textAt(self, "DebugConfig", "DataDir") },
+    { flag: "-server", key: "server", value: at(self, "Config", "Server") === true },
+    { flag: "-datacenter", key: "datacenter", value: textAt(self, "Config", "Datacenter") },
+    {
+      flag: "-bind or -advertise",
+      key: "advertise_addr",
+      value: textAt(self, "DebugConfig", "AdvertiseAddrLAN"),
+    },
+  ].filter(({ value }) => value !== "");
 }
 
 /** Reads the response of `/v1/agent/self`. */
@@ -85,5 +143,11 @@ export function agentFactsOf(self: unknown): AgentFacts {
       (name) => textAt(config, "Telemetry", `Circonus${name}`) !== "",
     ),
     unsupportedProviders: unsupportedProviders.filter((name) => providers.includes(name)),
+    flagSettings: flagSettingsOf(self),
+    poolSizes: {
+      lan: Number(textAt(self, "Stats", "serf_lan", "members")),
+      wan: Number(textAt(self, "Stats", "serf_wan", "members")),
+    },
+    missingFields: expectedFields.filter((path) => at(self, ...path.split(".")) === undefined),
   };
 }

@@ -75,13 +75,42 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
     Code: "agents-unchecked",
     Fact: "The versions of these agents are unknown.",
     Remedy: "Check them yourself, or use a token that can read every node.",
-    find: ({ lan, data }) => {
+    find: ({ lan, remote, unlisted, data }) => {
       const known = new Set(lan.map(({ name }) => name.toLowerCase()));
       return [
         ...data.agentNodes.filter((node) => !known.has(node.toLowerCase())),
-        ...describeMembers(lan.filter(({ version }) => version === "")),
+        ...describeMembers([...lan, ...remote].filter(({ version }) => version === "")),
+        ...Object.entries(unlisted)
+          .filter(([, count]) => count > 0)
+          .map(([pool, count]) => `unlisted ${pool.toUpperCase()} members: ${count}`),
       ];
     },
+  },
+  {
+    Code: "wan-unchecked",
+    Fact: "The servers of these datacenters are unknown. Their versions decide the order of the migration.",
+    Remedy: "Run this check against a server, with a token that can read every node.",
+    find: ({ agent, remote, datacenters }) =>
+      datacenters.filter((name) => ![agent, ...remote].some(({ datacenter }) => datacenter === name)),
+  },
+  {
+    Code: "answers-incomplete",
+    Fact: "The agent did not report these facts, so the check may have missed a problem.",
+    Remedy: "Run it again, directly against a server.",
+    find: ({ agent, peers, lan, datacenters }) => [
+      ...agent.missingFields,
+      ...(peers.some(({ Leader }) => Leader) ? [] : ["the Raft leader"]),
+      ...(datacenters.length > 0 ? [] : ["the datacenters"]),
+      ...lan
+        .filter(({ name, tags }) => peers.some(({ Node }) => Node === name) && tags["raft_vsn"] === undefined)
+        .map(({ name }) => `the Raft protocol of ${name}`),
+    ],
+  },
+  {
+    Code: "records-unchecked",
+    Fact: "Proconsul cannot decode these records, so they were not checked, and may lose their effect.",
+    Remedy: "Rehearse the switch with a snapshot, and compare the records of these types.",
+    find: ({ data }) => data.unreadable,
   },
   {
     Code: "agents-filter-at-servers",
@@ -162,10 +191,10 @@ const notes: readonly Omit<Rule, "Severity">[] = [
     find: ({ config }) => config === undefined,
   },
   {
-    Code: "wan-unchecked",
-    Fact: "A client agent does not know the servers of other datacenters.",
-    Remedy: "If the cluster is federated, run this check against a server.",
-    find: ({ agent }) => !agent.isServer,
+    Code: "config-needs-flags",
+    Fact: "The configuration files are valid only with these flags. The check used the running agent's values.",
+    Remedy: "Start Proconsul with the same flags as Consul.",
+    find: ({ config }) => config?.flags ?? [],
   },
 ];
 

@@ -3,7 +3,7 @@ import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { leavesOf } from "../snapshot/fields.ts";
-import { fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
+import { countUnreadable, fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
 
 export interface DataFacts {
   /** Nodes whose agent is alive, according to the catalog. */
@@ -26,6 +26,8 @@ export interface DataFacts {
   /** Legacy intentions that name a namespace, which the conversion drops. */
   readonly namespacedIntentions: readonly string[];
   readonly networkAreaCount: number;
+  /** Types and numbers of the records that the other facts miss, because they cannot be decoded. */
+  readonly unreadable: readonly string[];
   /** `undefined` unless Vault is the CA provider. */
   readonly vault: { readonly hasUnsupportedLogin: boolean } | undefined;
 }
@@ -85,6 +87,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
       ["SourceNS", "DestinationNS"].some((name) => !["", "default", "*"].includes(textAt(intention, name))),
     ),
     networkAreaCount: items.get("record-10")?.size ?? 0,
+    unreadable: [...countUnreadable(items)].map(([type, count]) => `${type}: ${count}`),
     vault: textAt(ca, "Provider") === "vault" ? { hasUnsupportedLogin: hasUnsupportedLogin(ca) } : undefined,
   };
 }

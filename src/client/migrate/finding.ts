@@ -8,6 +8,10 @@ export interface MigrationFacts {
   readonly lan: readonly MemberFacts[];
   /** The servers of other datacenters; empty at a client agent. */
   readonly remote: readonly MemberFacts[];
+  /** Numbers of members that the agent counts, but did not list. */
+  readonly unlisted: { readonly lan: number; readonly wan: number };
+  /** All federated datacenters, including this one. ACLs do not filter them. */
+  readonly datacenters: readonly string[];
   readonly peers: readonly { readonly Node: string; readonly Leader: boolean; readonly Voter: boolean }[];
   readonly replay: ReplayReport;
   readonly data: DataFacts;
@@ -20,6 +24,8 @@ export interface MigrationFacts {
         readonly warnings: readonly string[];
         /** Certificates that TLS peers would refuse. */
         readonly refusals: readonly string[];
+        /** Agent flags without which the files are invalid. */
+        readonly flags: readonly string[];
       }
     | undefined;
 }

@@ -1,13 +1,17 @@
 /** Rules for the releases that a migration skips. Source: Consul's "Upgrading specific versions", 1.8 to 1.16. */
-import { consulBetween } from "./cluster-facts.ts";
+import { consulBetween, peerVersions } from "./cluster-facts.ts";
 import { describeMembers, type MigrationFacts, type Rule } from "./finding.ts";
+import { legacySupportOf } from "./legacy-support.ts";
 
 /** Tests whether an agent of this datacenter is older than a release series. */
 export function hasAgentBefore({ lan }: MigrationFacts, before: string): boolean {
   return consulBetween(lan, { before }).length > 0;
 }
 
-function hasServerBetween({ lan }: MigrationFacts, range: Parameters<typeof consulBetween>[1]): boolean {
+export function hasServerBetween(
+  { lan }: MigrationFacts,
+  range: Parameters<typeof consulBetween>[1],
+): boolean {
   return consulBetween(lan, range).some(({ isServer }) => isServer);
 }
 
@@ -27,9 +31,17 @@ function grpcTlsWarnings(facts: MigrationFacts): readonly string[] {
 /** Value of the `acls` tag while a server cannot use policies. */
 const legacyAclMode = "2";
 
-/** Consul 1.11 and newer already ignore legacy rules, so their tokens lose nothing. */
-export function needsTokenConversion(facts: MigrationFacts): boolean {
-  return facts.legacyTokens.length > 0 && hasServerBetween(facts, { before: "1.11" });
+/** Legacy tokens lose nothing only if every server is known to ignore their rules already. */
+export function needsTokenConversion({ legacyTokens, peers, lan }: MigrationFacts): boolean {
+  return legacyTokens.length > 0 && legacySupportOf(peerVersions(peers, lan)) !== "ignored";
+}
+
+/** Tests for a primary datacenter that honors legacy tokens. A secondary's snapshot may lack them. */
+export function hasLegacyPrimary({ agent, remote }: MigrationFacts): boolean {
+  return (
+    agent.hasAcls &&
+    consulBetween(remote, { before: "1.11" }).some(({ datacenter }) => datacenter === agent.primaryDatacenter)
+  );
 }
 
 /** Returns the other datacenters with servers before 1.16, if this one is the primary for ACLs. */
@@ -52,6 +64,13 @@ export const versionRules: readonly Rule[] = [
     Fact: "The tokens with these accessor IDs have legacy rules, which this cluster ignores, as Proconsul does.",
     Remedy: "",
     find: (facts) => !needsTokenConversion(facts) && facts.legacyTokens,
+  },
+  {
+    Code: "legacy-tokens-unchecked",
+    Severity: "warning",
+    Fact: "The primary datacenter may have legacy ACL tokens that this one does not replicate.",
+    Remedy: 'List them with "proconsul migrate tokens -dry-run".',
+    find: hasLegacyPrimary,
   },
   {
     Code: "raft-protocol",

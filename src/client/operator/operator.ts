@@ -32,7 +32,9 @@ const toAutopilotConfiguration = readerOf(wireOperator.AutopilotConfig, {
   CreateIndex: false,
 });
 
-const toHealth = pickOf(wireOperatorState.OperatorHealthReply, { Servers: { Leader: true, Version: true } });
+const toHealth = pickOf(wireOperatorState.OperatorHealthReply, {
+  Servers: { Name: true, Leader: true, Version: true },
+});
 
 /** Returns the servers in Raft's configuration, and the store that holds the log in their place, or "". */
 export async function raftConfiguration(
@@ -126,7 +128,7 @@ export async function leaderVersion(client: HttpClient): Promise<string | undefi
 /** Returns the Consul versions that the servers advertise now. Those in the catalog may be outdated. */
 export async function serverVersions(
   client: HttpClient,
-): Promise<readonly { readonly Leader: boolean; readonly Version: string }[]> {
+): Promise<readonly { readonly Name: string; readonly Leader: boolean; readonly Version: string }[]> {
   // An unhealthy cluster answers 429, with the same body.
   const reply = await client.request({
     ...apiRoute("GET /v1/operator/autopilot/health"),

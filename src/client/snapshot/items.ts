@@ -15,7 +15,7 @@ import {
 import { MsgpackReader } from "../../wire/msgpack/reader.ts";
 import { unwrapRecord } from "../../wire/namespaces/envelope.ts";
 import { renderRecord } from "../../wire/snapshot/record-json.ts";
-import { RecordSplitter, type RawRecord } from "../../wire/snapshot/record-splitter.ts";
+import type { RawRecord } from "../../wire/snapshot/record-splitter.ts";
 import { recordTypeName } from "../../wire/snapshot/record-types.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
@@ -85,18 +85,17 @@ export const itemKinds: readonly string[] = [
   ...Object.values(identities).map(([kind]) => kind),
 ];
 
-/** Splits a state. Throws `DecodeError`. */
+/** Splits a state into views of its bytes. Throws `DecodeError`. */
 export function recordsOf(state: Uint8Array): readonly RawRecord[] {
   return [...eachRecord(state)];
 }
 
 /** As `recordsOf`, without holding all records. */
 export function* eachRecord(state: Uint8Array): Generator<RawRecord> {
-  const splitter = new RecordSplitter();
-  const chunkBytes = 1024 * 1024;
-  for (let from = 0; from < state.length; from += chunkBytes)
-    yield* splitter.push(state.subarray(from, from + chunkBytes));
-  yield* splitter.end();
+  const reader = new MsgpackReader(state);
+  // Skips the header.
+  reader.unread();
+  while (!reader.atEnd) yield { type: reader.byte(), value: reader.unread() };
 }
 
 /** Backups, restores and elections renew these entries, which hold no data of users. */
@@ -148,6 +147,18 @@ function identify(record: RawRecord): readonly [kind: string, key: string, names
   }
   const [kind = type, ...fields] = identities[type] ?? [];
   return [kind, key(...fields) || kind];
+}
+
+/** Counts, by the name of their type, the records that have a schema and do not match it. */
+export function countUnreadable(items: StateItems): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const [kind, records] of items) {
+    const [first] = records.values();
+    if (first === undefined || kind !== `record-${first.type}`) continue;
+    const type = recordTypeName(first.type);
+    if (type in identities || type === "ConfigEntry") counts.set(type, records.size);
+  }
+  return counts;
 }
 
 /** Throws `DecodeError`. */

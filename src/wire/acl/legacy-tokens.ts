@@ -51,10 +51,22 @@ export function findLegacyTokens(records: Iterable<TokenRecord>): readonly Legac
   return storedTokens(records).flatMap((token) => legacyTokenOf(token) ?? []);
 }
 
+/** Counts the token records that `findLegacyTokens` skips. */
+export function countUnreadableTokens(records: Iterable<TokenRecord>): number {
+  let count = 0;
+  for (const record of records)
+    if (isTokenType(record.type) && storedTokens([record]).length === 0) count += 1;
+  return count;
+}
+
+function isTokenType(type: number): boolean {
+  return type === tokenRecordTypes.legacy || type === tokenRecordTypes.current;
+}
+
 function storedTokens(records: Iterable<TokenRecord>): readonly Infer<typeof StoredToken>[] {
   const tokens: Infer<typeof StoredToken>[] = [];
   for (const { type, value } of records) {
-    if (type !== tokenRecordTypes.legacy && type !== tokenRecordTypes.current) continue;
+    if (!isTokenType(type)) continue;
     try {
       tokens.push(decodeMsgpack(StoredToken, value));
     } catch (error) {

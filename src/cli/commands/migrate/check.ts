@@ -1,6 +1,7 @@
 /** Reports what a switch from Consul means for a running cluster. Sends only GET requests. */
 import { legacyTokensOf } from "../../../client/acl/legacy-tokens.ts";
 import { agentMembers, agentSelf } from "../../../client/agent/agent.ts";
+import { catalogDatacenters } from "../../../client/catalog/catalog.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { assessMigration } from "../../../client/migrate/assessment.ts";
 import { agentFactsOf, memberFactsOf } from "../../../client/migrate/cluster-facts.ts";
@@ -19,6 +20,7 @@ import type { CliHost } from "../../host.ts";
 import { formatFlag, isJsonWanted } from "../../output/format.ts";
 import { announced, withProgress } from "../../output/progress.ts";
 import { receiveSnapshot } from "../snapshot/state.ts";
+import { validateConfig } from "./check-config.ts";
 import { reportLines, reportOf } from "./check-report.ts";
 
 /** Exit code 1 means that the command itself failed. */
@@ -35,21 +37,21 @@ function explainFailure(reason: string): string {
 
 async function readAgents(
   client: HttpClient,
-): Promise<Pick<MigrationFacts, "agent" | "lan" | "remote" | "peers">> {
+): Promise<Pick<MigrationFacts, "agent" | "lan" | "remote" | "peers" | "unlisted" | "datacenters">> {
   // Comes first: without a leader, this fails with that reason, while the agent's own routes may deny the token.
   const { servers: peers } = await raftConfiguration(client);
   const agent = agentFactsOf(await agentSelf(client));
-  const lan = memberFactsOf(await agentMembers(client, { segment: "_all" }));
-  const wan = agent.isServer ? memberFactsOf(await agentMembers(client, { wan: true })) : [];
-  return { agent, lan, remote: wan.filter(({ datacenter }) => datacenter !== agent.datacenter), peers };
-}
-
-async function validateConfig(host: CliHost, paths: readonly string[]): Promise<MigrationFacts["config"]> {
-  if (paths.length === 0) return undefined;
-  const verdict = await host.config.validate(paths, "");
-  if (verdict.kind === "invalid") return { errors: [verdict.problem], warnings: [], refusals: [] };
-  const { warnings, refusals = [] } = verdict;
-  return { errors: [], warnings: warnings.filter((line) => !refusals.includes(line)), refusals };
+  const lan = await agentMembers(client, { segment: "_all" });
+  const wan = agent.isServer ? await agentMembers(client, { wan: true }) : [];
+  return {
+    agent,
+    peers,
+    lan: memberFactsOf(lan),
+    remote: memberFactsOf(wan).filter(({ datacenter }) => datacenter !== agent.datacenter),
+    // Consul before 1.11 does not say that ACLs have filtered a list.
+    unlisted: { lan: agent.poolSizes.lan - lan.length, wan: agent.poolSizes.wan - wan.length },
+    datacenters: await catalogDatacenters(client),
+  };
 }
 
 async function gatherFacts(
@@ -64,7 +66,7 @@ async function gatherFacts(
   const agents = await withProgress(host, "Reading the members and Raft peers", () => readAgents(client));
   const { index, state } = await receiveSnapshot(host, client);
   const tools = await host.loadSnapshotTools();
-  const config = await validateConfig(host, paths);
+  const config = await validateConfig(host.config, paths, agents.agent.flagSettings);
   return announced(host, "Restoring the snapshot into memory", (progress) => {
     const replay = checkReplay(state, (given) => {
       const saved = tools.load(given).save();

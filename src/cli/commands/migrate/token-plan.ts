@@ -1,6 +1,7 @@
 /** Decides what `migrate tokens` does with each legacy token, and renders that plan. */
 import { RulesError, translateLegacyRules } from "../../../acl/rules/parse.ts";
 import type { LegacyToken } from "../../../client/acl/legacy-tokens.ts";
+import type { LegacySupport } from "../../../client/migrate/legacy-support.ts";
 import { unreachable } from "../../../lib/assert.ts";
 import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 
@@ -20,20 +21,37 @@ export type Conversion =
 export type TokenStep = { readonly token: LegacyToken } & (
   | Conversion
   | { readonly kind: "ignored" }
-  | { readonly kind: "blocked"; readonly reason: string }
+  | { readonly kind: "blocked"; readonly reason: string; readonly remedy: string }
 );
 
 export interface PlanInput {
   readonly tokens: readonly LegacyToken[];
-  /** False if the cluster ignores legacy rules, so that a conversion would add permissions. */
-  readonly grantsRules: boolean;
+  /** A conversion adds permissions on the servers that ignore legacy rules. */
+  readonly support: LegacySupport;
   /** Lower-case names of all policies. */
   readonly takenNames: ReadonlySet<string>;
   /** Policies of earlier runs that are valid in all datacenters. */
   readonly reusable: readonly PlannedPolicy[];
 }
 
-export function planTokens({ tokens, grantsRules, takenNames, reusable }: PlanInput): readonly TokenStep[] {
+const obstacles = {
+  accessor: {
+    reason: "Consul's leader has not assigned its accessor ID yet",
+    remedy: "Wait a few seconds for the accessor IDs.",
+  },
+  unknown: {
+    reason: "the version of a server is unknown",
+    remedy:
+      "Wait until all servers are alive, and use an agent of the primary datacenter. To convert the tokens on any version, pass -grant-ignored-rules.",
+  },
+  mixed: {
+    reason: "only some servers honor it",
+    remedy:
+      "To keep the permissions that the servers before Consul 1.11 grant, pass -grant-ignored-rules. Otherwise delete those tokens.",
+  },
+} as const;
+
+export function planTokens({ tokens, support, takenNames, reusable }: PlanInput): readonly TokenStep[] {
   const policies = new Map(reusable.map((policy) => [policy.rules, policy]));
   let number = 0;
   const freeName = (): string => {
@@ -42,11 +60,13 @@ export function planTokens({ tokens, grantsRules, takenNames, reusable }: PlanIn
     return `${policyNamePrefix}${number}`;
   };
   return tokens.map((token): TokenStep => {
-    if (token.accessor === "")
-      return { token, kind: "blocked", reason: "Consul's leader has not assigned its accessor ID yet" };
+    if (token.accessor === "") return { token, kind: "blocked", ...obstacles.accessor };
     if (token.grant === "links") return { token, kind: "links" };
-    if (token.grant === "management") return { token, kind: grantsRules ? "management" : "ignored" };
-    if (!grantsRules && token.rules !== "") return { token, kind: "ignored" };
+    if (support !== "honored" && (token.grant === "management" || token.rules !== ""))
+      return support === "ignored"
+        ? { token, kind: "ignored" }
+        : { token, kind: "blocked", ...obstacles[support] };
+    if (token.grant === "management") return { token, kind: "management" };
     try {
       const rules = translateLegacyRules(token.rules);
       if (rules === "") return { token, kind: "empty" };
@@ -57,7 +77,12 @@ export function planTokens({ tokens, grantsRules, takenNames, reusable }: PlanIn
       };
     } catch (error) {
       if (!(error instanceof RulesError)) throw error;
-      return { token, kind: "blocked", reason: error.message };
+      return {
+        token,
+        kind: "blocked",
+        reason: error.message,
+        remedy: "Correct or delete those with invalid rules.",
+      };
     }
   });
 }

@@ -1,15 +1,13 @@
 /** `migrate tokens`: converts the legacy tokens of a Consul cluster through its API. */
 import { globalManagement } from "../../../acl/rules/built-in.ts";
-import {
-  honorsLegacyRules,
-  legacyTokensOf,
-  readAclSource,
-  type LegacyToken,
-} from "../../../client/acl/legacy-tokens.ts";
+import { legacyTokensOf, readAclSource, type LegacyToken } from "../../../client/acl/legacy-tokens.ts";
 import type { AclToken } from "../../../client/acl/rows.ts";
 import { aclCreate, aclList, aclPolicies, aclRead, aclTokens, aclUpdate } from "../../../client/acl/store.ts";
+import { agentSelf } from "../../../client/agent/agent.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
+import { agentFactsOf } from "../../../client/migrate/cluster-facts.ts";
+import { readLegacySupport } from "../../../client/migrate/legacy-support.ts";
 import { redactorOf } from "../../../client/migrate/redactor.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
@@ -41,18 +39,31 @@ const flags = {
 type Context = CommandContext<typeof flags>;
 type ConversionStep = Conversion & { readonly token: LegacyToken };
 
-async function connectToPrimary(context: Context): Promise<HttpClient> {
+interface Primary {
+  readonly client: HttpClient;
+  /** `undefined` if it is the agent's datacenter. */
+  readonly remoteDatacenter: string | undefined;
+}
+
+async function connectToPrimary(context: Context): Promise<Primary> {
   const settings = await clientSettings(context);
   const client = clientOf(context, settings);
-  const datacenter = await readAclSource(client);
-  if (datacenter === undefined) return client;
+  const source = await readAclSource(client);
+  const agent = agentFactsOf(await agentSelf(client));
+  if (agent.datacenter === "") throw new CommandFailure("The agent did not report its datacenter.");
+  const addressed = settings.datacenter || agent.datacenter;
+  // A secondary reports no source until its leader has started the replication.
+  const configured = addressed === agent.datacenter && agent.hasAcls ? agent.primaryDatacenter : "";
+  const datacenter = source ?? (configured || addressed);
+  const remoteDatacenter = datacenter === agent.datacenter ? undefined : datacenter;
+  if (datacenter === addressed) return { client, remoteDatacenter };
   context.out(context.inline(`Using the primary datacenter ${datacenter}, which owns the legacy tokens.`));
-  return clientOf(context, { ...settings, datacenter });
+  return { client: clientOf(context, { ...settings, datacenter }), remoteDatacenter };
 }
 
 async function loadPlan(
   context: Context,
-  client: HttpClient,
+  { client, remoteDatacenter }: Primary,
   state: Uint8Array,
 ): Promise<readonly TokenStep[]> {
   const tokens = legacyTokensOf(state);
@@ -65,7 +76,9 @@ async function loadPlan(
   }
   return planTokens({
     tokens,
-    grantsRules: context.flags["grant-ignored-rules"] || (await honorsLegacyRules(client)),
+    support: context.flags["grant-ignored-rules"]
+      ? "honored"
+      : await readLegacySupport(client, remoteDatacenter),
     takenNames: new Set(policies.map(({ Name }) => Name.toLowerCase())),
     reusable,
   });
@@ -75,7 +88,9 @@ async function loadPlan(
 async function ensurePolicy(client: HttpClient, { id, name, rules }: PlannedPolicy): Promise<string> {
   if (id === undefined) {
     const row = { Name: name, Description: "Converted from the rules of legacy tokens", Rules: rules };
-    return (await aclCreate(client, aclPolicies, row)).ID;
+    const { ID } = await aclCreate(client, aclPolicies, row);
+    if (ID === "") throw new CommandFailure(`The cluster returned no ID for the policy ${name}.`);
+    return ID;
   }
   const { Rules, Datacenters = [] } = await aclRead(client, aclPolicies, { key: id });
   if (Rules === rules && Datacenters.length === 0) return id;
@@ -120,14 +135,13 @@ async function convert(
   return "converted";
 }
 
-/** Returns the number of tokens that changed after the plan was made. */
 async function applyPlan(
   context: Context,
   client: HttpClient,
   steps: readonly ConversionStep[],
-): Promise<number> {
+): Promise<void> {
   const policyIds = new Map<PlannedPolicy, string>();
-  const counts = { converted: 0, changed: 0, deleted: 0 };
+  let converted = 0;
   for (const step of steps) {
     let policyId = step.kind === "management" ? globalManagement.id : undefined;
     if (step.kind === "policy") {
@@ -135,22 +149,33 @@ async function applyPlan(
       policyIds.set(step.policy, policyId);
     }
     const outcome = await convert(client, step.token, policyId);
-    counts[outcome] += 1;
-    if (outcome !== "converted")
+    if (outcome === "converted") converted += 1;
+    else
       context.out(
         context.inline(`Skipped ${labelOf(step.token)}: it was ${outcome} after the plan was made.`),
       );
   }
-  context.out(`Converted ${counts.converted} of ${steps.length}. The secrets are unchanged.`);
-  return counts.changed;
+  context.out(`Converted ${converted} of ${steps.length}. The secrets are unchanged.`);
+}
+
+/** Returns the exit code. */
+function reportRemaining(context: Context, steps: readonly TokenStep[]): number {
+  if (steps.length === 0) return 0;
+  context.err(`Legacy tokens that need another run: ${steps.length}.`);
+  const remedies = steps.map((step) =>
+    step.kind === "blocked" ? step.remedy : "Some were created or changed after the plan was made.",
+  );
+  for (const remedy of new Set(remedies)) context.err(remedy);
+  return 2;
 }
 
 async function migrateTokens(given: Context): Promise<number> {
-  const client = await connectToPrimary(given);
+  const primary = await connectToPrimary(given);
+  const { client } = primary;
   const { state } = await loadLiveSnapshot(given.host, client);
   const redact = redactorOf(state);
   const context: Context = { ...given, inline: (text) => given.inline(redact(text)) };
-  const steps = await loadPlan(context, client, state);
+  const steps = await loadPlan(context, primary, state);
   if (steps.length === 0) {
     context.out("The cluster has no legacy tokens.");
     return 0;
@@ -158,23 +183,21 @@ async function migrateTokens(given: Context): Promise<number> {
   for (const line of planLines(steps)) context.out(context.inline(line));
   if (steps.some(({ kind }) => kind === "ignored"))
     context.out(
-      "Not all servers are known to run Consul 1.10 or older. Newer ones ignore legacy rules,\n" +
+      "All servers ignore legacy rules, as Consul does since 1.11,\n" +
         "so converting them would add permissions. To do so, pass -grant-ignored-rules.",
     );
   const conversions = steps.filter((step) => step.kind !== "ignored" && step.kind !== "blocked");
-  let remaining = steps.filter(({ kind }) => kind === "blocked").length;
-  if (!context.flags["dry-run"] && conversions.length > 0) {
-    if (!context.flags.yes) await confirm(context.host);
-    remaining += await orFail(
-      applyPlan(context, client, conversions),
-      (reason) => `Error converting the tokens: ${reason}\nRun the command again to convert the rest.`,
-    );
-  }
-  if (remaining === 0) return 0;
-  context.err(
-    `Legacy tokens that need another run: ${remaining}. Correct or delete those with invalid rules.`,
+  const blocked = steps.filter(({ kind }) => kind === "blocked");
+  if (context.flags["dry-run"] || conversions.length === 0) return reportRemaining(context, blocked);
+  if (!context.flags.yes) await confirm(context.host);
+  await orFail(
+    applyPlan(context, client, conversions),
+    (reason) => `Error converting the tokens: ${reason}\nRun the command again to convert the rest.`,
   );
-  return 2;
+  // Only a new snapshot shows the legacy tokens that were written in the meantime.
+  const after = await loadPlan(context, primary, (await loadLiveSnapshot(given.host, client)).state);
+  const remaining = after.filter(({ kind }) => kind !== "ignored");
+  return reportRemaining(context, remaining);
 }
 
 export const migrateTokensCommand = defineCommand({

@@ -1,0 +1,39 @@
+/** Finds out whether the servers of a datacenter honor the rules of legacy tokens. */
+import { agentMembers } from "../agent/agent.ts";
+import { StatusError } from "../http/errors.ts";
+import type { HttpClient } from "../http/http-client.ts";
+import { raftConfiguration, serverVersions } from "../operator/operator.ts";
+import { isBefore, memberFactsOf, parseVersion, peerVersions } from "./cluster-facts.ts";
+
+export type LegacySupport = "honored" | "ignored" | "mixed" | "unknown";
+
+/** Takes the version of each Raft peer, or "" if it is unknown. Consul ignores legacy rules since 1.11. */
+export function legacySupportOf(versions: readonly string[]): LegacySupport {
+  if (versions.length === 0 || versions.includes("")) return "unknown";
+  const older = versions.filter((version) => isBefore(version, "1.11"));
+  if (older.length === 0) return "ignored";
+  return older.length === versions.length ? "honored" : "mixed";
+}
+
+/**
+ * Prefers gossip, because autopilot learns the versions only some seconds after an election. Autopilot covers the
+ * servers that the agent cannot see. `remoteDatacenter` is the one that `client` addresses, unless it is the agent's.
+ */
+export async function readLegacySupport(
+  client: HttpClient,
+  remoteDatacenter: string | undefined,
+): Promise<LegacySupport> {
+  const { servers: peers } = await raftConfiguration(client);
+  const wan = remoteDatacenter !== undefined;
+  const members = memberFactsOf(await agentMembers(client, wan ? { wan } : {}));
+  const gossiped = peerVersions(peers, members, wan ? `.${remoteDatacenter}` : "");
+  if (!gossiped.includes("")) return legacySupportOf(gossiped);
+  try {
+    const reported = new Map((await serverVersions(client)).map(({ Name, Version }) => [Name, Version]));
+    return legacySupportOf(peers.map(({ Node }, at) => gossiped[at] || parseVersion(reported.get(Node))));
+  } catch (error) {
+    // Autopilot has no health report under Raft protocol 2.
+    if (error instanceof StatusError && error.body.includes("raft_protocol")) return "unknown";
+    throw error;
+  }
+}
