@@ -90,7 +90,10 @@ export const migrateCheckCommand = defineCommand({
 Prints what blocks the switch, what will change, and the steps in order. It reads the members, the Raft peers,
 the agent's settings and a snapshot, which it restores into memory to find records that would not survive. It
 changes nothing, and prints no secret. With ACLs, it needs a management token. Run it against a server of
-each datacenter.`,
+each datacenter.
+
+It needs about 100 MB of memory, plus 5 to 15 times the uncompressed size of the data. If the server lacks that
+much, run it on another host, with -http-addr.`,
   exitCodes: {
     0: "nothing blocks the switch",
     1: "the cluster could not be checked",
