@@ -1,8 +1,8 @@
 /**
  * Drops unhealthy instances for agents of Consul 1.19 and newer, which ask the server to do so.
  *
- * The key `rpc.health_filter.field` adds a field to `knownFields`, or overrides one. The server that receives the request
- * filters the response, because a forwarded request loses the field.
+ * The key `rpc.health_filter.field` adds a field to `knownFields`, or overrides one. The server that receives the
+ * request filters the response, because a forwarded request loses the field.
  */
 import type { Log } from "../lib/log.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
@@ -22,8 +22,8 @@ export interface HealthFilterField {
 }
 
 /**
- * Source: the description of https://github.com/hashicorp/consul/pull/21098, which lists three modes: no filter, without
- * critical, only passing. Their numbers, 0 to 2, are inferred from that order.
+ * Source: the description of https://github.com/hashicorp/consul/pull/21098, which lists three modes: no filter,
+ * without critical, only passing. Their numbers, 0 to 2, are inferred from that order.
  */
 const knownFields: readonly HealthFilterField[] = [{ name: "HealthFilterType", passingValues: ["2"] }];
 

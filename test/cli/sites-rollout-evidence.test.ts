@@ -164,10 +164,11 @@ test("a record of 0.3 is continued", async () => {
 });
 
 test.each([
-  ["Permission denied", "-yes", 1, "nyc: Permission denied"],
-  ["Permission denied", "-dry-run", 0, "Warning: write access was not checked at nyc."],
-  ["Key is mirrored: by m", "-dry-run", 1, "nyc: a mirror would bypass the waves"],
-])("the plan finds the refusal %s with %s", async (What, flag, code, message) => {
+  ["Permission denied", "-yes", "nyc: Permission denied"],
+  ["Permission denied", "-dry-run", "Warning: write access was not checked at nyc."],
+  ["Key is mirrored: by m", "-dry-run", "nyc: a mirror would bypass the waves"],
+])("the plan finds the refusal %s with %s", async (What, flag, message) => {
+  const code = message.startsWith("Warning") ? 0 : 1;
   const fleet = await Fleet.start();
   const intercept: Interceptor = async (name, { method }, forward) =>
     name === "nyc" && method === "PUT"
