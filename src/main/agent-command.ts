@@ -37,7 +37,8 @@ import { openLogFile, type LogFile } from "../runtime/logging/log-file.ts";
 import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import { markDataFormat } from "../runtime/data/data-format.ts";
-import { notifyService, startWatchdog } from "../runtime/host/service-notify.ts";
+import { cLibraryWarnings } from "../runtime/host/c-library.ts";
+import { notifyService, serviceNotifyWarnings, startWatchdog } from "../runtime/host/service-notify.ts";
 import { openSyslog, type Syslog } from "../runtime/logging/syslog.ts";
 import { LogHub, renderJsonLine, renderText } from "../runtime/logging/text-log.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
@@ -196,7 +197,8 @@ class Session implements Disposable {
     // No banner with JSON logs: the output must stay parseable.
     if (!config.log.json) this.#host.stdout.write(agentBanner(config, nodeId, this.#build));
     const unusable = [...ignoredKeyWarnings(config), ...proxyWarnings(this.#host.env)];
-    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...noSyslog])
+    const degraded = [...cLibraryWarnings(), ...serviceNotifyWarnings(), ...noSyslog];
+    for (const warning of [...warnings, ...scriptCheckWarnings(config), ...unusable, ...degraded])
       this.#log.warn(warning);
     if (previousId !== undefined && previousId !== nodeId)
       this.#log.warn(changedIdWarning, { previous: previousId });

@@ -16,7 +16,7 @@ type Bound<Functions extends Signatures> = Ffi.Library<Functions>["symbols"] | u
 
 /**
  * Returns a getter that binds the functions on first use, since binding compiles code. It yields `undefined` under
- * Node, which has no FFI, on Windows, and if the library lacks one of the functions.
+ * Node, which has no FFI, without the JIT, on Windows, and if the library lacks one of the functions.
  */
 export function cFunctions<const Functions extends Signatures>(functions: Functions): () => Bound<Functions> {
   return once(() => (isWindows ? undefined : bind(cLibraries, functions)));
@@ -28,6 +28,22 @@ export function windowsFunctions<const Functions extends Signatures>(
   functions: Functions,
 ): () => Bound<Functions> {
   return once(() => (isWindows ? bind([library], functions) : undefined));
+}
+
+const probe = cFunctions({ getpid: { args: [], returns: "i32" } });
+
+/** Reports whether this process can call the C library. */
+export function hasCLibrary(): boolean {
+  return probe() !== undefined;
+}
+
+/** Returns a warning if Bun cannot call the C library. Its FFI needs the JIT, which needs executable memory. */
+export function cLibraryWarnings(): readonly string[] {
+  if (isWindows || process.versions["bun"] === undefined || hasCLibrary()) return [];
+  return [
+    "cannot call the C library, so file locks and syslog datagrams are unavailable: " +
+      "allow executable memory, for example with MemoryDenyWriteExecute=no",
+  ];
 }
 
 function bind<Functions extends Signatures>(

@@ -2,8 +2,20 @@
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { openUnixDatagrams, systemMonotonicUs } from "../net/unix-datagram.ts";
+import { hasCLibrary } from "./c-library.ts";
 
 export type ServiceState = "ready" | "reloading" | "stopping" | "alive";
+
+const helperTimeoutMs = 10_000;
+
+/** Returns a warning if systemd may ignore the notifications. By default it accepts only those of the main process. */
+export function serviceNotifyWarnings(): readonly string[] {
+  if ((process.env["NOTIFY_SOCKET"] ?? "") === "" || hasCLibrary()) return [];
+  return [
+    "cannot notify systemd directly, and will run systemd-notify instead: " +
+      "the unit needs NotifyAccess=all and that program on its PATH, or it may never become ready",
+  ];
+}
 
 /** Never rejects. Does nothing if no service manager is listening. */
 export async function notifyService(
@@ -11,8 +23,20 @@ export async function notifyService(
   socketPath = process.env["NOTIFY_SOCKET"] ?? "",
 ): Promise<void> {
   if (socketPath === "") return;
+  const message = await messageOf(state);
+  if (!hasCLibrary()) return runHelper(message, socketPath);
   using socket = await openUnixDatagrams(socketPath);
-  socket?.send(await messageOf(state));
+  socket?.send(message);
+}
+
+/** Sends a message with systemd-notify(1), and waits for it to exit. `serviceNotifyWarnings` covers its failures. */
+async function runHelper(message: string, socketPath: string): Promise<void> {
+  const { execFile } = await import("node:child_process");
+  const options = { env: { ...process.env, NOTIFY_SOCKET: socketPath }, timeout: helperTimeoutMs };
+  // Some failures to spawn throw instead of calling back.
+  await new Promise(
+    (resolve) => void execFile("systemd-notify", message.split("\n"), options, resolve),
+  ).catch(() => undefined);
 }
 
 /** Sends systemd watchdog pings every WATCHDOG_USEC / 2 until disposed, if the watchdog is enabled for this process. */

@@ -50,7 +50,9 @@ s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 name = sys.argv[1]
 s.bind("\\0" + name[1:] if name.startswith("@") else name)
 print("bound", flush=True)
-while True: print(json.dumps(s.recv(65536).decode()), flush=True)
+while True:
+    text = s.recv(65536).decode()
+    if text != "BARRIER=1": print(json.dumps(text), flush=True)
 `;
 const hasPython = spawnSync("python3", ["--version"]).status === 0 && process.platform === "linux";
 if (!hasPython) console.log("skipped: datagrams to Unix sockets need python3 and Linux");
@@ -103,6 +105,30 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
     await notifyService("stopping", path);
     expect(JSON.parse(await line())).toBe("STOPPING=1");
   });
+
+  test.if(Bun.which("systemd-notify") !== null)(
+    "without the JIT, warns and notifies through systemd-notify",
+    async () => {
+      const script = `
+      import { cLibraryWarnings } from "./c-library.ts";
+      import { notifyService, serviceNotifyWarnings } from "./service-notify.ts";
+      console.log([...cLibraryWarnings(), ...serviceNotifyWarnings()].join());
+      await notifyService("ready");`;
+      const run = (useJit: string): string => {
+        const env = { ...process.env, NOTIFY_SOCKET: path, BUN_JSC_useJIT: useJit };
+        return spawnSync(process.execPath, ["-e", script], {
+          cwd: import.meta.dirname,
+          env,
+          encoding: "utf8",
+        }).stdout;
+      };
+      expect(run("1")).toBe("\n");
+      expect(JSON.parse(await line())).toBe("READY=1");
+      expect(run("0")).toMatch(/MemoryDenyWriteExecute=no.*NotifyAccess=all/u);
+      expect(JSON.parse(await line())).toBe("READY=1");
+    },
+    60_000,
+  );
 
   test("sends watchdog pings at the requested interval, unless WATCHDOG_PID is another process", async () => {
     const request = { NOTIFY_SOCKET: path, WATCHDOG_USEC: "20000" };
