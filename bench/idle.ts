@@ -59,7 +59,7 @@ await using stack = new AsyncDisposableStack();
 const bareAgent = [process.execPath, join(root, "bench/floor/idle-agent.ts")];
 const clusters = {
   executable: stack.use(new ProductionCluster(executable, 0)),
-  "npm package": stack.use(new ProductionCluster(installPackage(), 0)),
+  "compiled npm package": stack.use(new ProductionCluster(installPackage(), 0)),
   ...(values.peer !== undefined && { peer: stack.use(new ProductionCluster(resolve(values.peer), 0)) }),
   floor: stack.use(new ProductionCluster(executable, 0, { agent: bareAgent })),
 };

@@ -24,7 +24,7 @@ interface Row {
 
 const ours = Object.entries({
   executable: join(root, "dist/proconsul"),
-  "npm package": installPackage(),
+  "compiled npm package": installPackage(),
   checkout: join(root, "bin/proconsul"),
 }).flatMap(([name, program]): Row[] => [
   { name: `${name}, server`, program, extra: [], samples: [] },

@@ -23,7 +23,7 @@ FROM tools AS full
 COPY --from=build /built/proconsul /usr/bin/proconsul
 COPY LICENSE NOTICE /usr/share/doc/proconsul/
 COPY --from=build /built/THIRD-PARTY-LICENSES /usr/share/doc/proconsul/
-# Runtime settings; bin/proconsul explains them. Child processes do not inherit them.
+# Runtime settings, generated from src/runtime/host/runtime-settings.ts. Child processes do not inherit them.
 ENV MIMALLOC_PURGE_HOLES_MIN_INTERVAL=2000 UV_THREADPOOL_SIZE=8 BUN_JSC_heapGrowthMaxIncrease=1 BUN_JSC_thresholdForFTLOptimizeAfterWarmUp=500000
 ENV PROCONSUL_RUNTIME_SETTINGS="MIMALLOC_PURGE_HOLES_MIN_INTERVAL UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease BUN_JSC_thresholdForFTLOptimizeAfterWarmUp"
 COPY deploy/docker/docker-entrypoint.sh /usr/local/bin/
@@ -44,7 +44,7 @@ FROM ${BASE} AS minimal
 COPY --from=build /built/proconsul /usr/bin/proconsul
 COPY LICENSE NOTICE /usr/share/doc/proconsul/
 COPY --from=build /built/THIRD-PARTY-LICENSES /usr/share/doc/proconsul/
-# Runtime settings; bin/proconsul explains them. Child processes do not inherit them.
+# Runtime settings, generated from src/runtime/host/runtime-settings.ts. Child processes do not inherit them.
 ENV MIMALLOC_PURGE_HOLES_MIN_INTERVAL=2000 UV_THREADPOOL_SIZE=8 BUN_JSC_heapGrowthMaxIncrease=1 BUN_JSC_thresholdForFTLOptimizeAfterWarmUp=500000
 ENV PROCONSUL_RUNTIME_SETTINGS="MIMALLOC_PURGE_HOLES_MIN_INTERVAL UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease BUN_JSC_thresholdForFTLOptimizeAfterWarmUp"
 # A volume takes over the owner of the folder that it covers.

@@ -69,7 +69,7 @@ test("every script installs first, except those that the installation runs", () 
   const others = Object.entries(description.scripts).filter(
     ([, command]) => !command.startsWith("node tools/install.mjs "),
   );
-  expect(others.map(([name]) => name)).toEqual(["prepare", "postinstall"]);
+  expect(others.map(([name]) => name)).toEqual(["prepare"]);
 });
 
 test("two commands in a fresh clone install once, and again only after the lockfile changes", async () => {

@@ -94,6 +94,16 @@ describe("with bun installed", () => {
     expect((await run("./consul")).said).toMatchObject({ runtime: "bun" });
   });
 
+  test("run by Node, as Yarn does, it passes on the arguments, SIGTERM and the exit code", async () => {
+    put("app/package.json", '{ "type": "module" }');
+    const stop =
+      'process.on("SIGTERM", () => process.exit(7)); process.kill(process.ppid); setTimeout(() => {}, 60_000);';
+    put("app/src/main.ts", program + stop);
+    const args = ["--version", "two words", ""];
+    const result = await run("node", { args: [inTree("app/bin/proconsul"), ...args] });
+    expect(result).toMatchObject({ code: 7, stderr: "", said: { args, runtime: "bun" } });
+  });
+
   test(".env and bunfig.toml in the caller's directory are ignored", async () => {
     put("work/.env", "FROM_DOTENV=1\n");
     put("work/bunfig.toml", 'preload = ["./surprise.ts"]\n');
@@ -200,6 +210,26 @@ describe("installed into a project", () => {
       runtime: "bun",
       from: inTree(`${installed}/dist/app/build-1/main.js`),
     });
+  });
+
+  test("finds the platform package beside the target of pnpm's symlink", async () => {
+    put("store/bun/package.json", "{}");
+    installBun("store/@oven/bun-this/bin/bun");
+    symlinkSync(inTree("store/bun"), inTree("project/node_modules/bun"));
+    expect((await start()).said).toMatchObject({ runtime: "bun" });
+  });
+
+  test.each([
+    "@oven-bun-this-npm-1.5.0-abc/node_modules/@oven/bun-this/bin/bun",
+    "bun-npm-1.5.0-abc/node_modules/bun/bin/bun.exe",
+  ])("finds its own version of bun in Yarn's unplugged/%s", async (path) => {
+    const unpacked = "unplugged/proconsul-file-abc/node_modules/proconsul";
+    cpSync(inTree(installed), inTree(unpacked), { recursive: true });
+    put(`${unpacked}/package.json`, '{ "dependencies": { "bun": "1.5.0" } }\n');
+    installBun(`unplugged/${path.replace("1.5.0", "1.4.0")}`);
+    expect((await run(inTree(`${unpacked}/bin/proconsul`))).code).toBe(1);
+    installBun(`unplugged/${path}`);
+    expect((await run(inTree(`${unpacked}/bin/proconsul`))).said).toMatchObject({ runtime: "bun" });
   });
 
   test("only an agent runs the compiled executable, with the runtime settings", async () => {

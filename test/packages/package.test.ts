@@ -104,6 +104,7 @@ test("the package holds one build of the program, its manual, and nothing else",
     "SECURITY.md",
     "bench/README.md",
     "bin/bunfig.toml",
+    "bin/from-node.mjs",
     "bin/proconsul",
     "deploy/monitoring/alerts.yml",
     "deploy/monitoring/dashboard.json",
@@ -114,6 +115,7 @@ test("the package holds one build of the program, its manual, and nothing else",
     "dist/sdk",
     "examples/seed-flow.ts",
     "package.json",
+    "tools/build/compiler-options.mjs",
     "tools/compile.mjs",
     "tools/install.mjs",
   ]);
@@ -143,12 +145,31 @@ test("installed into a project, it runs an agent with persistent data", () => {
 });
 
 test.skipIf(process.platform !== "linux")(
-  "the agent runs as the compiled executable, with the web UI",
+  "an agent runs as an executable only after tools/compile.mjs, and has the web UI either way",
   async () => {
-    expect(readlinkSync(`/proc/${agent.pid}/exe`)).toMatch(/\/dist\/app\/build-\w+\/proconsul$/u);
-    expect(await (await fetch(`${agent.httpUrl}/ui/`)).text()).toContain("<script");
+    expect(readlinkSync(`/proc/${agent.pid}/exe`)).toMatch(/\/bun(\.exe)?$/u);
+    run(project, "node", "node_modules/proconsul/tools/compile.mjs");
+    await using compiled = await startAgent([join(project, "node_modules/.bin/proconsul")], {
+      dataDir: join(project, "compiled data"),
+      extra: ["-ui"],
+    });
+    expect(readlinkSync(`/proc/${compiled.pid}/exe`)).toMatch(/\/dist\/app\/build-\w+\/proconsul$/u);
+    for (const { httpUrl } of [agent, compiled])
+      expect(await (await fetch(`${httpUrl}/ui/`)).text()).toContain("<script");
   },
+  slowMs,
 );
+
+test("suits Yarn's Plug'n'Play: it asks to be unpacked, and its program loads no other package", () => {
+  const installed = join(project, "node_modules/proconsul");
+  const read = (path: string): string => readFileSync(join(installed, path), "utf8");
+  const manifest = JSON.parse(read("package.json")) as { readonly dependencies: object };
+  expect(manifest).toHaveProperty("preferUnplugged", true);
+  const code = read(`dist/app/${read("dist/app/current").trim()}/agent.js`);
+  expect(
+    Object.keys(manifest.dependencies).filter((name) => code.includes(`require("${name}`) && name !== "bun"),
+  ).toEqual([]);
+});
 
 test(
   "installed from a git URL, it contains the program and the client",

@@ -7,7 +7,7 @@
  *     dist/app/build-HASH/      one build, named by content hash; the previous one stays for running agents
  *         main.js, ...          all commands, in chunks that load lazily
  *         agent.js, .js.jsc     the `agent` command in one file with its bytecode, for `-dev`
- *         proconsul             an executable of main.js, only in an installed package; see tools/compile.mjs
+ *         proconsul             an executable of main.js, if the user of an installed package has run tools/compile.mjs
  *         package.json          a copy; a different version or dependencies invalidate the build
  *         begun                 empty timestamp file; any newer source makes the build stale
  */
@@ -30,6 +30,7 @@ import { basename, dirname, join, relative } from "node:path";
 import type { BunPlugin } from "bun";
 import { writeClientTypes } from "../docs/api/client-types.ts";
 import { filesBelow } from "../check/source-files.ts";
+import { minify } from "./compiler-options.mjs";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -91,8 +92,6 @@ export function isAppCurrent(
   return begun !== undefined && inputs.every((path) => changedMs(path) <= begun.mtimeMs);
 }
 
-const minify = { syntax: true, whitespace: true, identifiers: false } as const;
-
 /** Large modules of plain data. They are entry points of the chunks, so that `agent.js` can load them on demand. */
 const dataModules = ["src/runtime/ui/pack.ts", "src/runtime/envoy/messages.schema.ts"];
 
@@ -140,7 +139,6 @@ async function buildAgent(
     format: "cjs",
     bytecode: true,
     minify,
-    external: ["@xmldom/xmldom"],
     plugins: [omissions, readerPlugin, await threadPlugin()],
     naming: { entry: "agent.js" },
   });

@@ -10,6 +10,7 @@ import type { BunPlugin } from "bun";
 import { buildApp } from "./app.ts";
 import { writeLicenses } from "../packages/licenses.ts";
 import type { Platform } from "../packages/platforms.ts";
+import { executableOptions } from "./compiler-options.mjs";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
 import { uiPlugin } from "./ui-plugin.ts";
@@ -56,23 +57,12 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
 export async function buildExecutable(options: BuildOptions, platform?: Platform): Promise<string> {
   const name = platform?.target.includes("windows") === true ? "proconsul.exe" : "proconsul";
   return replaceFile(join(options.outFolder, name), async (path) => {
+    const runtime =
+      platform === undefined ? {} : { target: platform.target, executablePath: platform.runtime };
     await Bun.build({
-      entrypoints: [options.entry],
-      target: "bun",
-      format: "esm",
-      bytecode: true,
-      // Loads parts lazily: a client agent never loads server code, nor a CLI command the agent's.
-      splitting: true,
-      minify: { syntax: true, whitespace: true, identifiers: false },
+      ...executableOptions(options.entry, { outfile: path, ...runtime }),
       define: definitions(options),
       plugins: [readerPlugin, await threadPlugin(), options.ui ?? (await uiPlugin())],
-      compile: {
-        outfile: path,
-        // Ignores .env and bunfig.toml in the working directory.
-        autoloadDotenv: false,
-        autoloadBunfig: false,
-        ...(platform === undefined ? {} : { target: platform.target, executablePath: platform.runtime }),
-      },
     });
   });
 }

@@ -5,11 +5,16 @@
 import { readdirSync, readlinkSync, realpathSync } from "node:fs";
 import { errnoOf } from "../../lib/errors.ts";
 
-/** `bin/proconsul` explains each. */
+/** `UPDATE_DOCS=1 npm test -- tools/docs` writes these into the launcher, the units and the Dockerfile. */
 export const runtimeSettings = {
+  // Milliseconds between allocator scans for pages to release. With the default, an idle agent scans constantly.
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "2000",
+  // File I/O threads, created on demand. On a small host, writes to a hung disk would block the default two, and with
+  // them the DNS lookups of health checks.
   UV_THREADPOOL_SIZE: "8",
+  // The heap may double between full collections. On hosts with 16 GiB or more, the default lets it triple.
   BUN_JSC_heapGrowthMaxIncrease: "1",
+  // Reserves the top JIT tier for hot code. With the default of 64000, it takes a quarter of the CPU time of a new load.
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "500000",
 } as const;
 

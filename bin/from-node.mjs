@@ -1,0 +1,14 @@
+// @ts-check
+/** Runs `bin/proconsul` in a shell when Node has loaded it, and exits as the program does. */
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import { fileURLToPath } from "node:url";
+
+// A terminal sends Ctrl-C to the program too, and a second signal would abort an agent's graceful leave.
+process.on("SIGINT", () => undefined);
+process.on("SIGTERM", () => child.kill("SIGTERM"));
+process.on("SIGHUP", () => child.kill("SIGHUP"));
+
+const launcher = fileURLToPath(new URL("proconsul", import.meta.url));
+const child = spawn("/bin/sh", [launcher, ...process.argv.slice(2)], { stdio: "inherit" });
+child.on("exit", (code, signal) => process.exit(signal === null ? code : 128 + constants.signals[signal]));
