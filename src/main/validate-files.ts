@@ -35,7 +35,7 @@ export function validate(
       const hasAgent =
         files.length === 0 || files.length < sources.length || files.some(({ isShared }) => isShared);
       // Defaults must not make a directory without configuration files pass.
-      const options = { format, inspect, defaults: sources.length > 0 ? defaults : {} };
+      const options = { format, inspect, defaults: sources.length > 0 ? defaults : {} } as const;
       const warnings = [...(hasAgent ? validateFiles(host, paths, options) : skipped)];
       try {
         warnings.push(

@@ -32,8 +32,8 @@ export async function readLegacySupport(
     const reported = new Map((await serverVersions(client)).map(({ Name, Version }) => [Name, Version]));
     return legacySupportOf(peers.map(({ Node }, at) => gossiped[at] || parseVersion(reported.get(Node))));
   } catch (error) {
-    // Autopilot has no health report under Raft protocol 2.
-    if (error instanceof StatusError && error.body.includes("raft_protocol")) return "unknown";
+    // Autopilot answers 500 under Raft protocol 2.
+    if (error instanceof StatusError && error.status === 500) return "unknown";
     throw error;
   }
 }
