@@ -15,34 +15,16 @@ import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
-import { programVariable } from "../harness/program.ts";
-import { buildApp, isAppCurrent } from "../build/app.ts";
-import { buildExecutable } from "../build/main.ts";
 import { changedFiles, isChangedOption } from "./changed-files.ts";
+import { buildProgram, settingsFor } from "./environment.ts";
 import { ImportGraph } from "./import-graph.ts";
 import { affectedBy, groupsOf, isQuick, isSlow, packageFiles, processStarters, testFiles } from "./plan.ts";
 import { endTests, runTestGroup, testTimeoutMs, type GroupOutcome, type TestGroup } from "./process.ts";
 import { conclude, printOutcome } from "./report.ts";
-import { uiPlugin } from "../build/ui-plugin.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** Tests wait for other processes, so two extra workers keep all cores busy. */
 const workerCount = availableParallelism() + 2;
-/**
- * Most test processes live for seconds, where optimizing JIT tiers cost more than they gain. Disables FTL and raises
- * the DFG threshold tenfold.
- */
-const runtimeSettings = { BUN_JSC_useFTLJIT: "0", BUN_JSC_thresholdForOptimizeAfterWarmUp: "10000" };
-/** Processes of end-to-end tests are even shorter-lived, so the baseline JIT is delayed too. */
-const shortLifeSettings = { BUN_JSC_thresholdForJITAfterWarmUp: "5000" };
-/** Collects garbage only when a heap of 64 MiB is full, not on timers. Saves a quarter of a short run's CPU time. */
-const rareCollectionSettings = {
-  BUN_GC_TIMER_DISABLE: "1",
-  BUN_JSC_collectionTimerMaxPercentCPU: "0.0001",
-  BUN_JSC_largeHeapSize: String(64 * 1024 * 1024),
-};
-/** These assert an agent's peak memory, so they keep the collector's defaults. */
-const memoryTests = /\/(?:request-bounds|unread-connections)\.test\.ts$/u;
 const idleCheckMs = 500;
 const idleShareMin = 0.25;
 
@@ -54,28 +36,6 @@ function runPlainly(args: readonly string[]): Promise<number> {
     child.on("error", reject);
     child.on("exit", (code) => resolve(code ?? 1));
   });
-}
-
-/**
- * Builds the program that tests start hundreds of times. A full run also builds the executable, which starts fastest; a
- * partial run would not recoup its build time. Returns the environment that selects it.
- */
-async function buildProgram(isComplete: boolean, folder: string): Promise<Readonly<Record<string, string>>> {
-  const entry = join(root, "src/main.ts");
-  const app = { root, folder: join(root, "dist/app") };
-  try {
-    const ui = await uiPlugin({ quick: true });
-    const options = { entry, outFolder: folder, revision: "", buildDate: "", ui };
-    const [executable] = await Promise.all([
-      isComplete ? buildExecutable(options) : undefined,
-      isAppCurrent(app) ? undefined : buildApp({ ...app, entry, ui }),
-    ]);
-    return executable === undefined ? {} : { [programVariable]: executable };
-  } catch (error) {
-    // The launcher then runs the sources, and the tests report the error.
-    console.error(error);
-    return {};
-  }
 }
 
 /** Runs all files concurrently and reports each group as it finishes. */
@@ -94,13 +54,7 @@ async function runAll(
   const run = async (group: TestGroup): Promise<void> => {
     const program = startsProcess(group) ? await built : undefined;
     const isEndToEnd = program !== undefined && group.name.startsWith("test/");
-    const collectsRarely = isEndToEnd && !group.paths.some((path) => memoryTests.test(path));
-    const env = {
-      ...runtimeSettings,
-      ...(isEndToEnd && shortLifeSettings),
-      ...(collectsRarely && rareCollectionSettings),
-      ...program,
-    };
+    const env = { ...settingsFor(group.paths, isEndToEnd), ...program };
     running += 1;
     const outcome = await runTestGroup({ root, group, folder, env });
     running -= 1;
