@@ -4,7 +4,6 @@
  * A command is one type byte followed by one MessagePack value. Source: protocol reference, FSM sections 1 and 3.
  */
 import { isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
-import type { CommandFeature } from "./features.ts";
 import type { StateStore } from "../state/store/store.ts";
 import type { Table } from "../state/store/table.ts";
 import { assert } from "../lib/assert.ts";
@@ -14,6 +13,7 @@ import { Encoded, rawValueCodec } from "../wire/schema/encoded.ts";
 import type { StructCodec } from "../wire/schema/struct.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import type { Scope } from "../state/store/scope.ts";
+import type { Feature } from "../wire/gossip/features.ts";
 
 /** Command types, which double as snapshot record types. */
 export const commandType = {
@@ -63,7 +63,7 @@ export interface Command<Body, Result> {
   /** The log omits zero fields. Consul must decode the body into a new struct that has no decoder of its own. */
   readonly isSparse?: boolean;
   /** `propose` refuses the command while a server lacks this. */
-  readonly feature?: (body: Body) => CommandFeature | undefined;
+  readonly feature?: (body: Body) => Feature | undefined;
   /** Only a `KeyCommand` has this, so `propose` does not accept one. */
   readonly keys?: never;
   /** Tests if the command may exceed its namespace's quota of checks. */

@@ -4,7 +4,6 @@
  */
 import { encodeSliced } from "../wire/schema/encode-sliced.ts";
 import { decodeSliced } from "../wire/schema/decode-sliced.ts";
-import type { CommandFeature } from "./features.ts";
 import { featureOf } from "../wire/rpc/additions.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
@@ -16,22 +15,24 @@ import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
 import { MsgpackWriter, type AddedField } from "../wire/msgpack/writer.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { ignoreUnknownTypeFlag, type Command } from "./command.ts";
+import type { VersionGate } from "../wire/gossip/version-gate.ts";
 
 /** `copy` exempts data that is already stored, here or in another datacenter, from the limits on new values. */
 export type CommandOrigin = Exclude<Origin, "stored">;
 
 /** Accepts commands for the log. */
 export interface Proposer extends Pick<Consensus, "propose"> {
-  /** Throws `RpcError` if a server of the cluster lacks the feature. */
-  admit?(feature: CommandFeature): void;
+  readonly gate: VersionGate;
 }
+
+export type GatedConsensus = Proposer & Consensus;
 
 type Encodable<Body> = Omit<Command<Body, unknown>, "apply">;
 type Format<Body> = Pick<Command<Body, unknown>, "type" | "codec" | "isOptional" | "isSparse">;
 
 /**
  * Proposes a command and resolves to the FSM's result once it is committed. Rejects with the errors of
- * `Consensus.propose`, `admit` and `encodeCommand`. An FSM refusal is a result, not a rejection.
+ * `Consensus.propose`, `VersionGate.require` and `encodeCommand`. An FSM refusal is a result, not a rejection.
  */
 export function propose<Body, Result>(
   proposer: Proposer,
@@ -59,8 +60,8 @@ export async function proposeLarge<Body, Result>(
 ): Promise<Result> {
   const { bytes, decoded, addedField } = await runSliced(clock, encodeLarge(command, body, capacity));
   const feature = command.feature?.(body);
-  if (feature !== undefined) proposer.admit?.(feature);
-  if (addedField !== undefined) proposer.admit?.(featureOf(addedField));
+  if (feature !== undefined) proposer.gate.require(feature);
+  if (addedField !== undefined) proposer.gate.require(featureOf(addedField));
   return proposer.propose(bytes, decoded) as Promise<Result>;
 }
 
@@ -79,9 +80,9 @@ function encodeAdmitted<Body>(
   body: Body,
 ): Encoded<Body> {
   const feature = command.feature?.(body);
-  if (feature !== undefined) proposer.admit?.(feature);
+  if (feature !== undefined) proposer.gate.require(feature);
   const encoded = encodeChecked(command, body, command.origin ?? "input");
-  if (encoded.addedField !== undefined) proposer.admit?.(featureOf(encoded.addedField));
+  if (encoded.addedField !== undefined) proposer.gate.require(featureOf(encoded.addedField));
   return encoded;
 }
 

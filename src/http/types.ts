@@ -16,6 +16,7 @@ import type { Renderings } from "./rendering.ts";
 import { readFlag } from "./flag-params.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
+import type { Feature } from "../wire/gossip/features.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -88,7 +89,7 @@ export interface HttpContext {
   /** Name of a server of this datacenter that is not Proconsul's, if gossip knows one. */
   readonly foreignServer?: () => string | undefined;
   /** Tests whether all servers of this datacenter that gossip knows have a feature level. */
-  readonly serversSupport?: (level: number) => boolean;
+  readonly serversSupport?: (feature: Feature) => boolean;
   /** Serves `?cached` reads. Absent if the configuration disables it. */
   readonly cache?: HttpCache | undefined;
   /** `discovery_max_stale` in nanoseconds: default staleness of discovery reads. Absent disables it. */

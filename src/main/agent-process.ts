@@ -1,5 +1,5 @@
 /** Assembles a running agent from its core, local state and listeners, and manages its reload and shutdown. */
-import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
+import { VersionGate } from "../wire/gossip/version-gate.ts";
 import { createAgent, type Agent } from "../agent/agent.ts";
 import { AgentAccess } from "../agent/access/agent-access.ts";
 import type { AgentTokens } from "../agent/access/tokens.ts";
@@ -24,7 +24,7 @@ import { memoryLimitBytes } from "../runtime/host/system-facts.ts";
 import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
-import { parseServer, featureLevels } from "../wire/gossip/agent-tags.ts";
+import { parseServer } from "../wire/gossip/agent-tags.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openAgentFiles } from "../runtime/data/agent-files.ts";
@@ -57,6 +57,7 @@ import { reportProcess } from "./process-metrics.ts";
 import { sendCoordinates } from "./gossip/send-coordinates.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
+import { features } from "../wire/gossip/features.ts";
 
 export interface AgentProcessDeps {
   readonly config: Config;
@@ -130,7 +131,7 @@ async function startCore(
     const permits = config.server ? new RepeatPermits(systemClock) : undefined;
     tokens.onUpdate(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
-    const servers = ClusterLevel.ofServers(core.pools.lan, config.datacenter);
+    const servers = new VersionGate(core.pools.lan, config.datacenter);
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
@@ -147,7 +148,7 @@ async function startCore(
       retention,
       userEvents: core.pools.lan,
       ...syncAnnouncers(core.pools.lan, log),
-      ignoresUnsynced: () => !servers.supports(featureLevels.unsyncedTag),
+      ignoresUnsynced: () => !servers.has(features.unsyncedTag),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
       io: checkIo(certificates),
@@ -382,9 +383,8 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
     ],
     context: {
       ...httpContext(assembly),
-      foreignServer: () =>
-        ClusterLevel.ofServers(core.pools.lan, config.datacenter).findBelow(featureLevels.keyTtl),
-      serversSupport: (level) => ClusterLevel.ofServers(core.pools.lan, config.datacenter).supports(level),
+      foreignServer: () => new VersionGate(core.pools.lan, config.datacenter).findOlder(features.keyTtl),
+      serversSupport: (feature) => new VersionGate(core.pools.lan, config.datacenter).has(feature),
       agentToken: () => agent.tokens.user,
       requestDeregister: (gone, target) => agent.requestDeregister(gone, target),
       ...(config.http.useCache ? { cache: agent.cache } : {}),

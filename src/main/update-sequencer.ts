@@ -4,19 +4,19 @@ import type { Config } from "../config/config.ts";
 import type { Log } from "../lib/log.ts";
 import { openPrivateFile } from "../runtime/data/private-file.ts";
 import { systemUuid } from "../runtime/random.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
-import type { ClusterLevel } from "../wire/gossip/cluster-level.ts";
+import type { VersionGate } from "../wire/gossip/version-gate.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
+import { features } from "../wire/gossip/features.ts";
 
 export function openUpdateSequencer(
   { dataDir }: Config,
-  { rpc, servers, log }: { readonly rpc: Rpc; readonly servers: ClusterLevel; readonly log: Log },
+  { rpc, servers, log }: { readonly rpc: Rpc; readonly servers: VersionGate; readonly log: Log },
 ): Promise<Rpc> {
   return UpdateSequencer.open({
     rpc,
     log,
     uuid: systemUuid,
     file: dataDir === undefined ? undefined : openPrivateFile(dataDir, "update-sequence"),
-    isSupported: () => servers.supports(featureLevels.updateSequences),
+    isSupported: () => servers.has(features.updateSequences),
   });
 }

@@ -13,7 +13,6 @@ import { BufferBudget } from "../lib/async/buffer-budget.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { MsgpackWriter, OmittedList } from "../wire/msgpack/writer.ts";
 import {
@@ -36,6 +35,7 @@ import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import { splitQualifiedMethod } from "../domain/qualified-name.ts";
+import { features } from "../wire/gossip/features.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -276,10 +276,10 @@ export class RequestStream {
     const { signal } = this.#gone;
     if (tickets !== undefined && method === confirmTickets)
       return tickets.confirm((request as number[] | null) ?? []);
-    if (method.carriesRestrictions !== true || header.FeatureLevel >= featureLevels.namespaces)
+    if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level)
       return service.call(method, request, signal);
     const replying =
-      header.FeatureLevel < featureLevels.addedFields
+      header.FeatureLevel < features.addedFields.level
         ? callForOlderAgent(service, { method, request }, signal)
         : service.call(method, request, signal);
     return replying.then((reply) => confineToDefault(method, reply));

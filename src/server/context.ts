@@ -1,10 +1,8 @@
 /** The context available to server endpoints, and the endpoint declaration types. */
-import { clusterLevel } from "../wire/gossip/cluster-level.ts";
-import type { Proposer } from "../fsm/propose.ts";
+import type { GatedConsensus } from "../fsm/propose.ts";
 import type { Access, IntentionSettings } from "../acl/access.ts";
 import type { Authorizer } from "../acl/authorizer.ts";
 import type { Clock } from "../lib/clock.ts";
-import type { Consensus } from "../ports/consensus.ts";
 import type { Log } from "../lib/log.ts";
 import type { Member, MemberPool } from "../ports/members.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -52,7 +50,7 @@ export interface ServerContext extends RequestState {
   /** The server's own context, if this one is bound to a namespace. */
   readonly unbound?: ServerContext;
   readonly settings: ServerSettings;
-  readonly consensus: Consensus & Proposer;
+  readonly consensus: GatedConsensus;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -253,7 +251,7 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       // Reading the authorizer fails for an unknown token, which matters only if a check applies.
       if (requires.some(({ when }) => when?.(request) !== false))
         enforce(caller.authorizer, requires, request);
-      if (feature !== undefined) clusterLevel(server).require(feature);
+      if (feature !== undefined) server.consensus.gate.require(feature);
       if (addsData === "always") requireRoom(server.consensus, () => true);
       return declared.handle(server, request, caller);
     } catch (error) {

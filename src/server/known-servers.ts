@@ -1,10 +1,11 @@
 /** The servers in the LAN pool, as used by autopilot and the operator endpoints. */
 import type { Member, MemberPool, MemberStatus } from "../ports/members.ts";
 import { hostPort } from "../lib/net.ts";
-import { featureLevels, parseServer, type ServerInfo, featureLevelOf } from "../wire/gossip/agent-tags.ts";
+import { parseServer, type ServerInfo, featureLevelOf } from "../wire/gossip/agent-tags.ts";
 import type { KnownServer, NodeStatus } from "./leader/autopilot/autopilot-core.ts";
 import { getNodeById } from "../state/catalog/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
+import { features } from "../wire/gossip/features.ts";
 
 /** A server member with its parsed tags. */
 export interface ServerMember {
@@ -50,7 +51,7 @@ export function toKnownServer(scope: Scope, { member, info, address }: ServerMem
     meta: (info.id === "" ? undefined : getNodeById(scope, info.id))?.Meta ?? null,
     raftVersion: info.raftVersion,
     isReadReplica: info.nonVoter,
-    keepsRoles: member.status === "left" || featureLevelOf(member) >= featureLevels.operations,
+    keepsRoles: member.status === "left" || featureLevelOf(member) >= features.operations.level,
   };
 }
 

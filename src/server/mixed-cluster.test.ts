@@ -1,9 +1,9 @@
 import { completeWork } from "../lib/async/sliced-work.ts";
 import { replicatedAdditions } from "./stored-additions.ts";
 import { expect, mock, test } from "bun:test";
-import { ClusterLevel } from "../wire/gossip/cluster-level.ts";
-import { propose, proposeEncoded } from "../fsm/propose.ts";
-import type { Consensus, ConsensusStatus, StateMachine } from "../ports/consensus.ts";
+import { VersionGate } from "../wire/gossip/version-gate.ts";
+import { propose, proposeEncoded, type GatedConsensus } from "../fsm/propose.ts";
+import type { ConsensusStatus, StateMachine } from "../ports/consensus.ts";
 import type { Member } from "../ports/members.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { StateStore } from "../state/store/store.ts";
@@ -15,7 +15,6 @@ import { registerCommand } from "../fsm/catalog/catalog-commands.ts";
 import { ignoreUnknownTypeFlag } from "../fsm/command.ts";
 import { proposeConfigEntry } from "../fsm/mesh/config-commands.ts";
 import { archiveTools as tools } from "../client/operator/archive-tools.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { withWriteGate } from "../wire/rpc/additions.ts";
 import { configEntryApply, configEntryDelete } from "../wire/rpc/config-entry-methods.ts";
 import { RpcError, type Rpc } from "../wire/rpc/method.ts";
@@ -31,11 +30,12 @@ import { refuseSnapshotAdditions, withFeatureGate } from "./mixed-cluster.ts";
 import { Server } from "./server.ts";
 import { InstantConsensus, stoppedClock, testContext, testPool, testServer } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
+import { features } from "../wire/gossip/features.ts";
 
 const Inner = struct("Inner", {
   Old: str,
   Fresh: field(str, added("1.17")),
-  Later: field(str, added("proconsul", featureLevels.operations)),
+  Later: field(str, added("proconsul", features.operations.level)),
 });
 const Outer = struct("Outer", { Items: list(Inner) });
 const [self] = testPool.members() as [Member];
@@ -76,7 +76,7 @@ test("a server of an earlier feature level is older only for the fields of later
   const { store, consensus } = open();
   await proposeConfigEntry(consensus, requestOf(mesh));
   expect(
-    ClusterLevel.ofCandidate({ ...self, ...earlier }, "dc1").findLoss("join", () =>
+    VersionGate.ofCandidate({ ...self, ...earlier }, "dc1").findLoss("join", () =>
       replicatedAdditions(store),
     ),
   ).toBeUndefined();
@@ -107,12 +107,12 @@ test.each<[string, JsonObject]>([
   const gated = withFeatureGate(consensus, { ...testContext(store, consensus), pool: mixedPool });
   expect(await rejection(proposeConfigEntry(gated, requestOf(json)))).toThrow(`The ${subject} requires all`);
   await proposeConfigEntry(consensus, requestOf(json));
-  expect(
-    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
-  ).toContain(`has the ${subject}. Remove these`);
+  expect(VersionGate.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store))).toContain(
+    `has the ${subject}. Remove these`,
+  );
   expect(await proposeConfigEntry(gated, requestOf(json, "delete"))).toBe(true);
   expect(
-    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
+    VersionGate.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
   ).toBeUndefined();
 });
 
@@ -125,7 +125,7 @@ test("a peer that returns as Consul while a newer field is stored is removed", a
   const calls: string[] = [];
   const reconciler = new Reconciler({
     ...testContext(store, consensus),
-    consensus: { status: () => peers, propose: async () => undefined } as unknown as Consensus,
+    consensus: { status: () => peers, propose: async () => undefined } as unknown as GatedConsensus,
     pool,
     autopilot: {
       addServer: async ({ id }) => void calls.push(`add ${id}`),
@@ -143,12 +143,15 @@ test("a peer that returns as Consul while a newer field is stored is removed", a
 
 test.each(["upsert", "delete"])("Consul may skip the %s of a kind that it lacks", async (op) => {
   const types: unknown[] = [];
-  await proposeConfigEntry({ propose: async ([type]) => types.push(type) }, requestOf(certificate, op));
+  await proposeConfigEntry(
+    { gate: VersionGate.ofNoServers(), propose: async ([type]) => types.push(type) },
+    requestOf(certificate, op),
+  );
   expect(types).toEqual([61 | ignoreUnknownTypeFlag]);
 });
 
 const ID = "44444444-0000-4000-8000-000000000004";
-const register = (json: JsonObject) => (log: Consensus) =>
+const register = (json: JsonObject) => (log: GatedConsensus) =>
   propose(log, registerCommand, fromJsonValue(RegisterRequest, { Node: "n", Address: "a", ...json }));
 const Ports = [{ Name: "http", Port: 80, Default: true }];
 const TemplatedPolicies = [
@@ -156,7 +159,7 @@ const TemplatedPolicies = [
 ];
 const method = AclAuthMethod.make({ Name: "m", Type: "jwt" });
 
-test.each<[string, (log: Consensus) => Promise<unknown>]>([
+test.each<[string, (log: GatedConsensus) => Promise<unknown>]>([
   ['service "s" has the field Ports', register({ Service: { ID: "s", Service: "s", Ports } })],
   [
     'check "c" has the field SessionName',
@@ -190,14 +193,14 @@ test.each<[string, (log: Consensus) => Promise<unknown>]>([
 ])("a Consul server cannot join, nor be given the snapshot, while %s", async (clause, write) => {
   const { store, consensus } = open();
   await write(consensus);
-  expect(
-    ClusterLevel.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store)),
-  ).toContain(clause);
+  expect(VersionGate.ofCandidate(consul, "dc1").findLoss("join", () => replicatedAdditions(store))).toContain(
+    clause,
+  );
   expect(() =>
     completeWork(refuseSnapshotAdditions(store, { ...testContext(store, consensus), pool: mixedPool })),
   ).toThrow(clause);
   expect(
-    ClusterLevel.ofCandidate(self, "dc1").findLoss("join", () => replicatedAdditions(store)),
+    VersionGate.ofCandidate(self, "dc1").findLoss("join", () => replicatedAdditions(store)),
   ).toBeUndefined();
 });
 

@@ -3,15 +3,18 @@ import * as codes from "../domain/errors/codes.ts";
 import { defaultNamespace } from "../domain/namespaces.ts";
 import { commandType } from "../fsm/command.ts";
 import { parseServer } from "../wire/gossip/agent-tags.ts";
-import { clusterLevel } from "../wire/gossip/cluster-level.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import { intentionCheck, intentionMatch } from "../wire/rpc/intention-methods.ts";
 import { RpcError } from "../wire/rpc/method.ts";
 import { ConfigEntryRequest } from "../wire/structs/config/requests.ts";
 import { type IntentionQueryRequest, IntentionRequest } from "../wire/structs/intention.ts";
 import type { ForwardedCall } from "./forward.ts";
+import { VersionGate, type ServerPool } from "../wire/gossip/version-gate.ts";
 
-type Cluster = Parameters<typeof clusterLevel>[0];
+interface Cluster {
+  readonly pool: ServerPool;
+  readonly settings: { readonly datacenter: string };
+}
 
 /** Minor version of Consul 1 that moved intentions into config entries. */
 export const intentionEntriesMinor = 9;
@@ -40,7 +43,8 @@ const peeringTypes = { first: 35, last: 40 };
 /** Returns the name of a Consul server of this datacenter that is older than 1.`minor` and has not left. */
 export function findConsulBefore(cluster: Cluster, minor: number): string | undefined {
   const isOlder = (build = ""): boolean => build.startsWith("1.") && Number(build.split(".")[1]) < minor;
-  return clusterLevel(cluster, (member) => isOlder(parseServer(member)?.build)).findBelow(1);
+  const consuls = new VersionGate(cluster.pool, cluster.settings.datacenter).serversBelow(1);
+  return consuls.find((member) => isOlder(parseServer(member)?.build))?.name;
 }
 
 /** Returns the error for an encoded command that a Consul server of the datacenter could not apply. */

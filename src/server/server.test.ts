@@ -1,11 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { monotonicMs, type Clock } from "../lib/clock.ts";
-import {
-  LeadershipLostError,
-  NoLeaderError,
-  type Consensus,
-  type ConsensusStatus,
-} from "../ports/consensus.ts";
+import { LeadershipLostError, NoLeaderError, type ConsensusStatus } from "../ports/consensus.ts";
 import { rejection } from "../lib/testing/rejection.ts";
 import { ensureNode } from "../state/testing/at-once.ts";
 import { StateStore } from "../state/store/store.ts";
@@ -18,6 +13,7 @@ import { Server } from "./server.ts";
 import { statusEndpoints } from "./endpoints/status.ts";
 import { InstantConsensus, testContext } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
+import type { GatedConsensus } from "../fsm/propose.ts";
 
 /** Is the leader from the start, but its barrier blocks until `open`. */
 class LateConsensus extends InstantConsensus {
@@ -31,7 +27,7 @@ class LateConsensus extends InstantConsensus {
 }
 
 /** With `hurried`, timers fire immediately and advance the clock. */
-function serverOn(consensus: Consensus, store: StateStore, hurried: boolean): Server {
+function serverOn(consensus: GatedConsensus, store: StateStore, hurried: boolean): Server {
   const base = testContext(store, consensus);
   let nowMs = 0;
   const after = (delayMs: number, fn: () => void): Disposable => {

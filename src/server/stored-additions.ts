@@ -9,7 +9,6 @@ import { quoteGo } from "../lib/go/quote.ts";
 import { mirrors } from "../state/mirrors/mirrors.ts";
 import { namespaces } from "../state/namespaces/table.ts";
 import { NodeService } from "../wire/definitions/service.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { additionText, findAddition, requiredLevel } from "../wire/rpc/additions.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import { AclAuthMethod, AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
@@ -20,6 +19,7 @@ import { services, checks } from "../state/catalog/tables.ts";
 import { featuresInLog, replayLevels } from "../state/cluster/log-use.ts";
 import { defaultNamespace } from "../domain/namespaces.ts";
 import { addedTablesInUse } from "../state/stored-tables.ts";
+import { features } from "../wire/gossip/features.ts";
 
 /** A stored field or value that servers below a feature level would drop. */
 export interface StoredAddition {
@@ -65,7 +65,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
         Name === defaultNamespace
           ? "Reset the default namespace to its built-in definition."
           : "Delete the namespaces.",
-      level: featureLevels.namespaces,
+      level: features.namespaces.level,
     };
   yield* addedTablesInUse(scope);
   for (const { Name, SourceRestoredAt } of mirrors.all(scope))
@@ -74,7 +74,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
         clause: `mirror ${quoteGo(Name)} has recorded a restore of its source`,
         kind: "the field SourceRestoredAt",
         remedy: "Run mirror update NAME, which clears it.",
-        level: featureLevels.sourceRestores,
+        level: features.sourceRestores.level,
       };
   const entries = readConfigEntries(scope, "");
   yield* additionsIn(entries, AnyConfigEntry, (entry) => `${entry.Kind} ${quoteGo(nameOfEntry(entry))}`);
@@ -84,7 +84,7 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
         clause: `binding rule ${ID} has the BindType ${quoteGo(BindType)}`,
         kind: `the BindType ${quoteGo(BindType)}`,
         remedy: "Delete the binding rules of that type.",
-        level: featureLevels.addedFields,
+        level: features.addedFields.level,
       };
   yield* additionsIn(aclAuthMethods.all(scope), AclAuthMethod, ({ Name }) => `auth method ${quoteGo(Name)}`);
   yield* additionsIn(aclPolicies.all(scope), AclPolicy, ({ Name }) => `policy ${quoteGo(Name)}`);

@@ -4,10 +4,10 @@ import { kvs } from "./kv/tables.ts";
 import { sessions } from "./sessions/table.ts";
 import type { Scope } from "./store/scope.ts";
 import { anyTable, type AddedRows, type AnyTable } from "./store/table.ts";
-import { featureLevels } from "../wire/gossip/agent-tags.ts";
 import { namespaceScopes } from "./namespaces/table.ts";
 import { mirrors } from "./mirrors/mirrors.ts";
 import { queueSettings } from "./queues/settings.ts";
+import { features } from "../wire/gossip/features.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */
 export const storedTables: readonly AnyTable[] = [
@@ -22,7 +22,7 @@ export const storedTables: readonly AnyTable[] = [
 export function addedTablesInUse(scope: Scope): readonly AddedRows[] {
   const inUse = (added: AddedRows, countIn: (one: Scope) => number): readonly AddedRows[] => {
     // A namespace itself keeps out the servers below its level.
-    const scopes = added.level > featureLevels.namespaces ? namespaceScopes(scope) : [scope];
+    const scopes = added.level > features.namespaces.level ? namespaceScopes(scope) : [scope];
     return scopes.some((one) => countIn(one) > 0) ? [added] : [];
   };
   return storedTables.flatMap((table) => {

@@ -4,10 +4,10 @@ import { itemsOf, recordsOf } from "../../src/client/snapshot/items.ts";
 import { redacted } from "../../src/config/redact.ts";
 import type { SettingValue } from "../../src/config/settings.ts";
 import { rollbackObstacles } from "../../src/server/rollback/obstacles.ts";
-import { featureLevels } from "../../src/wire/gossip/agent-tags.ts";
 import { renderRecord } from "../../src/wire/snapshot/record-json.ts";
 import { fromHub, mirrored, numbered, Sites } from "./sites.ts";
 import { once } from "../../src/lib/once.ts";
+import { features } from "../../src/wire/gossip/features.ts";
 
 describe.each(["proconsul", "consul"] as const)("from %s", (mode) => {
   test("copies values and flags into the target, without exclusions, locks and TTLs", async () => {
@@ -413,7 +413,7 @@ test("the token shows neither in replies nor in a decoded snapshot, and progress
 
 test("mirrors and older servers exclude each other", async () => {
   const { hub, site } = await mirrored();
-  const level = featureLevels.mirrors - 1;
+  const level = features.mirrors.level - 1;
   const kinds = [...rollbackObstacles(site.context, level)].map(({ Kind }) => Kind);
   expect(kinds).toEqual(["mirrors", "mirror commands in the log"]);
   const own = hub.context.pool.localMember();

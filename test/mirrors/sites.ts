@@ -22,7 +22,7 @@ import { mirrorRoutine } from "../../src/server/mirrors/routine.ts";
 import { perNamespace, type Routine } from "../../src/server/namespaces/per-namespace.ts";
 import { serverEndpoints } from "../../src/server/server-endpoints.ts";
 import { Server } from "../../src/server/server.ts";
-import { InstantConsensus, testContext, testPool } from "../../src/server/testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../../src/server/testing/kit.ts";
 import { StateStore } from "../../src/state/store/store.ts";
 
 export class Sites {
@@ -87,7 +87,7 @@ export class Site {
     };
     const open = (endpoint: object): HttpTransport =>
       sites.transportTo(String(Reflect.get(endpoint, "host")));
-    this.context = {
+    this.context = gated({
       ...testContext(this.store, new InstantConsensus(stateMachine(this.store))),
       clock,
       metrics,
@@ -96,7 +96,7 @@ export class Site {
         `${Buffer.from(name.padEnd(4)).toString("hex", 0, 4)}-0000-4000-8000-${String((uuidCount += 1)).padStart(12, "0")}`,
       access: testAccess((secret) => authorizerOf(this.tokens.get(secret) ?? secret)),
       mirrorSources: httpMirrorSources({ transports: { open }, clock }),
-    };
+    });
     const rpc = new Server(this.context, serverEndpoints());
     const limits = { kvValueBytesMax: 1 << 23, txnBytesMax: 1 << 19 };
     this.send = clientOf(rpc);

@@ -5,9 +5,9 @@ import { must } from "../../src/lib/assert.ts";
 import { rollbackObstacles } from "../../src/server/rollback/obstacles.ts";
 import { proposeKeyWrite, leaderAuthor } from "../../src/server/kv/key-write.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
-import { featureLevels } from "../../src/wire/gossip/agent-tags.ts";
 import { MirrorCommand, type StoredMirror } from "../../src/wire/mirrors/structs.ts";
 import { fromHub, mirrored, numbered, type Site } from "./sites.ts";
+import { features } from "../../src/wire/gossip/features.ts";
 
 const rowOf = (site: Site): StoredMirror => must(mirrors.get(site.store, "m"), "the mirror exists");
 
@@ -159,7 +159,7 @@ test("a restore of the source is reported along a chain, and stored until an upd
   for (const one of [site, edge])
     expect((await one.status()).Warnings?.[0]).toContain("restored from a snapshot");
   const kinds = (): readonly string[] =>
-    [...rollbackObstacles(site.context, featureLevels.sourceRestores - 1)].map(({ Kind }) => Kind);
+    [...rollbackObstacles(site.context, features.sourceRestores.level - 1)].map(({ Kind }) => Kind);
   expect(kinds()).toContain("the field SourceRestoredAt");
   await site.ok("PUT mirror/m", fromHub);
   await pass();
@@ -173,7 +173,7 @@ test("with an older server, a restore is followed but not stored", async () => {
   site.members.push({
     ...own,
     name: "old",
-    tags: { ...own.tags, ft_proconsul: String(featureLevels.receipts) },
+    tags: { ...own.tags, ft_proconsul: String(features.receipts.level) },
   });
   await hub.restore(await hub.snapshot());
   await hub.commit({ "app/0": "after" });

@@ -1,9 +1,8 @@
 /** Command types and codecs of ACL writes: tokens, policies, roles, binding rules and auth methods. */
-import type { Consensus } from "../../ports/consensus.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { StructCodec } from "../../wire/schema/struct.ts";
 import * as requests from "../../wire/structs/acl-requests.ts";
-import { proposeEncoded } from "../propose.ts";
+import { proposeEncoded, type Proposer } from "../propose.ts";
 
 interface Write<Body> {
   readonly type: number;
@@ -28,7 +27,7 @@ export const aclWrites = {
 
 /** Proposes an ACL write. Resolves to the FSM's refusal, if any. Rejects like `Consensus.propose`. */
 export async function proposeAcl<Body>(
-  consensus: Pick<Consensus, "propose">,
+  consensus: Proposer,
   { type, codec }: Write<Body>,
   body: Partial<NoInfer<Body>>,
 ): Promise<Refusal | undefined> {

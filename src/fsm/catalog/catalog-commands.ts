@@ -31,10 +31,10 @@ import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { stampMember, type Stamped } from "../../wire/structs/activity/records.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { afterWork } from "../../lib/async/sliced-work.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /**
  * A registration in the log or in a snapshot. Consul always writes `PeerName`, and so do we. Data format 1 omits an
@@ -45,7 +45,7 @@ const LoggedRegistration = struct("RegisterRequest", {
   PeerName: field(ptr(str), { omitEmptyWire: true }),
   ...stampMember,
   /** Lets maintenance checks exceed their namespace's quota. */
-  IsMaintenance: field(bool, added("proconsul", featureLevels.quotaExemption)),
+  IsMaintenance: field(bool, added("proconsul", features.quotaExemption.level)),
 });
 type LoggedRegistration = Stamped<Omit<Infer<typeof LoggedRegistration>, "IsMaintenance">> & {
   readonly IsMaintenance?: boolean;

@@ -1,5 +1,4 @@
 /** Log command 30: federation states. */
-import type { Consensus } from "../../ports/consensus.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { federationStates } from "../../state/mesh/federation-states.ts";
 import { Refusal } from "../../state/store/refusal.ts";
@@ -7,7 +6,7 @@ import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
 import { FederationState, FederationStateRequest } from "../../wire/structs/federation-state.ts";
 import { commandType, encodedCommand } from "../command.ts";
-import { proposeEncoded } from "../propose.ts";
+import { proposeEncoded, type Proposer } from "../propose.ts";
 
 /** Optional, because Consul 1.7 would panic. */
 const write = { type: commandType.federationState, codec: FederationStateRequest, isOptional: true } as const;
@@ -38,7 +37,7 @@ export const federationCommand = encodedCommand(write, (store, index, request) =
 
 /** Proposes a federation state change. Rejects like `Consensus.propose`. */
 export async function proposeFederationState(
-  consensus: Pick<Consensus, "propose">,
+  consensus: Proposer,
   change: Pick<FederationStateRequest, "Op" | "State">,
 ): Promise<void> {
   const request = FederationStateRequest.make(change);

@@ -12,6 +12,7 @@ import { kvs } from "../../state/kv/tables.ts";
 import { keyCommand } from "./key-command.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { type MaybeSliced, type SlicedWork, afterWork } from "../../lib/async/sliced-work.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 function applyKv(
   store: StateStore,
@@ -69,6 +70,7 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   codec: KVSRequest,
   isSparse: true,
   touches: ({ Op, DirEnt }) => [{ key: DirEnt.Key, extent: kvVerb(Op).extent }],
+  feature: ({ TTL }) => (TTL > 0 ? features.keyTtl : undefined),
   withExpiries: withExpiry,
   receipt: {
     responseOf: (Index) => (typeof Index === "number" ? TxnResponse.make({ Index }) : undefined),

@@ -5,7 +5,6 @@
  * from that (`server/kv/key-write.ts`), and `keyCommand` derives the bookkeeping around `apply`.
  * `propose` rejects the type.
  */
-import type { CommandFeature } from "../features.ts";
 import type { Command } from "../command.ts";
 import type { TxnRequest, TxnResponse } from "../../wire/txn/structs.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
@@ -16,6 +15,7 @@ import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { recordReceipt } from "../../state/txn/receipts.ts";
 import { isCompactionNear, recordingKeys, startsCompaction } from "../../state/kv/history.ts";
 import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
+import type { Feature } from "../../wire/gossip/features.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
 export interface Touch {
@@ -39,7 +39,7 @@ export interface KeyRules<Body, Result> {
   /** Lists the keys that the body names for writing. Omits those that follow from the state, as a session's. */
   touches(body: Draft<Body>): readonly Touch[];
   /** The leader refuses the command while a server lacks this. Applying the command records its use. */
-  feature?(body: Draft<Body>): CommandFeature | undefined;
+  feature?(body: Draft<Body>): Feature | undefined;
   /** Tests if the operation never writes keys. It gets no stamp, and leaves the history alone. */
   isKeyless?(body: Draft<Body>): boolean;
   /** Replaces each TTL and each given expiry with `expiryOf(ttlNs)`. */
@@ -92,8 +92,8 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
       isLong(scope, body) || (isCompactionNear(scope) && startsCompaction(scope, keys.touches(body))),
     keys,
     apply: (store, index, body) => {
-      const loggedAs = keys.feature?.(body)?.loggedAs;
-      if (loggedAs !== undefined) recordLogUse(store, index, loggedAs);
+      const marker = keys.feature?.(body)?.marker;
+      if (marker !== undefined) recordLogUse(store, index, marker);
       if (keys.isKeyless?.(body) === true) return apply(store, index, body);
       const write = (keysOf: readonly Scope[]): MaybeSliced<Result> => {
         const outcome = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>

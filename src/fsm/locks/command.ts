@@ -8,8 +8,8 @@ import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { CoordinationRequest, type CoordinationReply } from "../../wire/locks/structs.ts";
 import { commandType } from "../command.ts";
-import { coordinationFeature } from "../features.ts";
 import { keyCommand } from "../kv/key-command.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 function apply(scope: Scope, index: number, request: CoordinationRequest): CoordinationReply | Refusal {
   const { Op, Session, Mode } = request;
@@ -38,7 +38,7 @@ export const coordinationCommand = keyCommand<CoordinationRequest, CoordinationR
   type: commandType.coordination,
   codec: CoordinationRequest,
   isSparse: true,
-  feature: () => coordinationFeature,
+  feature: () => features.coordination,
   touches: ({ Op, Key }) => (Op === "pause" ? [] : [{ key: Key, extent: Op === "claim" ? "tree" : "key" }]),
   apply,
 });

@@ -1,5 +1,4 @@
 /** Connect CA log commands. */
-import type { Consensus } from "../../ports/consensus.ts";
 import {
   CaConfiguration,
   CaLeafRequest,
@@ -8,7 +7,7 @@ import {
   CaRoot,
 } from "../../wire/structs/connect-ca.ts";
 import type { Encoded } from "../../wire/schema/encoded.ts";
-import { proposeEncoded, type CommandOrigin } from "../propose.ts";
+import { proposeEncoded, type CommandOrigin, type Proposer } from "../propose.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { encodedCommand, commandType, type AnyCommand } from "../command.ts";
@@ -24,7 +23,7 @@ const leafIndex = new LastIndex("connect-ca-leaf-certs", "cluster");
 
 /** Proposes a CA command and resolves to the result of `applyCa`. Rejects like `Consensus.propose`. */
 export function proposeCa(
-  consensus: Pick<Consensus, "propose">,
+  consensus: Proposer,
   request: Partial<CaRequest>,
   origin: CommandOrigin = "input",
 ): Promise<unknown> {
@@ -33,7 +32,7 @@ export function proposeCa(
 }
 
 /** Allocates a log index for a new leaf certificate. Rejects like `Consensus.propose`. */
-export function proposeCaLeaf(consensus: Pick<Consensus, "propose">, datacenter: string): Promise<unknown> {
+export function proposeCaLeaf(consensus: Proposer, datacenter: string): Promise<unknown> {
   const body = CaLeafRequest.make({ Op: "increment-index", Datacenter: datacenter });
   return proposeEncoded(consensus, leafWrite, body);
 }

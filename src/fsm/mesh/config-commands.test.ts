@@ -28,6 +28,7 @@ import { recordsOf } from "../testing/kit.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { caRoots } from "../../state/mesh/ca.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 
 interface Vector {
   readonly index?: number;
@@ -260,7 +261,10 @@ test("the services that route to a service are found, also after a restart", asy
   let index = 0;
   const consensus = { propose: async (bytes: Uint8Array) => fsm.apply((index += 1), bytes) };
   const write = (Op: string, json: JsonObject): Promise<boolean> =>
-    proposeConfigEntry(consensus, { Datacenter: "dc1", Entry: entryFromJson(json), Op, Token: "" });
+    proposeConfigEntry(
+      { ...consensus, gate: VersionGate.ofNoServers() },
+      { Datacenter: "dc1", Entry: entryFromJson(json), Op, Token: "" },
+    );
   const split = (Name: string, Service: string): JsonObject => ({
     Kind: "service-splitter",
     Name,

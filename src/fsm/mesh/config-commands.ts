@@ -2,7 +2,6 @@
 import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { hasLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { getSystemMetadata, setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { configEntries, configLinkOf, legacyIntentions } from "../../state/mesh/config-entries.ts";
@@ -25,7 +24,7 @@ import { Intention, IntentionRequest } from "../../wire/structs/intention.ts";
 import { commandType, encodedCommand, lazyCommand, type AnyCommand } from "../command.ts";
 import { graphProblem } from "./config-graph.ts";
 import { entryChangeOf } from "./intention-changes.ts";
-import { encodeCommand, proposeEncoded, type CommandOrigin } from "../propose.ts";
+import { encodeCommand, proposeEncoded, type CommandOrigin, type Proposer } from "../propose.ts";
 
 /** Tests if a leader has ended the migration of legacy intentions. */
 export function isIntentionFormatSet(scope: Scope): boolean {
@@ -190,7 +189,7 @@ export const configCommands: readonly AnyCommand[] = [
  * `RpcError` if the entry conflicts with the others.
  */
 export async function proposeConfigEntry(
-  consensus: Pick<Consensus, "propose">,
+  consensus: Proposer,
   request: ConfigEntryRequest,
   origin: CommandOrigin = "input",
 ): Promise<boolean> {
@@ -207,10 +206,7 @@ export async function proposeConfigEntry(
 }
 
 /** Proposes an intention command, and resolves to its result. Rejects like `Consensus.propose`. */
-export function proposeIntention(
-  consensus: Pick<Consensus, "propose">,
-  request: Partial<IntentionRequest>,
-): Promise<unknown> {
+export function proposeIntention(consensus: Proposer, request: Partial<IntentionRequest>): Promise<unknown> {
   const command = { type: commandType.intention, codec: IntentionRequest, origin: "copy" } as const;
   return proposeEncoded(consensus, command, IntentionRequest.make(request));
 }

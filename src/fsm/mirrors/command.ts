@@ -9,20 +9,18 @@ import { isRunning, mirrors, restarted } from "../../state/mirrors/mirrors.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { mirrorsFeature } from "../../wire/mirrors/methods.ts";
 import { MirrorCommand, MirrorProgress, type StoredMirror } from "../../wire/mirrors/structs.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { commandType } from "../command.ts";
-import { sourceRestoreFeature } from "../features.ts";
 import { keyCommand } from "../kv/key-command.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Returns the stored mirror, or the deleted one. */
 export const mirrorCommand = keyCommand<MirrorCommand, StoredMirror | Refusal>({
   type: commandType.mirror,
   codec: MirrorCommand,
   isSparse: true,
-  feature: ({ Op, Time }) =>
-    Op === "feeds" && Time !== 0 ? sourceRestoreFeature : { ...mirrorsFeature, loggedAs: "mirror" },
+  feature: ({ Op, Time }) => (Op === "feeds" && Time !== 0 ? features.sourceRestores : features.mirrors),
   touches: ({ Puts, Deletes }) =>
     [...(Deletes ?? []), ...(Puts ?? []).map(({ Key }) => Key)].map((key) => ({ key, extent: "key" })),
   isLong: (_scope, { Op }) => Op === "advance",

@@ -1,6 +1,6 @@
 /** Log command 57: creates, updates and deletes namespaces. */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { namespaceFeature } from "../features.ts";
+import { namespaceFeature } from "../../wire/gossip/features.ts";
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";

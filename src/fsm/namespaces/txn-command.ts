@@ -1,5 +1,4 @@
 /** Log command 59: a transaction whose operations name their namespaces. It has no envelope, and admits itself. */
-import { crossNamespaceFeature, queueRestoreFeature } from "../features.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { StateStore } from "../../state/store/store.ts";
@@ -11,6 +10,7 @@ import { applyTxn, txnRules } from "../txn/commands.ts";
 import { keyCommand } from "../kv/key-command.ts";
 import type { MaybeSliced } from "../../lib/async/sliced-work.ts";
 import { restoresItems } from "../../state/queues/restore.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** A transaction, and the namespace that keeps its receipt. */
 type Body = TxnRequest & Pick<CrossNamespaceTxn, "ReceiptNamespace">;
@@ -27,7 +27,7 @@ export const crossNamespaceTxnCommand = keyCommand<Body, TxnResponse | Namespace
   },
   isSparse: true,
   ...txnRules,
-  feature: (txn) => (restoresItems(txn) ? queueRestoreFeature : crossNamespaceFeature),
+  feature: (txn) => (restoresItems(txn) ? features.queueRestores : features.crossNamespaceTxns),
   enter: (root, { Ops, ReceiptNamespace }, write) => {
     const named = (Ops ?? []).map(({ Namespace = "" }) => foldNamespace(Namespace));
     const stores: StateStore[] = [];

@@ -3,10 +3,10 @@ import { configureQueue, queueSettings } from "../../state/queues/settings.ts";
 import { resolveDeadLetters, wakeItems } from "../../state/queues/withheld.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { queuesFeature } from "../../wire/queues/methods.ts";
 import { QueueReply, QueueRequest } from "../../wire/queues/structs.ts";
 import { commandType } from "../command.ts";
 import { keyCommand } from "../kv/key-command.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 function apply(scope: Scope, index: number, request: QueueRequest): QueueReply | Refusal {
   const { Op, Key, Time } = request;
@@ -29,7 +29,7 @@ export const queueCommand = keyCommand<QueueRequest, QueueReply | Refusal>({
   type: commandType.queue,
   codec: QueueRequest,
   isSparse: true,
-  feature: () => ({ ...queuesFeature, loggedAs: "queue" }),
+  feature: () => features.queues,
   touches: ({ Op, Key, IsPrefix }) =>
     Op === "retry" || Op === "discard" ? [{ key: Key, extent: IsPrefix ? "tree" : "key" }] : [],
   apply,

@@ -10,7 +10,6 @@ import { applyIntention, isIntentionFormatSet } from "../mesh/config-commands.ts
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { handOverLocks } from "../../state/locks/handover.ts";
 import type { Brand } from "../../lib/brand.ts";
-import { type CommandFeature, coordinationFeature, queueRestoreFeature } from "../features.ts";
 import { type KeyCommand, type Touch, keyCommand } from "../kv/key-command.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { StateStore } from "../../state/store/store.ts";
@@ -19,6 +18,7 @@ import { kvVerb } from "../../domain/kv-verbs.ts";
 import { withExpiry } from "../kv/commands.ts";
 import { type SlicedWork, asSliced, completeWork } from "../../lib/async/sliced-work.ts";
 import { restoresItems } from "../../state/queues/restore.ts";
+import { features, type Feature } from "../../wire/gossip/features.ts";
 
 /** Applies the transaction with which a secondary datacenter of Consul before 1.9 replicates intentions. */
 function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[]): TxnResponse {
@@ -77,14 +77,14 @@ export function* applyTxn(
 function txnCommandOf(
   type: number,
   run: typeof txnApply,
-  feature?: CommandFeature,
+  feature?: Feature,
 ): KeyCommand<TxnRequest, TxnResponse> {
   return keyCommand<TxnRequest, TxnResponse>({
     type,
     codec: TxnRequest,
     isSparse: true,
     ...txnRules,
-    feature: (txn) => (feature !== undefined && restoresItems(txn) ? queueRestoreFeature : feature),
+    feature: (txn) => (feature !== undefined && restoresItems(txn) ? features.queueRestores : feature),
     // A `catalogTxn` has no stamp, and must not discard the history.
     enter: (store, { Ops, Stamp }, write) =>
       write(Stamp !== null || (Ops ?? []).some(({ KV }) => KV !== null) ? [store] : []),
@@ -104,7 +104,7 @@ export const extendedTxnCommand = txnCommandOf(
     if (ops.some(({ KV }) => KV !== null && KV.IndexOffset > 0)) recordLogUse(store, index, "imported-queue");
     return txnApplyExtended(store, index, ops);
   },
-  coordinationFeature,
+  features.coordination,
 );
 
 /** A transaction of the leader that changes only the catalog. */

@@ -4,8 +4,8 @@ import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts"
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { parseDecimal, uint64Max } from "../../lib/go/integers.ts";
-import { foreignServerText } from "../../wire/gossip/agent-tags.ts";
 import { HttpError, QueryParams, type HttpContext, type RoutedRequest } from "../types.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Parses a uint64. Throws `HttpError` 500, as Consul does. */
 export function parseUint64(text: string): bigint {
@@ -47,7 +47,7 @@ export function ttlNs(text: string, { foreignServer }: Pick<HttpContext, "foreig
   const ttl = parseDuration(text);
   if (ttl === undefined || ttl < millisecondNs) throw new HttpError(400, `Invalid ttl ${quoteGo(text)}`);
   const foreign = foreignServer?.();
-  if (foreign !== undefined) throw new HttpError(400, foreignServerText(foreign));
+  if (foreign !== undefined) throw new HttpError(400, features.keyTtl.text(foreign));
   return ttl;
 }
 

@@ -1,6 +1,5 @@
 /** `/v1/kv/`. Messages, statuses and headers match Consul. */
 import { valueLimitHeader } from "../../domain/kv-headers.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { kvApi } from "../../wire/api/keys.ts";
 import { list } from "../../wire/schema/collections.ts";
@@ -32,6 +31,7 @@ import { coordinationWrite, isCoordinationWrite } from "./kv-writes.ts";
 import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/requests.ts";
 import { EntryWithItem } from "../../wire/queues/item-copy.ts";
 import { withItemCopy } from "../queues/item-copies.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
 const entriesJson = list(DirEntry);
@@ -101,7 +101,7 @@ function itemsResponse(
   // Servers mark counters from the level of queues on. Gossip shows only the servers of this datacenter.
   const hasMarks =
     datacenterOf(request, context) === context.datacenter &&
-    context.serversSupport?.(featureLevels.queues) === true;
+    context.serversSupport?.(features.queueCalls) === true;
   if (lists(request, "recurse"))
     return listResponse(request, context, {
       ...entryRendering,

@@ -1,6 +1,5 @@
 /** Tests the KV, session and transaction routes against an in-process server with a manual clock. */
 import { describe, expect, test } from "bun:test";
-import type { Consensus } from "../../ports/consensus.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
@@ -23,6 +22,8 @@ import { txnRoutes } from "../txn/txn-routes.ts";
 import type { HttpResponse } from "../types.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { newRequestState } from "../../server/request-state.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
 
 type Send = (method: string, url: string, body?: string) => Promise<HttpResponse & { readonly text: string }>;
 
@@ -53,7 +54,8 @@ function world(): { readonly send: Send; readonly clock: ManualClock; readonly s
       listener(true, 1);
       return { [Symbol.dispose]: () => undefined };
     },
-  } as unknown as Consensus;
+    gate: VersionGate.ofNoServers(),
+  } as unknown as GatedConsensus;
   let uuids = 0;
   const context: RootContext = {
     ...newRequestState(),

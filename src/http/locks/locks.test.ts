@@ -1,6 +1,6 @@
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { replicatedAdditions } from "../../server/stored-additions.ts";
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import { describe, expect, test } from "bun:test";
 import { coordinationCommand } from "../../fsm/locks/command.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -351,17 +351,17 @@ describe("refusals", () => {
       await world.text(`PUT ${target}`);
       await release(world, "a");
       expect(
-        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+        VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
       ).toContain("coordination commands");
       await context.consensus.restore((await context.consensus.snapshot()).state);
       expect(
-        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+        VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
       ).toContain("coordination commands");
       world.members.push(older);
       expect(() => completeWork(refuseSnapshotAdditions(world.store, context))).not.toThrow();
       await ensureHistoryId({ ...context, uuid: () => "restored" }, { isRestored: true });
       expect(
-        ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+        VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
       ).toBeUndefined();
     },
   );

@@ -1,6 +1,5 @@
 /** `/v1/locks/`, `/v1/barrier/` and `/v1/status/coordination`. */
 import { receiptsHeader, type ReceiptCoverage } from "../../domain/receipt-coverage.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { coordinationApi } from "../../wire/api/locks.ts";
 import { coordinationLocks, coordinationStatus } from "../../wire/locks/methods.ts";
 import { list } from "../../wire/schema/collections.ts";
@@ -20,6 +19,7 @@ import {
   rethrowRefusal,
   statusResponse,
 } from "./requests.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const locksJson = list(LockState);
 const defaultBarrierWaitMs = 300_000;
@@ -64,8 +64,8 @@ async function readStatus(request: RoutedRequest, context: HttpContext): Promise
 }
 
 function receiptCoverage({ serversSupport }: HttpContext): ReceiptCoverage | undefined {
-  if (serversSupport?.(featureLevels.plainReceipts) === true) return "all";
-  return serversSupport?.(featureLevels.receipts) === true ? "partial" : undefined;
+  if (serversSupport?.(features.plainReceipts) === true) return "all";
+  return serversSupport?.(features.receipts) === true ? "partial" : undefined;
 }
 
 export const coordinationRoutes: readonly Route[] = routesOf(coordinationApi, {

@@ -1,5 +1,5 @@
 import { replicatedAdditions } from "../../server/stored-additions.ts";
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import { describe, expect, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
@@ -108,7 +108,7 @@ describe("definitions", () => {
     const send = clientOf(new Server({ ...world.context, consensus }, serverEndpoints()));
     expect((await send("PUT namespace", { Name: "b" })).text).toContain("old does not");
     expect(
-      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
     ).toContain('namespace "a" exists');
     expect(await world.json("GET operator/rollback")).toMatchObject({
       Possible: false,
@@ -121,6 +121,7 @@ describe("definitions", () => {
     });
     expect((await send("GET operator/rollback?to=9")).status).toBe(400);
 
+    world.members.pop();
     await world.json("PUT namespace/default", { Description: "changed" });
     await world.json("PUT namespace/default", { Description: "Builtin Default Namespace", Meta: {} });
     await world.json("DELETE namespace/a");
@@ -128,11 +129,11 @@ describe("definitions", () => {
     removal.start();
     removal.stop();
     expect(
-      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
     ).toContain("the log has namespace commands");
     stateMachine(world.store).restore(world.snapshot());
     expect(
-      ClusterLevel.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
+      VersionGate.ofCandidate(older, "dc1").findLoss("join", () => replicatedAdditions(world.store)),
     ).toBeUndefined();
   });
 });

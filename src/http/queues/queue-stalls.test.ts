@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { loggedAdditions, storedAdditions } from "../../server/stored-additions.ts";
 import { testPool } from "../../server/testing/kit.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const json = async (world: World, line: string, body: unknown = "") =>
   JSON.parse(await world.text(line, body));
@@ -24,13 +24,13 @@ async function stall(world: World) {
 
 function addOlderServer({ members }: World): void {
   const own = testPool.localMember();
-  members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: String(featureLevels.queues) } });
+  members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: String(features.queues.level) } });
 }
 
 /** Lists the kinds of data that keep out a server of 0.3. */
 const obstacles = ({ store }: World): string[] =>
   [...loggedAdditions(store), ...storedAdditions(store)]
-    .filter(({ level }) => level > featureLevels.queues)
+    .filter(({ level }) => level > features.queues.level)
     .map(({ kind }) => kind);
 const inLog = "queue-claim commands in the log";
 

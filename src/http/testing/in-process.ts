@@ -5,7 +5,6 @@ import { parseRules } from "../../acl/rules/parse.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import type { Server } from "../../server/server.ts";
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { createApp } from "../app.ts";
 import { serverRoutes } from "../server-routes.ts";
 import { createKvBatchRoutes } from "../kv/kv-batch-routes.ts";
@@ -39,7 +38,7 @@ export function clientOf(rpc: Server, signal?: AbortSignal): Send {
       nodeName: "n",
       log: silentLog,
       metrics: noMetrics,
-      serversSupport: (level) => clusterLevel(rpc.context).supports(level),
+      serversSupport: (feature) => rpc.context.consensus.gate.has(feature),
       ...limits,
     },
     blockedEndpoints: [],

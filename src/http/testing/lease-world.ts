@@ -9,7 +9,7 @@ import { leaseExpiry } from "../../server/leases/expiry.ts";
 import { LeaseStore } from "../../server/leases/lease-store.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
-import { InstantConsensus, testContext, testPool } from "../../server/testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import { authorizerOf, clientOf, type Send } from "./in-process.ts";
@@ -33,7 +33,7 @@ export class LeaseWorld {
     let count = 0;
     const uuid = (): string => `22222222-0000-4000-8000-${String((count += 1)).padStart(12, "0")}`;
     const base = testContext(store, new InstantConsensus(stateMachine(store)));
-    this.context = { ...base, clock, pool, uuid, access: testAccess(authorizerOf) };
+    this.context = gated({ ...base, clock, pool, uuid, access: testAccess(authorizerOf) });
     const leases = new LeaseStore(this.context);
     const rpc = new Server(this.context, [
       ...serverEndpoints(),

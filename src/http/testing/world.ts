@@ -6,7 +6,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { RootContext } from "../../server/context.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
-import { InstantConsensus, testContext, testPool } from "../../server/testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { authorizerOf, clientOf, type Send } from "./in-process.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -31,14 +31,14 @@ export class HttpWorld {
     };
     const base = testContext(store, new InstantConsensus(stateMachine(store)));
     const log = { ...silentLog, warn: (text: string) => void this.warnings.push(text) };
-    this.context = {
+    this.context = gated({
       ...base,
       log,
       clock,
       pool,
       lockDelays: this.#lockDelays,
       access: testAccess(authorizerOf),
-    };
+    });
     const rpc = new Server(this.context, serverEndpoints());
     this.rpc = rpc;
     this.send = clientOf(rpc);

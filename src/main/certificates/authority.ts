@@ -5,7 +5,6 @@
 import type { Config } from "../../config/config.ts";
 import { initialCaConfig } from "../../config/build/initial-ca-config.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -15,13 +14,14 @@ import type { CaManager } from "../../server/authority/authority.ts";
 import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { CaConfiguration, IssuedCert } from "../../wire/structs/connect-ca.ts";
+import type { Proposer } from "../../fsm/propose.ts";
 
 export interface AuthorityDeps {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly consensus: Pick<Consensus, "propose">;
+  readonly consensus: Proposer;
   readonly store: StateStore;
   /** Client for the primary datacenter's CA. Absent in the primary. */
   readonly primary?: PrimaryCaClient | undefined;

@@ -2,7 +2,6 @@
 import { readConfigEntry } from "../../state/mesh/config-entries.ts";
 import type { CertificateMonitoring } from "../../domain/certificate-expiry.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { keyTools } from "../../runtime/certificates/keys.ts";
@@ -20,6 +19,7 @@ import { SecondaryCa, type PrimaryCaClient } from "../../server/authority/second
 import type { OpenProvider } from "../../server/authority/provider.ts";
 import { VaultProvider } from "../../server/authority/vault/provider.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import type { Proposer } from "../../fsm/propose.ts";
 
 export interface OpenAuthorityDeps {
   readonly datacenter: string;
@@ -29,7 +29,7 @@ export interface OpenAuthorityDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly consensus: Pick<Consensus, "propose">;
+  readonly consensus: Proposer;
   readonly store: Scope;
   readonly initial: InitialCaConfig;
   /** Client for the primary datacenter's CA. Absent in the primary. */

@@ -2,7 +2,8 @@
 import type { Config } from "../../config/config.ts";
 import { externalLogTag } from "../../ports/members.ts";
 import { buildInfo } from "../../runtime/build-info.ts";
-import { ownFeatureLevel, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
+import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
+import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 export interface TagFacts {
   readonly config: Config;

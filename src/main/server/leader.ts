@@ -2,7 +2,6 @@
 import type { Config } from "../../config/config.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
 import { serfLanDefaults } from "../../gossip/core/serf/options.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
 import { AclMaintenance } from "../../server/acl/acl-maintenance.ts";
@@ -46,6 +45,7 @@ import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import type { TimeSync } from "../../server/quorum/time-sync.ts";
 import type { ServerDeps } from "./server-deps.ts";
 import { sessions } from "../../state/sessions/table.ts";
+import type { Proposer } from "../../fsm/propose.ts";
 
 /** Components that start and stop with leadership. */
 export interface LeaderDeps {
@@ -269,10 +269,7 @@ export function initialAutopilot({ autopilot }: Config): AutopilotConfig {
 }
 
 /** Builds the batcher for coordinate updates. */
-export function openCoordinates(
-  { config, clock, log }: ServerDeps,
-  consensus: Pick<Consensus, "propose">,
-): CoordinateUpdates {
+export function openCoordinates({ config, clock, log }: ServerDeps, consensus: Proposer): CoordinateUpdates {
   return new CoordinateUpdates({
     consensus,
     clock,

@@ -1,13 +1,14 @@
 /** Adapts this server's votes to candidates that run Consul or an earlier release. */
 import { replicatedAdditions } from "../../server/stored-additions.ts";
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { RaftRequest } from "../../raft/core/messages.ts";
 import { interceptedTransport } from "../../raft/node/fence.ts";
 import type { Transport, TransportReply } from "../../raft/node/transport/transport.ts";
 import { serverMembers, type ServerMember } from "../../server/known-servers.ts";
 import type { StateStore } from "../../state/store/store.ts";
-import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import type { ServerCluster } from "./server-deps.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 type Cluster = Pick<ServerCluster, "transport" | "pool" | "membershipOf">;
 
@@ -19,7 +20,7 @@ export function withOlderCandidates(cluster: Cluster, store: StateStore, datacen
   return interceptedTransport(cluster.transport, (message, handle) => {
     const candidate = candidateOf(cluster, message);
     if (candidate === undefined) return handle();
-    const error = ClusterLevel.ofCandidate(candidate.member, datacenter).findLoss("join", () =>
+    const error = VersionGate.ofCandidate(candidate.member, datacenter).findLoss("join", () =>
       replicatedAdditions(store),
     );
     if (error !== undefined) return Promise.resolve({ kind: "error", error });
@@ -42,7 +43,7 @@ async function settleProvisional(
   reply: TransportReply,
 ): Promise<TransportReply> {
   if (reply.kind !== "response" || !("provisional" in reply.message)) return reply;
-  if (featureLevelOf(member) >= featureLevels.format7) return reply;
+  if (featureLevelOf(member) >= features.format7.level) return reply;
   const membership = await cluster.membershipOf(info).catch(() => undefined);
   const { provisional: _, ...vote } = reply.message;
   return membership?.peers.length === 2 ? { kind: "response", message: { ...vote, granted: true } } : reply;

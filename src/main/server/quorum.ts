@@ -6,11 +6,11 @@ import type { StateCheckpoints } from "../../server/checksums/state-checkpoints.
 import type { RootContext } from "../../server/context.ts";
 import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
-import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { findLostWrites } from "./lost-writes.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
+import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 const callNobody = (): Promise<never> => Promise.reject(new RpcError("this server runs standalone"));
 

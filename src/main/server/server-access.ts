@@ -1,6 +1,5 @@
 /** Wires a server's token resolution and its RPC client for the primary datacenter. */
 import { RemoteAccess } from "../../acl/remote-access.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { openBootstrapReset } from "../../runtime/data/bootstrap-reset.ts";
 import { LocalAccess } from "../../server/acl/local-access.ts";
 import { trackCatchUp } from "../../server/catching-up.ts";
@@ -11,10 +10,11 @@ import { WriteThrough } from "../../server/federation/write-through.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { accessSettings, type AccessDeps } from "../access-control.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
 
 export interface AccessSources {
   readonly store: StateStore;
-  readonly consensus: Consensus;
+  readonly consensus: GatedConsensus;
   /** Calls servers of the primary datacenter, if that is another one. */
   readonly primary: Rpc | undefined;
 }

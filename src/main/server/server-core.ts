@@ -1,5 +1,4 @@
 /** A server's core: gossip pools, Raft, endpoints and the RPC listener. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { must } from "../../lib/assert.ts";
@@ -52,12 +51,12 @@ import {
 import { fromBindAddress } from "../rpc-source.ts";
 import type { ServerCluster, ServerHost, ServerDeps } from "./server-deps.ts";
 import { refuseSnapshotAdditions } from "../../server/mixed-cluster.ts";
-import { featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { startServer, type RunningServer } from "./server.ts";
 import { knownVotersOf, raftDataDir } from "./former-cluster.ts";
 import { checkRejoin } from "./rejoin.ts";
 import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
+import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -229,13 +228,9 @@ function usersSnapshots(
     access: context.access,
     remote: routedSnapshots(client, (transfer, datacenter) => datacenters.transfer(transfer, datacenter)),
     forwarder: (leader) => routedSnapshots(client, (transfer) => forwarder.transfer(leader, transfer)),
-    requireAmountSupport: () =>
-      clusterLevel(context).require({
-        subject: "An amount to raise the index by",
-        level: featureLevels.indexRaise,
-      }),
+    requireAmountSupport: () => context.consensus.gate.require(features.indexRaise),
     stateCheck: () => {
-      if (clusterLevel(context).supports(ownFeatureLevel)) return undefined;
+      if (context.consensus.gate.serversBelow(ownFeatureLevel).length === 0) return undefined;
       return (restored) => refuseSnapshotAdditions(restored, context);
     },
   });

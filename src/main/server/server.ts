@@ -54,6 +54,7 @@ import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-syn
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
 
 export interface RunningServer {
   readonly server: Server;
@@ -81,16 +82,17 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const store = new StateStore(lockDelays, undefined, deps.retention);
   const { consensus, checkpoints } = await openEngine(deps, store);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
-  const autopilot = openAutopilot(deps, { consensus, store, pool }, () => quorum.isRestartWaiting());
-  const coordinates = openCoordinates(deps, consensus);
-  const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(consensus, log, index) });
+  const settings = serverSettings(deps);
+  const gated = withFeatureGate(consensus, { pool, settings, store });
+  const autopilot = openAutopilot(deps, { consensus: gated, store, pool }, () => quorum.isRestartWaiting());
+  const coordinates = openCoordinates(deps, gated);
+  const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, log, index) });
   const timers = createSessionTimers({ clock, log, expire: (id) => expireSession(context, id) });
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);
-  const authority = openAuthority(deps, { consensus, store, primary });
+  const authority = openAuthority(deps, { consensus: gated, store, primary });
   const peering = openPeering(deps, store);
-  const accessible = withRecorder(serverAccess(deps, { store, consensus, primary }), clock);
-  const settings = serverSettings(deps);
+  const accessible = withRecorder(serverAccess(deps, { store, consensus: gated, primary }), clock);
   const context: RootContext = {
     ...requestPath(consensus, { pool, settings, store, clock }),
     settings,
@@ -210,7 +212,7 @@ function openAuthority(
   {
     primary: rpc,
     ...state
-  }: { readonly consensus: Engine; readonly store: StateStore; readonly primary: Rpc | undefined },
+  }: { readonly consensus: GatedConsensus; readonly store: StateStore; readonly primary: Rpc | undefined },
 ): ServerCa | undefined {
   const { config, tokens } = deps;
   // Simulated hosts have no keys.

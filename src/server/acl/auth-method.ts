@@ -1,5 +1,4 @@
 /** The `ACL.AuthMethod*` endpoints. Source: Consul's acl_endpoint.go. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { checkNamespaceRules, selectsNamespaces } from "../../acl/login/namespace-rules.ts";
 import { checkTokenNameFormat } from "../../acl/login/token-name.ts";
@@ -12,7 +11,6 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { getNamespace } from "../../state/namespaces/table.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
@@ -25,6 +23,7 @@ import { requireLogins } from "./login-access.ts";
 import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Minimum `MaxTokenTTL`. */
 const ttlNsMin = 60 * secondNs;
@@ -92,7 +91,7 @@ async function set(
     if (selectsNamespaces(method)) {
       if (scope.namespace !== "")
         throw new RpcError("NamespaceRules and MapNamespaces are allowed only in the default namespace");
-      clusterLevel(server).require({ subject: "Selecting a namespace", level: featureLevels.namespaces });
+      server.consensus.gate.require(features.namespaceRules);
     }
     checkNamespaceRules(method, validator.bindingSchema);
     await validator.probe();

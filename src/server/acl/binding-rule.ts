@@ -1,6 +1,4 @@
 /** The `ACL.BindingRule*` endpoints. Source: Consul's acl_endpoint.go. */
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { addedBindTypes, checkBindingRule } from "../../acl/login/bind.ts";
 import { aclAuthMethods, aclBindingRules } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
@@ -18,6 +16,7 @@ import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkBindingRuleLimits } from "../namespaces/selector-limits.ts";
 import { type SlicedWork, completeWork } from "../../lib/async/sliced-work.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Looks up a rule. Throws `RpcError` for a malformed ID. */
 function ruleById(scope: Scope, id: string): AclBindingRule | undefined {
@@ -109,9 +108,9 @@ async function setRule(
   if (rule.BindType === "node" && scope.namespace !== "")
     throw new RpcError("Invalid Binding Rule: node identities exist only in the default namespace");
   if (addedBindTypes.has(rule.BindType))
-    clusterLevel(server).require({
-      subject: `The BindType ${quoteGo(rule.BindType)}`,
-      level: featureLevels.addedFields,
+    server.consensus.gate.require({
+      ...features.addedValues,
+      text: `The BindType ${quoteGo(rule.BindType)}`,
     });
   const refusal = await proposeAcl(server.consensus, aclWrites.setBindingRules, { BindingRules: [rule] });
   unlessRefused(refusal, "Failed to apply binding rule upsert request: ");

@@ -1,12 +1,11 @@
 /** Helpers shared by the ACL endpoints. */
-import { ClusterLevel, clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { aclTokens } from "../../state/acl/tables.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { PermissionDeniedError, RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import type { Caller, ServerContext, ScopedContext } from "../context.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Placeholder for redacted secrets. */
 export const hiddenSecret = "<hidden>";
@@ -74,8 +73,8 @@ export async function timed<T>(server: ServerContext, name: string, run: () => P
 
 /** Throws `RpcError` if a server of any datacenter would replicate ACLs without their namespace rules. */
 export function requireCurrentDatacenters(server: ServerContext, subject: string): void {
-  clusterLevel(server).require({ subject, level: featureLevels.namespaces });
-  const older = ClusterLevel.ofAgents(server.wideAreaMembers?.() ?? []).findBelow(featureLevels.namespaces);
+  server.consensus.gate.require({ ...features.namespaceRules, text: subject });
+  const older = server.consensus.gate.findOlder(features.namespacedAgents, server.wideAreaMembers?.() ?? []);
   if (older !== undefined)
     throw new RpcError(
       `${subject} requires the servers of all datacenters to run a current Proconsul: ${older} does not`,

@@ -16,7 +16,7 @@ import type { AclLoginParams } from "../../wire/structs/acl-requests.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import type { RootContext } from "../context.ts";
 import { Server } from "../server.ts";
-import { InstantConsensus, testContext } from "../testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../testing/kit.ts";
 import { MethodValidators } from "./login-methods.ts";
 import { loginEndpoints } from "./login.ts";
 import { besideConsulServer } from "./testing/kit.ts";
@@ -59,7 +59,7 @@ function serverWith(settings: Partial<AccessSettings> = {}, parts: Partial<RootC
     access,
     ...parts,
   };
-  const server = new Server(context, loginEndpoints(noHttp));
+  const server = new Server(gated(context), loginEndpoints(noHttp));
   return {
     consensus,
     call: (method, given) => server.call(method, { ...method.request.zero, ...given }),
@@ -184,8 +184,10 @@ test.each([
 });
 
 test("beside a Consul server, logins get no name, and the added bind types are refused", async () => {
-  const server = serverWith({}, { pool: besideConsulServer });
+  let pool = testPool;
+  const server = serverWith({}, { pool: { ...testPool, members: () => pool.members() } });
   await withRule(server, "named", { BindType: "service", BindName: "web", BindVars: { Name: "" } });
+  pool = besideConsulServer;
   expect(await server.call(methods.aclLogin, { Auth: loginOf("ann") })).toMatchObject({ Name: "" });
   expect(await rejection(withRule(server, "", { BindType: "policy", BindName: "p" }))).toThrow(
     'The BindType "policy" requires all servers to run a current Proconsul: consul-1 does not',

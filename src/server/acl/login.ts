@@ -4,8 +4,6 @@
  * A login creates a token from the auth method's matching binding rules, and is denied if they bind nothing. Source:
  * Consul's acl_endpoint.go and auth package.
  */
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { unknownToken } from "../../acl/access.ts";
 import { evaluateBindingRules } from "../../acl/login/bind.ts";
 import type { Identity } from "../../acl/login/identity.ts";
@@ -42,6 +40,7 @@ import { createToken } from "./token-writer.ts";
 import { unlessRefused } from "../refused.ts";
 import { isForeign } from "../federation/guard/provenance.ts";
 import { revokeForeignToken } from "../federation/guard/revocation.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 type Meta = Readonly<Record<string, string>> | null;
 
@@ -119,7 +118,7 @@ async function tokenFor(
 
 /** Returns "" rather than failing the login if the name cannot be computed or stored. */
 function tokenName(server: ServerContext, method: AclAuthMethod, identity: Identity): string {
-  if (method.TokenNameFormat === "" || !clusterLevel(server).supports(featureLevels.addedFields)) return "";
+  if (method.TokenNameFormat === "" || !server.consensus.gate.has(features.addedValues)) return "";
   try {
     return loginTokenName(method, identity);
   } catch (error) {

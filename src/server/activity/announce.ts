@@ -1,10 +1,9 @@
-import { peerLevel } from "../mixed-cluster.ts";
 import { leaderCommand } from "../../fsm/activity/leader-command.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { changeStamp } from "../change-stamp.ts";
 import type { ServerContext } from "../context.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Records an election or a restore in the activity log. Does not wait, so that it delays no request. */
 export function announceLeadership(
@@ -12,7 +11,7 @@ export function announceLeadership(
   { isRestored }: { readonly isRestored: boolean },
 ): void {
   // Consul would log a warning for the unknown command.
-  if (!peerLevel(server).supports(featureLevels.activity)) return;
+  if (!server.consensus.gate.has(features.activity)) return;
   const body = {
     Operation: isRestored ? "restore" : "elect",
     Node: server.settings.nodeName,

@@ -1,9 +1,7 @@
 /** Lists and counts the events of the activity timeline. Proconsul extensions. */
-import { peerLevel } from "../mixed-cluster.ts";
 import { activityPageMax } from "../../domain/activity-kinds.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { cursorOf, type Activity } from "../../state/activity/events.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { activityCounts, activityList } from "../../wire/rpc/activity-methods.ts";
 import type {
   ActivityCount,
@@ -15,6 +13,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { invalidQuery, selectActivity } from "./selection.ts";
 import { timelinesEndpoint } from "./timelines.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const defaultStepMs = 60_000;
 const stepMinMs = 1000;
@@ -38,7 +37,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
     Events,
     Total,
     Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
-    IsComplete: peerLevel(server).supports(featureLevels.activity),
+    IsComplete: server.consensus.gate.has(features.activity),
     ...meta,
   };
 }

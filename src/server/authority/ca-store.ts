@@ -2,7 +2,7 @@
 import { assert } from "../../lib/assert.ts";
 import { proposeCa, proposeCaLeaf } from "../../fsm/mesh/ca-commands.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import { NotLeaderError, type Consensus } from "../../ports/consensus.ts";
+import { NotLeaderError } from "../../ports/consensus.ts";
 import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { normalized } from "../../wire/schema/free-form.ts";
@@ -10,6 +10,7 @@ import type { CaConfiguration, CaProviderState, CaRequest, CaRoot } from "../../
 import { readCaConfig, readCaProviderState, readCaRoots } from "../../state/mesh/ca.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
+import type { Proposer } from "../../fsm/propose.ts";
 
 /** A CA operation failed. The message is safe to return to clients. */
 export class CaError extends ProconsulError {
@@ -17,7 +18,7 @@ export class CaError extends ProconsulError {
 }
 
 export interface CaStoreDeps {
-  readonly consensus: Pick<Consensus, "propose">;
+  readonly consensus: Proposer;
   readonly store: Scope;
   readonly datacenter: string;
 }

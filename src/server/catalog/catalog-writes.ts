@@ -1,5 +1,4 @@
 /** `Catalog.Register` and `Catalog.Deregister`. Source: Consul's Catalog service; protocol reference, RPC section 8. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { isNamespaceFull } from "../../domain/errors/match.ts";
 import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
@@ -12,12 +11,12 @@ import { refusePlainLease } from "../leases/plain-writes.ts";
 import { checkServicesOfChecks, completeRegistration, stamped } from "../registration.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { removesInstance, reportsFailure, startsMaintenance } from "../namespaces/failure-reports.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
 import { consensusIn } from "../namespaces/binding.ts";
 import { requireRoom } from "../space/admission.ts";
 import { addsRows } from "../space/new-data.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
@@ -38,7 +37,7 @@ const register = endpoint({
       const isExempt =
         isNamespaceFull(error) &&
         startsMaintenance(body, scope) &&
-        clusterLevel(server).supports(featureLevels.quotaExemption);
+        server.consensus.gate.has(features.quotaExemption);
       if (!isExempt) throw error;
       return propose(consensus, registerCommand, { ...logged, IsMaintenance: true });
     });
@@ -77,6 +76,7 @@ export function inSequence(server: ServerContext, { sequence, scope }: Caller): 
   const { consensus, clock, updateOrder } = server.unbound ?? server;
   const checked: ServerContext["consensus"] = {
     ...delegateConsensus(consensus),
+    gate: consensus.gate,
     propose: async (command, decoded) => {
       updateOrder.admit(sequence);
       return consensus.propose(command, decoded);

@@ -3,6 +3,7 @@ import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import { CoordinateUpdates } from "./coordinate-batch.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 
 const turns = async (): Promise<void> => {
   for (let turn = 0; turn < 5; turn += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -24,6 +25,7 @@ function world(): {
   const warnings: string[] = [];
   const updates = new CoordinateUpdates({
     consensus: {
+      gate: VersionGate.ofNoServers(),
       propose: async (bytes, decoded) => {
         expect(bytes[0]).toBe(0x86);
         if (batches.length === 3) throw new Error("node is not the leader");

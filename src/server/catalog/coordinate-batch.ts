@@ -5,9 +5,8 @@
  * soon. Source: Consul's coordinate endpoint.
  */
 import { coordinateCommand } from "../../fsm/catalog/coordinate-commands.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, type Proposer } from "../../fsm/propose.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
@@ -29,7 +28,7 @@ export const defaultCoordinateLimits: CoordinateBatchLimits = {
 };
 
 export interface CoordinateUpdatesDeps {
-  readonly consensus: Pick<Consensus, "propose">;
+  readonly consensus: Proposer;
   readonly clock: Clock;
   readonly log: Log;
   readonly limits: CoordinateBatchLimits;
@@ -78,9 +77,6 @@ export class CoordinateUpdates implements Disposable {
 }
 
 /** Writes coordinates as one log entry. Rejects as `propose` does. */
-export async function proposeCoordinates(
-  consensus: Pick<Consensus, "propose">,
-  rows: readonly Coordinate[],
-): Promise<void> {
+export async function proposeCoordinates(consensus: Proposer, rows: readonly Coordinate[]): Promise<void> {
   await propose(consensus, coordinateCommand, rows);
 }

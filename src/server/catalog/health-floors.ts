@@ -1,5 +1,4 @@
 /** Reads and sets the minimum healthy share of services. A Proconsul extension. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
@@ -14,7 +13,6 @@ import {
   floorsIndex,
 } from "../../state/catalog/health-floors.ts";
 import { metadataPrefix } from "../../state/namespaces/table.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/health-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
@@ -32,6 +30,7 @@ import { enforce, permits } from "../../acl/declared-checks.ts";
 import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
 import { forEachSliced } from "../../lib/async/sliced-work.ts";
 import { runSliced } from "../../lib/async/sliced-result.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const nameLengthMax = 512;
 /** Tombstones that one write drops. */
@@ -83,8 +82,7 @@ async function setFloor(
   if (MinHealthyPercent > 100)
     throw new RpcError(`${codes.invalidFloor.text}: MinHealthyPercent must be from 0 to 100`);
   const isNew = floorPercent(scope, Service) === 0;
-  if (MinHealthyPercent > 0)
-    clusterLevel(server).require({ subject: "A minimum healthy share", level: featureLevels.operations });
+  if (MinHealthyPercent > 0) server.consensus.gate.require(features.healthFloors);
   else if (isNew) return true;
   const write: WriteEntry = (Op, key, Value = "") => {
     const Entry = SystemMetadataEntry.make({ Key: metadataPrefix(scope) + key, Value });

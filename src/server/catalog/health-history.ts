@@ -1,9 +1,7 @@
 /** Reads the health history. A Proconsul extension. */
-import { peerLevel } from "../mixed-cluster.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { isRecordingHealth, transitionsIndex, transitionsOf } from "../../state/catalog/health-history.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { healthHistory } from "../../wire/rpc/health-methods.ts";
 import {
   HealthTransition,
@@ -15,6 +13,7 @@ import { blockingRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "../endpoints/filter.ts";
 import { mayReadTransition } from "./visible-rows.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 async function read(
   server: ServerContext,
@@ -35,7 +34,7 @@ async function read(
   const filter = (one: HealthTransition): boolean =>
     isSelected(request, one) && (passesFilter?.(one) ?? true);
   // An older leader that has restored a snapshot leaves recording on, and each follower holds another part.
-  const IsRecording = value.IsRecording && peerLevel(server).supports(featureLevels.operations);
+  const IsRecording = value.IsRecording && server.consensus.gate.has(features.healthHistory);
   const visible = IsRecording ? aclFilter.rows(value.newestFirst, mayRead, { filter }) : [];
   return {
     Transitions: visible.slice(0, request.Limit),

@@ -11,7 +11,7 @@ import { proposeCheckpoint } from "../../fsm/checksums/checkpoint.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { ConsensusServer } from "../../ports/consensus.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
-import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorVerify } from "../../wire/rpc/operator-methods.ts";
 import { statusChecksums } from "../../wire/rpc/status-methods.ts";
@@ -27,6 +27,7 @@ import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { causeOf, withTimeout, type CallOneServer } from "../quorum/survey.ts";
 import { compareServers, compareTokens, describeMismatch, isMismatch } from "./compare.ts";
 import type { StateCheckpoints } from "./state-checkpoints.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const compareIntervalMs = 10_000;
 const logTimeoutMs = 5_000;
@@ -172,7 +173,7 @@ export class DataVerifier implements Disposable {
   ): Promise<ServerChecksums> {
     const { clock, store, call } = this.#deps;
     if (server === undefined) throw new RpcError("it is not alive in gossip");
-    if (featureLevelOf(server.member) < featureLevels.checksums)
+    if (featureLevelOf(server.member) < features.checksums.level)
       throw new RpcError("it runs Consul or an older release");
     const request = { StateIndex: stateIndex, Token: serverSecret(store) };
     const reply = await withTimeout(clock, timeoutMs, () =>

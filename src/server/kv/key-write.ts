@@ -12,14 +12,14 @@ import type { Caller, ScopedContext } from "../context.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { Idempotency, ReceiptHead } from "../txn/idempotency-gate.ts";
-import { allServersKeepHistory, announceDiscard, changeStamp } from "../change-stamp.ts";
+import { announceDiscard, changeStamp } from "../change-stamp.ts";
 import { assert } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { mirrorAccessor } from "../../domain/mirrors.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
-import { allServersKeepAttempts } from "../queues/claim-level.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
 import { requireRoom } from "../space/admission.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Only a caller's writes are checked against the mirrors. A caller without an authorizer has no name in histories. */
 export type Author =
@@ -83,7 +83,7 @@ export function admitKeyWrite<Body extends LeaderFields, Result>(
   { command: { keys }, body, author }: KeyWrite<Body, Result>,
 ): void {
   const feature = keys.feature?.(body);
-  if (feature !== undefined) server.consensus.admit?.(feature);
+  if (feature !== undefined) server.consensus.gate.require(feature);
   if (author.kind === "caller") refuseMirrored(scope, () => keys.touches(body));
 }
 
@@ -131,7 +131,7 @@ function keyStamp<Body extends LeaderFields, Result>(
   { server, scope }: ScopedContext,
   { command, body, author, cause, largeBytes }: KeyWrite<Body, Result>,
 ): ChangeStamp | null {
-  if (!allServersKeepHistory(server)) {
+  if (!server.consensus.gate.has(features.keyHistory)) {
     announceDiscard(server, scope);
     return null;
   }
@@ -142,6 +142,7 @@ function keyStamp<Body extends LeaderFields, Result>(
     author.kind === "caller" &&
     (largeBytes !== undefined ||
       command.keys.touches(body).some(({ key }) => parentOfSequenceKey(key) !== undefined));
-  if (mayWriteItem && allServersKeepAttempts({ server, scope })) stamp = { ...stamp, KeepsAttempts: true };
+  if (mayWriteItem && server.consensus.gate.has(features.queueStalls))
+    stamp = { ...stamp, KeepsAttempts: true };
   return cause === undefined ? stamp : { ...stamp, Cause: cause };
 }

@@ -14,7 +14,7 @@ import { clockSteps } from "../leader/clock-steps.ts";
 import { KvExpiry, removeExpired } from "./kv-expiry.ts";
 import { kvEndpoints } from "./kv.ts";
 import { Server } from "../server.ts";
-import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../testing/kit.ts";
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
@@ -36,7 +36,7 @@ class World {
 
   constructor(members: readonly Member[] = testPool.members()) {
     const pool = { ...testPool, members: () => members };
-    this.context = { ...testContext(this.store, this.consensus), clock: this.clock, pool };
+    this.context = gated({ ...testContext(this.store, this.consensus), clock: this.clock, pool });
     const apply = this.consensus.propose.bind(this.consensus);
     const propose = (command: Uint8Array) => this.before?.().then(() => apply(command)) ?? apply(command);
     this.consensus.propose = this.context.writeWaits.measure({ propose }, this.clock);

@@ -1,6 +1,5 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
 import { runSliced, SlicedResult } from "../../lib/async/sliced-result.ts";
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { encodeCounter } from "../../domain/counter-value.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
@@ -14,7 +13,6 @@ import { historyLimitsKey, historyLimitsProblem } from "../../state/kv/history-l
 import { kvHistoryIndex, readKeyHistory } from "../../state/kv/history.ts";
 import { kvDeletedEntry, kvDeletedKeys, kvVersions, kvWasCounter } from "../../state/kv/versions.ts";
 import { kvGet } from "../../state/kv/kv.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import * as methods from "../../wire/rpc/history-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import {
@@ -32,7 +30,6 @@ import { DirEntry, KVSRequest, type KvOp } from "../../wire/kv/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead } from "../blocking.ts";
-import { allServersKeepHistory } from "../change-stamp.ts";
 import {
   endpoint,
   type AnyEndpoint,
@@ -51,9 +48,10 @@ import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { requireRoom } from "../space/admission.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
-  if (!allServersKeepHistory(server)) return "mixed-cluster";
+  if (!server.consensus.gate.has(features.keyHistory)) return "mixed-cluster";
   return kvHistoryLog.read(scope).limits.ruleOf(key).MaxVersions === 0 ? "off" : "on";
 }
 
@@ -167,7 +165,7 @@ async function purge(
 ): Promise<boolean> {
   authorizeKvOperation(caller, { verb: IsPrefix ? "delete-tree" : "delete", entry: DirEntry.make({ Key }) });
   const Op = IsPrefix ? "purge-tree" : "purge";
-  const SkipsCompaction = clusterLevel(server).supports(featureLevels.format7);
+  const SkipsCompaction = server.consensus.gate.has(features.format7);
   await propose(server.consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op, Key, SkipsCompaction }));
   return true;
 }

@@ -1,5 +1,4 @@
 /** The `KVS.*` endpoints. Source: Consul's kvs_endpoint.go. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
@@ -7,8 +6,6 @@ import { kvsCommand } from "../../fsm/kv/commands.ts";
 import { kvGet, kvMaxIndex } from "../../state/kv/kv.ts";
 import { deletionFloor } from "../../state/kv/tombstones.ts";
 import { kvWalk } from "../../state/kv/walk.ts";
-import { foreignServerText, featureLevels } from "../../wire/gossip/agent-tags.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
 import { KVSRequest, type DirEntry, type KeyListRequest } from "../../wire/kv/structs.ts";
 import { blockingRead, type Read } from "../blocking.ts";
@@ -59,17 +56,10 @@ async function write(server: ServerContext, request: KVSRequest, caller: Caller)
     if (isPossible) await server.consensus.verifyLeader();
     return false;
   }
-  if (request.TTL > 0) requireKeyTtls(server);
   const result = await proposeKeyWrite(leader, keyWrite);
   server.metrics.timer("kvs.apply", server.clock.monotonicMs() - startMs);
   const index = unlessRefused(result, "raft apply failed: ");
   return ReturnsIndex ? index : index !== false;
-}
-
-/** Throws `RpcError` if a server does not support key TTLs. */
-function requireKeyTtls(server: ServerContext): void {
-  const foreign = clusterLevel(server).findBelow(featureLevels.keyTtl);
-  if (foreign !== undefined) throw new RpcError(foreignServerText(foreign));
 }
 
 /** The result of a prefix read. `index` is `undefined` if the table index applies. */

@@ -3,14 +3,12 @@
  *
  * A step keeps each key's time left. It is not taken while the other servers' clocks contradict the leader's.
  */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { Log } from "../../lib/log.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { KeyHistoryCommand } from "../../wire/kv/history.ts";
 import type { SurveyedServer } from "../../wire/structs/quorum.ts";
 import type { RootContext } from "../context.ts";
@@ -18,6 +16,7 @@ import { stepMinMs } from "../expiry-clock.ts";
 import { isOutvoted } from "../quorum/clock-skew.ts";
 import { leaderController } from "./controller.ts";
 import type { LeaderRoutine } from "./leader-routine.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Interval of the surveys while the leader's clock is outvoted. */
 const surveyPauseMs = 10_000;
@@ -35,8 +34,7 @@ export function clockSteps(
     settle: async (_scope, signal) => {
       const surveyedMs = offsetMs();
       // Keys still expire on time beside an older server, by the old clock.
-      if (Math.abs(surveyedMs) < stepMinMs || !clusterLevel(context).supports(featureLevels.clockSteps))
-        return;
+      if (Math.abs(surveyedMs) < stepMinMs || !context.consensus.gate.has(features.clockSteps)) return;
       if (isOutvoted(await survey(), surveyedMs)) return pause(clock, surveyPauseMs, signal);
       if (signal.aborted || Math.abs(offsetMs() - surveyedMs) >= stepMinMs) return;
       const [TimeBefore, Time] = [expiryClock.nowMs(clock), Math.round(clock.wallMs())];

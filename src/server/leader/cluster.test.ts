@@ -22,7 +22,7 @@ import { runLeaderLoop } from "./leader-loop.ts";
 import { leaveServer } from "./leave.ts";
 import { Reconciler } from "./reconciler.ts";
 import { raftStatsOf } from "../telemetry/raft-stats.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, type Proposer } from "../../fsm/propose.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { DeregisterRequest, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { getCheck, getNode, getService } from "../../state/catalog/tables.ts";
@@ -38,7 +38,6 @@ import {
   requestedCompactionIndex,
   type MetadataWrite,
 } from "../../state/cluster/log-use.ts";
-import { featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
@@ -48,6 +47,8 @@ import { RollbackRequests } from "../rollback/requests.ts";
 import { runLogCleaner } from "../rollback/log-cleaner.ts";
 import { compactionProblem, quietMs, refusedServers, rollbackObstacles } from "../rollback/obstacles.ts";
 import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
+import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 
 const updateIntervalMs = 2_000;
 
@@ -125,7 +126,7 @@ interface TestServer {
   readonly name: string;
   readonly id: string;
   readonly address: string;
-  readonly consensus: RaftNode;
+  readonly consensus: RaftNode & Proposer;
   readonly store: StateStore;
   readonly autopilot: Autopilot;
   stop(): Promise<void>;
@@ -177,7 +178,8 @@ class Cluster {
     return server;
   }
 
-  #assemble(name: string, consensus: RaftNode, store: StateStore): TestServer {
+  #assemble(name: string, node: RaftNode, store: StateStore): TestServer {
+    const consensus = Object.assign(node, { gate: VersionGate.ofNoServers() });
     const { clock, gossip } = this;
     const pool = gossip.poolOf(name);
     const shared = {
@@ -566,7 +568,7 @@ describe("going back to an older server", () => {
 
   test("no server compacts unless a check has asked for a release that lacks the commands", async () => {
     const { leader } = await startUsed();
-    ask(leader, featureLevels.coordination);
+    ask(leader, features.coordination.level);
     await cluster.pass(3 * quietMs);
     expect(cluster.servers.map(({ consensus }) => consensus.status().compactedIndex)).toEqual([0, 0, 0]);
     ask(leader);
@@ -603,7 +605,7 @@ describe("going back to an older server", () => {
     await cluster.until(() => requestedCompactionIndex(leader.store) > 0, "a compaction is requested");
     const index = requestedCompactionIndex(leader.store);
     await coordinate(leader);
-    await writeMetadata(leader, compactionResult(featureLevels.coordination, index));
+    await writeMetadata(leader, compactionResult(features.coordination.level, index));
     await cluster.add("n4");
     for (let round = 0; round < 4; round += 1) {
       await cluster.pass(quietMs / 2);
@@ -644,7 +646,7 @@ describe("going back to an older server", () => {
     await settled(cluster.clock, propose(leader.consensus, namespaceCommand, shop));
     const exempt = { ...RegisterRequest.make({ Node: "web", Address: "10.0.0.9" }), IsMaintenance: true };
     await settled(cluster.clock, propose(leader.consensus, registerCommand, exempt));
-    cluster.featureLevel = featureLevels.coordination;
+    cluster.featureLevel = features.coordination.level;
     const older = await cluster.add("n4");
     await cluster.pass(quietMs / 2);
     expect(refusedServers(viewOf(leader))).toMatchObject([
@@ -655,7 +657,7 @@ describe("going back to an older server", () => {
       await cluster.pass(quietMs / 2);
     }
     expect(featuresInLog(leader.store)).toEqual(["namespace", "coordination"]);
-    await expectJoinWithoutReplay(older, featureLevels.quotaExemption);
+    await expectJoinWithoutReplay(older, features.quotaExemption.level);
   });
 
   test("an external log keeps Consul out, and is not compacted while an older server has read it", async () => {
@@ -667,19 +669,19 @@ describe("going back to an older server", () => {
     };
     expect([...rollbackObstacles(view, 0)][0]?.Kind).toBe("an external log");
     cluster.gossip.forget(follower.name);
-    expect(compactionProblem(view, featureLevels.coordination)).toBeUndefined();
+    expect(compactionProblem(view, features.coordination.level)).toBeUndefined();
     await cluster.add("n4");
-    expect(compactionProblem(view, featureLevels.coordination)).toStartWith("Stop n4");
+    expect(compactionProblem(view, features.coordination.level)).toStartWith("Stop n4");
   });
 
   test("a peer that is down or cannot compact is named as the obstacle", async () => {
     const { leader, follower } = await startUsed();
     cluster.gossip.join(follower.name, { tags: { ...newMember(follower.name).tags, ft_proconsul: "7" } });
-    expect(compactionProblem(viewOf(leader), featureLevels.coordination)).toContain(
+    expect(compactionProblem(viewOf(leader), features.coordination.level)).toContain(
       `Upgrade or remove ${follower.name}`,
     );
     cluster.gossip.forget(follower.name);
-    expect(compactionProblem(viewOf(leader), featureLevels.coordination)).toContain(
+    expect(compactionProblem(viewOf(leader), features.coordination.level)).toContain(
       `Start the Raft peer ${follower.address}`,
     );
   });

@@ -8,14 +8,13 @@
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { TombstoneRequest } from "../../wire/kv/structs.ts";
 import { tombstoneCommand } from "../../fsm/kv/commands.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, type GatedConsensus } from "../../fsm/propose.ts";
 import { ReconcileQueue } from "./reconcile-queue.ts";
 import type { Reconciler } from "./reconciler.ts";
 
@@ -31,7 +30,7 @@ const establishRetryMs = 5_000;
 const transferAttemptsMax = 3;
 
 export interface LeaderLoopDeps {
-  readonly consensus: Consensus;
+  readonly consensus: GatedConsensus;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
@@ -215,7 +214,7 @@ class LeaderTerm {
 }
 
 /** Reaps tombstones up to and including `index` on all servers. */
-export async function reapTombstones(consensus: Consensus, log: Log, index: number): Promise<void> {
+export async function reapTombstones(consensus: GatedConsensus, log: Log, index: number): Promise<void> {
   try {
     const body = TombstoneRequest.make({ Op: "reap", ReapIndex: index });
     await propose(consensus, tombstoneCommand, body);

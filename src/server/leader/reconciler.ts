@@ -4,20 +4,20 @@
  * Source: Consul's leader.go (reconcile, reconcileMember, reconcileReaped).
  */
 import { replicatedAdditions } from "../stored-additions.ts";
-import { ClusterLevel } from "../../wire/gossip/cluster-level.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, type GatedConsensus } from "../../fsm/propose.ts";
 import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { serversFormQuorum, type Consensus } from "../../ports/consensus.ts";
+import { serversFormQuorum } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Member, MemberPool } from "../../ports/members.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
-import { featureLevelOf, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { Autopilot } from "./autopilot/autopilot.ts";
 import { serverMembers } from "../known-servers.ts";
@@ -39,6 +39,7 @@ import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
@@ -56,7 +57,7 @@ export interface ReconcileTarget {
 }
 
 export interface ReconcilerDeps {
-  readonly consensus: Consensus;
+  readonly consensus: GatedConsensus;
   readonly store: Scope;
   readonly pool: MemberPool;
   readonly autopilot: Pick<Autopilot, "addServer" | "removeServer">;
@@ -210,7 +211,7 @@ export class Reconciler {
       if (info.id !== id || member.status !== "alive") continue;
       const level = featureLevelOf(member);
       if (isPeer && this.#admittedLevels.get(id) === level) continue;
-      const problem = ClusterLevel.ofCandidate(member, datacenter).findLoss("join", () =>
+      const problem = VersionGate.ofCandidate(member, datacenter).findLoss("join", () =>
         replicatedAdditions(store),
       );
       if (problem !== undefined) {

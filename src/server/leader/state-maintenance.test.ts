@@ -12,7 +12,7 @@ import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { Session, SessionRequest } from "../../wire/sessions/structs.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { StateMaintenance } from "./state-maintenance.ts";
-import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
+import { InstantConsensus, testContext, testPool, gated } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import { proposeRaw } from "../../fsm/testing/propose-raw.ts";
@@ -28,7 +28,7 @@ function leader(tags: readonly Readonly<Record<string, string>>[] = []) {
       const { ft_proconsul: _, ...rest } = self.tags;
       return { ...self, name: `s${at}`, tags: { ...rest, ...given } };
     });
-  const context = { ...testContext(store, consensus), clock, pool: { ...testPool, members } };
+  const context = gated({ ...testContext(store, consensus), clock, pool: { ...testPool, members } });
   const hints: number[] = [];
   const gc = { hint: (index: number) => void hints.push(index), stop: () => undefined };
   const maintenance = new StateMaintenance({ context, gc, log: silentLog, survey: async () => [] });

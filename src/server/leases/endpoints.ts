@@ -1,16 +1,15 @@
 /** The `Lease.*` endpoints. */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/leases/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
 import type { LeaseName, LeaseStore } from "./lease-store.ts";
 import { leaseListEndpoint, leaseOf } from "./list.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
   return [
@@ -21,7 +20,7 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
         const Registration = { ...given, Service: scope.own(given.Service) };
         const rows = parseLease(Registration, server.settings.datacenter);
         requireServiceWrite(authorizer, rows.service);
-        clusterLevel(server).require({ subject: "A lease", level: featureLevels.operations });
+        server.consensus.gate.require(features.leases);
         return leaseOf(await leases.register(rows, parseSiblingLease(Registration, rows), authorizer));
       },
     }),

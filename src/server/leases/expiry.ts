@@ -4,12 +4,10 @@
  * Only time in which a renewal could have arrived counts against a lease. A new leader restarts every TTL, and a leader
  * discounts its own pauses and the time in which a server without leases may have received the renewals.
  */
-import { clusterLevel } from "../../wire/gossip/cluster-level.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import { hasMeta, leasedNodeMeta } from "../../wire/external/marks.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { emptyNodeOps, findLease } from "./catalog-ops.ts";
@@ -18,6 +16,7 @@ import { Renewals } from "./renewals.ts";
 import { nodes, checks } from "../../state/catalog/tables.ts";
 import { type SlicedWork, collectSliced, forEachSliced } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const tickMs = 500;
 /** A tick that is this late indicates a paused process. */
@@ -53,14 +52,13 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
       const beforeMs = clock.monotonicMs();
       await pause(clock, tickMs, signal);
       const nowMs = clock.monotonicMs();
-      if (nowMs - beforeMs > tickMs + lateMs || (renewals.size > 0 && hasOlderServer(server)))
+      if (
+        nowMs - beforeMs > tickMs + lateMs ||
+        (renewals.size > 0 && !server.consensus.gate.has(features.leaseExpiry))
+      )
         renewals.discount(beforeMs, nowMs);
     }
   });
-}
-
-function hasOlderServer(context: RootContext): boolean {
-  return !clusterLevel(context, ({ status }) => status === "alive").supports(featureLevels.operations);
 }
 
 async function scan(server: RootContext, leases: LeaseStore): Promise<void> {

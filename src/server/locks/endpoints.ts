@@ -1,5 +1,4 @@
 /** The `Coordination.*` endpoints. An agent waits by alternating `Apply` and the blocking query `Progress`. */
-import { coordinationFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { coordinationWaitMsMax, lockSessionsMax, queuedValueBytesMax } from "../../domain/kv-limits.ts";
 import { coordinationCommand } from "../../fsm/locks/command.ts";
@@ -18,8 +17,8 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { unlessRefused } from "../refused.ts";
 import { listLocks } from "./lock-list.ts";
 import { delayProblem, limitReason } from "../../domain/queues.ts";
-import { allServersKeepAttempts } from "../queues/claim-level.ts";
 import { admitKeyWrite, proposeKeyWrite } from "../kv/key-write.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Limits the retries of an acquisition. It is retried if a key or a session changed after its lock delay was read. */
 const attemptsMax = 16;
@@ -52,7 +51,7 @@ async function proposeRequest(
   const { scope } = caller;
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const body = { ...request, Reason: request.Reason && limitReason(request.Reason) };
-    if (request.IsUncounted) body.IsUncounted = allServersKeepAttempts({ server, scope });
+    if (request.IsUncounted) body.IsUncounted = server.consensus.gate.has(features.queueStalls);
     if (request.Op === "acquire") {
       body.DelayMs = Math.ceil(server.lockDelays.remainingMs(request.Key));
       body.Index = Math.max(kvMaxIndex(scope), sessionMaxIndex(scope));
@@ -117,15 +116,9 @@ const readProgress = endpoint({
 const readStatus = endpoint({
   method: methods.coordinationStatus,
   handle: async (server) => {
-    try {
-      server.consensus.admit?.(coordinationFeature);
-      return true;
-    } catch (cause) {
-      // The caller needs no permission, so the refusal names no server.
-      throw cause instanceof RpcError
-        ? new RpcError(methods.coordinationRefusals.unsupported, { cause })
-        : cause;
-    }
+    if (server.consensus.gate.has(features.coordination)) return true;
+    // The caller needs no permission, so the refusal names no server.
+    throw new RpcError(methods.coordinationRefusals.unsupported);
   },
 });
 

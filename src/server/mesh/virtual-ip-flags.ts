@@ -6,10 +6,11 @@ import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import type { Log } from "../../lib/log.ts";
 import { gatewayVirtualIpsKey, isVirtualIpEnabled, virtualIpsKey } from "../../state/mesh/virtual-ips.ts";
-import { featureLevels, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
+import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import type { RootContext } from "../context.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const retryMs = 60_000;
 /** The first Consul version that assigns virtual IPs, including for terminating gateways. */
@@ -66,7 +67,7 @@ export class VirtualIpFlags {
 
 function canAssign({ member, info }: ServerMember): boolean {
   const level = member.tags[proconsulFeatureTag];
-  if (level !== undefined) return Number(level) >= featureLevels.virtualIps;
+  if (level !== undefined) return Number(level) >= features.virtualIps.level;
   const build = info.build.split(".").map(Number);
   const at = buildMin.findIndex((part, position) => build[position] !== part);
   return at < 0 || (build[at] ?? 0) > (buildMin[at] ?? 0);

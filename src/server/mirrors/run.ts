@@ -3,7 +3,6 @@
  * arrive during a proposal merge into the next. The run of a stopped mirror only reads, and writes no key.
  */
 import { namespaceText } from "../../domain/namespaces.ts";
-import { sourceRestoreFeature } from "../../fsm/features.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
@@ -25,7 +24,6 @@ import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
-import { allServersSupport } from "../rollback/all-servers.ts";
 import { MirrorCore, type Now, type Step } from "./core.ts";
 import { sourceSettings } from "./definition.ts";
 import { boundedFeeds, copiedFeeds, loopProblem, showsRestore, worstHalted } from "./feeds.ts";
@@ -33,6 +31,7 @@ import { HeldDeletion } from "./held-deletion.ts";
 import { pauseWaiters } from "../locks/timeouts.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 import { statusOf, type Upstream } from "./status.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 const retryPolicy = { firstMs: 100, maxMs: 10_000 };
 /** A connection that lasted this long resets the backoff. A source may also fail after each first event. */
@@ -244,8 +243,7 @@ export class MirrorRun {
       const [Feeds, known] = [boundedFeeds(feeds), mirrors.get(store, Name)?.Feeds ?? []];
       if (signal.aborted || isSameValue(Feeds, known)) break;
       const isRestored = showsRestore(known, Feeds);
-      const isStored =
-        isRestored && allServersSupport({ server: this.#context, scope: store }, sourceRestoreFeature);
+      const isStored = isRestored && this.#context.consensus.gate.has(features.sourceRestores);
       const Time = isStored ? clock.wallMs() : 0;
       await this.#propose(MirrorCommand.make({ Op: "feeds", Name, ModifyIndex, Feeds, Time }));
       if (isRestored)

@@ -2,7 +2,6 @@
 import { type Authorizer, isStranger } from "../../acl/authorizer.ts";
 import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import type { Consensus } from "../../ports/consensus.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { wrapCommand, wrapLargeCommand } from "../../wire/namespaces/envelope.ts";
@@ -11,6 +10,7 @@ import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { RootContext, Caller } from "../context.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
 
 /** A command of this size is copied in time slices, so later proposals may overtake it. */
 const largeCommandBytes = 8 * 1024 * 1024;
@@ -36,10 +36,11 @@ export function contextIn(root: RootContext, namespace: string): RootContext {
 export function consensusIn(
   { consensus, store, clock }: Pick<RootContext, "consensus" | "store" | "clock">,
   namespace: string,
-): Consensus {
+): GatedConsensus {
   if (namespace === "") return consensus;
   return {
     ...delegateConsensus(consensus),
+    gate: consensus.gate,
     propose: async (command, body) => {
       // Also keeps envelopes from older servers: no namespace exists while there is one.
       const problem = namespaceProblem(store, namespace);

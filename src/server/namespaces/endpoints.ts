@@ -1,7 +1,6 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
 import { mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import { namespaceFeature } from "../../fsm/features.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
@@ -49,6 +48,7 @@ import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { servicesIndex } from "../../state/catalog/tables.ts";
 import { requireRoom } from "../space/admission.ts";
+import { namespaceFeature } from "../../wire/gossip/features.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -76,7 +76,7 @@ async function write(
   const problem = definitionProblem(row) ?? (stored === undefined ? creationProblem(scope, row) : undefined);
   if (problem !== undefined) throw new RpcError(`${codes.invalidNamespace.text}: ${problem}`);
   // Comes before the errors of the default policies.
-  server.consensus.admit?.(namespaceFeature(row.Name));
+  server.consensus.gate.require(namespaceFeature(row.Name));
   requireRoom(server.consensus, () => true);
   const Policy = stored === undefined ? managementPolicy(server) : null;
   const logged = {

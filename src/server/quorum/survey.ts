@@ -15,7 +15,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { MemberPool } from "../../ports/members.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import type { RpcServer } from "../../rpc/service.ts";
-import { featureLevels, proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
+import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
 import { gettingClientPrefix } from "../../wire/rpc/error-text.ts";
 import { RpcError, type RpcMethod } from "../../wire/rpc/method.ts";
 import { statusLeader, statusPeers } from "../../wire/rpc/methods.ts";
@@ -23,6 +23,7 @@ import { statusPing, statusRaftStats, statusReport } from "../../wire/rpc/status
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { ServerReport, SurveyedServer, type ConfiguredServer } from "../../wire/structs/quorum.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Sends one RPC to one server, without forwarding or retries. */
 export type CallOneServer = <Q, R>(
@@ -136,7 +137,7 @@ function knownServers(deps: SurveyDeps, configured: readonly ConfiguredServer[])
       Gossip: member.status,
       BootstrapExpect: info.bootstrap ? 1 : info.expect,
       ReadReplica: info.nonVoter,
-      Partial: !(Number(member.tags[proconsulFeatureTag]) >= featureLevels.operations),
+      Partial: !(Number(member.tags[proconsulFeatureTag]) >= features.operations.level),
     });
     known.set(info.id, server);
   }

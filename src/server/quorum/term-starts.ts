@@ -4,7 +4,8 @@
  * Terms never decrease along a log. So if a later term began at or before a committed entry, that entry was lost.
  */
 import { termStartsKey } from "../../domain/well-known-names.ts";
-import { propose } from "../../fsm/propose.ts";
+import type { Consensus } from "../../ports/consensus.ts";
+import { encodeCommand } from "../../fsm/propose.ts";
 import { commandType } from "../../fsm/command.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -33,7 +34,7 @@ export function recordTermStarts({
   consensus,
   store,
   log,
-}: Pick<RootContext, "consensus" | "store" | "log">): Disposable {
+}: Pick<RootContext, "store" | "log"> & { readonly consensus: Consensus }): Disposable {
   const record = async (start: Position): Promise<void> => {
     await consensus.barrier();
     const historyId = historyIdOf(store);
@@ -43,7 +44,10 @@ export function recordTermStarts({
     const starts = [...(known.historyId === historyId ? known.starts : []), start].slice(-termsMax);
     const Value = [historyId, ...starts.map(({ term, index }) => `${term}:${index}`)].join(",");
     const Entry = SystemMetadataEntry.make({ Key: termStartsKey, Value });
-    await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+    // This starts with the engine, before the gate exists. The command is one of Consul 1.16.
+    await consensus.propose(
+      encodeCommand(systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry })),
+    );
   };
   return consensus.onLeadership((isLeading) => {
     const { lastTerm, lastIndex, servers } = consensus.status();

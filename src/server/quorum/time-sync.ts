@@ -17,12 +17,13 @@ import { systemMetadata } from "../../state/cluster/system-metadata.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { lastExpiryTimeMs } from "../../state/kv/clock-step.ts";
-import { featureLevelOf, featureLevels } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import { statusTime } from "../../wire/rpc/status-methods.ts";
 import { endpoint, type RootContext } from "../context.ts";
 import { stepMinMs, type TimeReading } from "../expiry-clock.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { withTimeout, type CallOneServer } from "./survey.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Interval between readings from one leader, which bounds the drift of the monotonic clocks. */
 const refreshMs = 30_000;
@@ -167,7 +168,7 @@ export class TimeSync implements Disposable {
 
   #isOlder(id: string): boolean {
     const found = this.#memberOf(id);
-    return found !== undefined && featureLevelOf(found.member) < featureLevels.clusterTime;
+    return found !== undefined && featureLevelOf(found.member) < features.clusterTime.level;
   }
 
   #memberOf(id: string): ServerMember | undefined {

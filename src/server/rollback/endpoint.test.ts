@@ -2,14 +2,15 @@ import { expect, test } from "bun:test";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { recordLogUse } from "../../state/cluster/log-use.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { RollbackRequest } from "../../wire/structs/quorum.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { rollbackEndpoint } from "./endpoint.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 test.each([
+  { To: "0.4", afterMs: 0, isPossible: true, isRequested: false },
   { To: "0.3", afterMs: 0, isPossible: true, isRequested: false },
   { To: "0.2", afterMs: 599_000, isPossible: false, isRequested: true },
   { To: "0.2", afterMs: 600_000, isPossible: false, isRequested: false },
@@ -22,5 +23,5 @@ test.each([
   store.commit();
   const request = RollbackRequest.make({ Datacenter: "dc1", To: expected.To });
   expect((await server.call(operatorCheckRollback, request)).Possible).toBe(expected.isPossible);
-  expect(context.rollbackRequests.take(featureLevels.queues, expected.afterMs)).toBe(expected.isRequested);
+  expect(context.rollbackRequests.take(features.queues.level, expected.afterMs)).toBe(expected.isRequested);
 });

@@ -1,9 +1,9 @@
 import * as codes from "../../domain/errors/codes.ts";
-import { releaseLevels } from "../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { endpoint } from "../context.ts";
 import { rollbackObstacles } from "./obstacles.ts";
+import { releaseLevels } from "../../wire/gossip/features.ts";
 
 const listedMax = 1_000;
 

@@ -3,11 +3,12 @@ import { serversFormQuorum, type Consensus, type ConsensusServer } from "../../p
 import type { MemberPool } from "../../ports/members.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { featureLevelOf, featureLevels, ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
 import type { RollbackObstacle, ServerReport } from "../../wire/structs/quorum.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { loggedAdditions, storedAdditions } from "../stored-additions.ts";
 import { addedTablesInUse } from "../../state/stored-tables.ts";
+import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 /** Time without a feature's commands after which the feature counts as unused. */
 export const quietMs = 10_000;
@@ -55,7 +56,7 @@ export function refusedServers(cluster: Cluster): ServerReport["Refused"] {
 export function compactionProblem(cluster: Cluster, level: number): string | undefined {
   const { consensus, pool, store } = cluster;
   if (
-    (level <= featureLevels.namespaces && namespaces.scan(store).size > 0) ||
+    (level <= features.namespaces.level && namespaces.scan(store).size > 0) ||
     addedTablesInUse(store).some((added) => level <= added.level)
   )
     return "The servers compact their logs once no namespace, fair lock, barrier, mirror, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
@@ -68,7 +69,7 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
     const member = live.find(({ info }) => info.id === id)?.member;
     if (member === undefined)
       return `Start the Raft peer ${address} so that it compacts its log, or remove it.`;
-    if (featureLevelOf(member) < featureLevels.logCompaction)
+    if (featureLevelOf(member) < features.logCompaction.level)
       return `Upgrade or remove ${member.name}, whose release cannot compact its log on request.`;
   }
   return undefined;

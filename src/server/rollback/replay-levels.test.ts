@@ -10,7 +10,6 @@ import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { StateStore } from "../../state/store/store.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { NamespaceCommand } from "../../wire/namespaces/structs.ts";
 import { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { KeyHistoryCommand } from "../../wire/kv/history.ts";
@@ -21,8 +20,9 @@ import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import { queueCommand } from "../../fsm/queues/command.ts";
 import { MirrorCommand } from "../../wire/mirrors/structs.ts";
 import { QueueRequest } from "../../wire/queues/structs.ts";
+import { features } from "../../wire/gossip/features.ts";
 
-type Feature = keyof typeof featureLevels;
+type Feature = keyof typeof features;
 
 const emptyMap = 0x80;
 
@@ -32,6 +32,18 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   virtualIps: "uses Consul's commands",
   addedFields: "the stored rows keep older servers out",
   operations: "uses Consul's commands",
+  nilHeaderMerges: "uses Consul's commands",
+  healthHistory: "uses Consul's commands",
+  healthFloors: "uses Consul's commands",
+  leases: "uses Consul's commands",
+  leaseExpiry: "uses Consul's commands",
+  addedValues: "the stored rows keep older servers out",
+  meshRestrictions: "the stored rows keep older servers out",
+  namespaceRules: "the stored rows keep older servers out",
+  namespacedAgents: "the stored rows keep older servers out",
+  keyHistory: "the history is discarded beside an older peer",
+  mirrorCalls: "gates only methods",
+  queueCalls: "gates only methods",
   format7: "changes only when the log is compacted",
   ranges: "only reads",
   receipts: "a receipt never decides the effect of a command",
@@ -91,7 +103,7 @@ test.each(cases)(
     machine.apply(2, bytes);
     stateMachine(restarted).restore(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())));
     expect(Math.max(...Array.from(loggedAdditions(restarted), ({ level }) => level))).toBe(
-      featureLevels[feature],
+      features[feature].level,
     );
   },
 );

@@ -17,12 +17,15 @@ import type { MemberPool } from "../../ports/members.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { soloPool } from "../../ports/solo-pool.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
-import { ownFeatureLevel } from "../../wire/gossip/agent-tags.ts";
 import { Autopilot } from "../leader/autopilot/autopilot.ts";
 import type { RootContext } from "../context.ts";
 import { proposeCoordinates } from "../catalog/coordinate-batch.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { newRequestState } from "../request-state.ts";
+import { ownFeatureLevel } from "../../wire/gossip/features.ts";
+import { VersionGate } from "../../wire/gossip/version-gate.ts";
+import type { GatedConsensus } from "../../fsm/propose.ts";
+import { withFeatureGate } from "../mixed-cluster.ts";
 
 /** The one server of a `testContext`. */
 export const testServer: ConsensusServer = {
@@ -31,8 +34,15 @@ export const testServer: ConsensusServer = {
   voter: true,
 };
 
+/** Gives the context's consensus a gate over the context's own pool. */
+export function gated(context: RootContext): RootContext {
+  Object.assign(context.consensus, { gate: withFeatureGate(context.consensus, context).gate });
+  return context;
+}
+
 /** Single-member consensus that applies the encoded command before `propose` returns. */
-export class InstantConsensus implements Consensus {
+export class InstantConsensus implements GatedConsensus {
+  readonly gate = VersionGate.ofNoServers();
   readonly #machine: StateMachine;
   readonly #servers: ConsensusServer[];
   #index = 0;
@@ -161,7 +171,7 @@ export const testPool: MemberPool = soloPool({
 });
 
 /** Builds an autopilot that updates once, on a stopped clock. */
-function testAutopilot(store: StateStore, consensus: Consensus): Autopilot {
+function testAutopilot(store: StateStore, consensus: GatedConsensus): Autopilot {
   return new Autopilot({
     consensus,
     store,
@@ -185,7 +195,7 @@ export const stoppedClock: Clock = {
 };
 
 /** Builds a server context around a store and its consensus, with no-op stubs for the rest. */
-export function testContext(store: StateStore, consensus: Consensus): RootContext {
+export function testContext(store: StateStore, consensus: GatedConsensus): RootContext {
   const nothing = (): void => undefined;
   return {
     ...newRequestState(),

@@ -10,27 +10,15 @@
  * last step writes another key, so it cannot overwrite the marker of a concurrent command.
  */
 import { historyIdKey } from "../../domain/well-known-names.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { getSystemMetadata, setSystemMetadata, systemMetadata } from "./system-metadata.ts";
+import { features, type LoggedFeature } from "../../wire/gossip/features.ts";
 
 /** The feature level that a server needs to replay each feature's commands. The names are stored. */
-export const replayLevels = {
-  namespace: featureLevels.namespaces,
-  coordination: featureLevels.coordination,
-  "history-allowance": featureLevels.historyAllowance,
-  "quota-exemption": featureLevels.quotaExemption,
-  "clock-step": featureLevels.clockSteps,
-  "cross-namespace": featureLevels.crossNamespaceTxns,
-  "imported-queue": featureLevels.sequenceOffsets,
-  "queue-restore": featureLevels.queueRestores,
-  mirror: featureLevels.mirrors,
-  "mirror-restore": featureLevels.sourceRestores,
-  queue: featureLevels.queues,
-  "queue-claim": featureLevels.queueStalls,
-} as const;
-export type LoggedFeature = keyof typeof replayLevels;
+export const replayLevels = Object.fromEntries(
+  Object.values(features).flatMap((row) => ("marker" in row ? [[row.marker, row.level]] : [])),
+) as Readonly<Record<LoggedFeature, number>>;
 const loggedFeatures = Object.keys(replayLevels) as readonly LoggedFeature[];
 
 class AppliedFeatures extends Set<LoggedFeature> {
@@ -60,12 +48,6 @@ export function recordLogUse({ cluster }: Scope, index: number, feature: LoggedF
   const [Key, Value] = [keyOf(feature), getSystemMetadata(cluster, historyIdKey)];
   if (Value !== undefined && getSystemMetadata(cluster, Key) !== Value)
     setSystemMetadata(cluster, index, { Key, Value });
-}
-
-/** Tests if the feature's marker is in the state `used`, which keeps older servers from becoming peers. */
-export function isMarkedUsed(scope: Scope, feature: LoggedFeature): boolean {
-  const marker = getSystemMetadata(scope, keyOf(feature));
-  return marker !== undefined && marker === getSystemMetadata(scope, historyIdKey);
 }
 
 /** Returns the features whose commands may be in the log of a peer. */

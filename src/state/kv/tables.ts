@@ -3,8 +3,8 @@ import { DirEntry } from "../../wire/kv/structs.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
 import { KvHistoryLog } from "./history-log.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { queueGroupOf, withheldGroupOf } from "../queues/item-state.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 /** Fits every safe integer, so that string order equals time order. */
 const expiryDigits = 16;
@@ -37,7 +37,7 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry" | "byQueue" | "w
   addedGroups: [
     {
       group: "withheld",
-      level: featureLevels.queues,
+      level: features.queues.level,
       kind: "delayed items or dead letters",
       clause: "a queue has delayed items or dead letters",
       remedy:
@@ -45,7 +45,7 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry" | "byQueue" | "w
     },
     {
       group: "stalled",
-      level: featureLevels.queueStalls,
+      level: features.queueStalls.level,
       kind: "stalled queue items",
       clause: "a queue has items that have stalled",
       remedy: "Let workers finish these items, and retry or delete the dead letters.",

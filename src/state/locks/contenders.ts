@@ -14,9 +14,9 @@ import { ownedValue } from "../kv/tables.ts";
 import { Cell } from "../store/cell.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator, Table } from "../store/table.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { escapeKey } from "../store/escape-key.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 export type ContenderId = Pick<Contender, "Key" | "Session">;
 
@@ -39,7 +39,7 @@ export const contenders = new Table<Contender, "bySession" | "byState" | "queued
   // A waiter counts as the key that its grant may create, because a handover cannot be refused.
   quota: { Keys: "queued", Bytes: "bytes" },
   added: {
-    level: featureLevels.coordination,
+    level: features.coordination.level,
     recordName: "LockContender",
     kind: "fair locks",
     clause: "sessions hold or await a fair lock or a barrier",

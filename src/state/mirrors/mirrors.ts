@@ -2,17 +2,17 @@
 import { recordsRoot } from "../../domain/rollouts.ts";
 import { assert } from "../../lib/assert.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { StoredMirror } from "../../wire/mirrors/structs.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 export const mirrors = new Table<StoredMirror>({
   name: "mirrors",
   level: "scope",
   key: ({ Name }) => Name,
   added: {
-    level: featureLevels.mirrors,
+    level: features.mirrors.level,
     recordName: "Mirror",
     kind: "mirrors",
     clause: "a mirror exists",

@@ -2,11 +2,11 @@
 import { attemptBackoffMs, defaultBackoffMs, defaultMaxBackoffMs } from "../../domain/queues.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import { featureLevels } from "../../wire/gossip/agent-tags.ts";
 import { QueueSettings, type QueueRequest } from "../../wire/queues/structs.ts";
 import { recordLogUse } from "../cluster/log-use.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table } from "../store/table.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 export const queueSettings = new Table<QueueSettings, "limitsStalls">({
   name: "queue-settings",
@@ -16,7 +16,7 @@ export const queueSettings = new Table<QueueSettings, "limitsStalls">({
   bytesOf: ({ Prefix }) => Prefix.length,
   quota: { Keys: "rows", Bytes: "bytes" },
   added: {
-    level: featureLevels.queues,
+    level: features.queues.level,
     recordName: "QueueSettings",
     kind: "queue settings",
     clause: "a queue has settings",
@@ -25,7 +25,7 @@ export const queueSettings = new Table<QueueSettings, "limitsStalls">({
   addedGroups: [
     {
       group: "limitsStalls",
-      level: featureLevels.queueStalls,
+      level: features.queueStalls.level,
       kind: "the queue setting max-stalls",
       clause: "a queue has the setting max-stalls",
       remedy:

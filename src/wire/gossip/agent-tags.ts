@@ -11,57 +11,9 @@ export const unsyncedTag = "unsynced";
 /** Marks an agent while the servers refuse the token of one of its services or checks. */
 export const syncDeniedTag = "sync_denied";
 
-/** Values of `proconsulFeatureTag`: the lowest level at which a server applies each feature. */
-export const featureLevels = {
-  keyTtl: 1,
-  virtualIps: 2,
-  addedFields: 3,
-  operations: 4,
-  format7: 5,
-  ranges: 6,
-  coordination: 7,
-  namespaces: 7,
-  activity: 7,
-  crossNamespaceTxns: 8,
-  sequenceOffsets: 8,
-  historyAllowance: 8,
-  quotaExemption: 8,
-  logCompaction: 8,
-  clockSteps: 8,
-  mirrors: 9,
-  queues: 10,
-  unsyncedTag: 10,
-  receipts: 10,
-  checksums: 11,
-  plainReceipts: 11,
-  indexRaise: 11,
-  updateSequences: 11,
-  clusterTime: 11,
-  queueStalls: 12,
-  queueRestores: 12,
-  sourceRestores: 12,
-} as const;
-/** The level that this release advertises. */
-export const ownFeatureLevel: number = Math.max(...Object.values(featureLevels));
-
-/** The levels of the releases to which a cluster can go back. */
-export const releaseLevels: ReadonlyMap<string, number> = new Map([
-  ["consul", 0],
-  ["0.1", featureLevels.operations],
-  ["0.2", featureLevels.coordination],
-  ["0.3", featureLevels.queues],
-]);
-
 /** Returns the feature level that a member advertises; 0 for Consul. */
 export function featureLevelOf({ tags }: Pick<Member, "tags">): number {
   return Number(tags[proconsulFeatureTag]) || 0;
-}
-
-/** Something that all servers must support: a method, a command, a field or a value. `ClusterLevel` checks it. */
-export interface Feature {
-  /** Begins the refusal, as in "A lease". */
-  readonly subject: string;
-  readonly level: number;
 }
 
 export function isServer(member: Member): boolean {
@@ -71,11 +23,6 @@ export function isServer(member: Member): boolean {
 /** Returns the gossip addresses of the servers among `members`, as `retry_join` takes them. */
 export function joinAddresses(members: readonly Member[]): readonly string[] {
   return members.filter(isServer).map(({ address, port }) => hostPort({ host: address, port }));
-}
-
-/** Returns the error message for a key with a TTL in a mixed cluster. */
-export function foreignServerText(name: string): string {
-  return `Keys with a TTL require all servers to run Proconsul: ${name} does not`;
 }
 
 /** Server metadata parsed from a member's tags. */

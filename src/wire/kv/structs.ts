@@ -5,8 +5,8 @@ import { namespacedStruct } from "../schema/namespaced.ts";
 import { bool, bytes, byteStr, durationNs, oneOf, str, u64, uint } from "../schema/scalars.ts";
 import { added, field, rare, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
+import { features } from "../gossip/features.ts";
 
 /** State of a sequence key as an item of a work queue; see `src/state/queues/item-state.ts`. */
 export const QueueItem = struct("QueueItem", {
@@ -19,7 +19,7 @@ export const QueueItem = struct("QueueItem", {
   /** Cause of its last failed attempt. */
   Reason: field(str, { omitEmptyWire: true }),
   /** Claims that ended with their session while the queue had `MaxStalls`. */
-  Stalls: field(uint, added("proconsul", featureLevels.queueStalls)),
+  Stalls: field(uint, added("proconsul", features.queueStalls.level)),
 });
 export type QueueItem = Infer<typeof QueueItem>;
 
@@ -58,7 +58,7 @@ const stampFields = {
 /** Time and author of a change, for the key history. `Cause` is "", `revert`, `expire` or `session`. */
 export const ChangeStamp = struct("ChangeStamp", {
   ...stampFields,
-  /** The command's writes keep the `LockIndex` of a claimed item. Requires `featureLevels.queueStalls`. */
+  /** The command's writes keep the `LockIndex` of a claimed item. Requires `features.queueStalls`. */
   KeepsAttempts: rare(bool),
 }) as StructCodec<StructValue<typeof stampFields> & { readonly KeepsAttempts?: boolean | undefined }>;
 export type ChangeStamp = Infer<typeof ChangeStamp>;

@@ -6,7 +6,7 @@ import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
 import { DirEntry, stamped } from "../kv/structs.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
+import { features } from "../gossip/features.ts";
 
 const optional = { omitEmptyJson: true } as const;
 
@@ -55,7 +55,7 @@ export const CoordinationRequest = struct("CoordinationRequest", {
   /** Remaining lock delay of the key, which only the leader knows. */
   DelayMs: uint,
   /** For `release`: replaces the queue's backoff. */
-  Delay: field(ptr(durationNs), added("proconsul", featureLevels.queues)),
+  Delay: field(ptr(durationNs), added("proconsul", features.queues.level)),
   /** For `release`. Older servers ignore it. */
   Reason: field(str, { omitEmptyWire: true }),
   /** For `release`: undoes the claim. Older servers ignore it, and the leader clears it while one is a member. */

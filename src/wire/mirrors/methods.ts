@@ -1,6 +1,5 @@
 /** RPCs of mirrors. Proconsul extensions. */
 import { keyRead, treeWrite } from "../acl/row-checks.ts";
-import { featureLevels, type Feature } from "../gossip/agent-tags.ts";
 import { leaderRead, write } from "../rpc/method.ts";
 import { bool } from "../schema/scalars.ts";
 import {
@@ -12,8 +11,7 @@ import {
   MirrorRequest,
   MirrorWriteRequest,
 } from "./structs.ts";
-
-export const mirrorsFeature: Feature = { subject: "A mirror", level: featureLevels.mirrors };
+import { features } from "../gossip/features.ts";
 
 /** A mirror writes its target, and a pause or a deletion lets others do so. */
 const writing = { access: { requires: "operator:write", checks: treeWrite }, tenancy: "namespace" } as const;
@@ -35,7 +33,7 @@ export const mirrorWrite = write("Mirror.Write", {
   ...writing,
   request: MirrorWriteRequest,
   reply: Mirror,
-  feature: mirrorsFeature,
+  feature: features.mirrorCalls,
 });
 export const mirrorPause = write("Mirror.Pause", { ...writing, request: MirrorRequest, reply: Mirror });
 export const mirrorResume = write("Mirror.Resume", { ...writing, request: MirrorRequest, reply: Mirror });

@@ -1,6 +1,5 @@
 /** Structs of mirrors, a Proconsul extension. */
 import type { DeletionReason, MirrorState } from "../../domain/mirrors.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
@@ -9,6 +8,7 @@ import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
 import { stamped } from "../kv/structs.ts";
+import { features } from "../gossip/features.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 
@@ -116,7 +116,7 @@ export const StoredMirror = struct("StoredMirror", {
   Confirmed: str,
   Feeds: list(StoredFeed),
   /** Time at which the feeds last showed a restore; 0 if none did since the last `put`. */
-  SourceRestoredAt: field(instantMs, added("proconsul", featureLevels.sourceRestores)),
+  SourceRestoredAt: field(instantMs, added("proconsul", features.sourceRestores.level)),
   Progress: MirrorProgress,
   ...raftIndex,
 });

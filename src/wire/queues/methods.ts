@@ -3,13 +3,11 @@ import * as codes from "../../domain/errors/codes.ts";
 import { sequencePrefix } from "../../domain/sequence-keys.ts";
 import type { Checks } from "../acl/access.ts";
 import { keyRead } from "../acl/row-checks.ts";
-import { featureLevels, type Feature } from "../gossip/agent-tags.ts";
 import { read, write } from "../rpc/method.ts";
 import { DeadLetterList, QueueList, QueueListRequest, QueueReply, QueueRequest } from "./structs.ts";
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
-
-export const queuesFeature: Feature = { subject: codes.queuesUnsupported.text, level: featureLevels.queues };
+import { features } from "../gossip/features.ts";
 
 /** The status counts the items, so a rule for the prefix's own name is not enough. */
 export const queueRead: Checks<string> = [{ permission: "key:read", on: sequencePrefix }];
@@ -27,7 +25,7 @@ export const queueApply = write("Queue.Apply", {
   reply: QueueReply,
   access: { requires: queueWrite },
   tenancy: "namespace",
-  feature: queuesFeature,
+  feature: features.queueCalls,
 });
 export const queueStatus = read("Queue.Status", {
   request: QueueListRequest,
@@ -50,7 +48,7 @@ export const queueDeadLetters = read("Queue.DeadLetters", {
 
 export const queueRefusals = {
   errors: [codes.invalidRequest, codes.queuesUnsupported, codes.stallsUnsupported],
-  unsupported: `${queuesFeature.subject} ${codes.olderServer.text}: one does not`,
+  unsupported: `${features.queueCalls.text} ${codes.olderServer.text}: one does not`,
 } as const;
 
 export const itemRestoreStatus = read("Queue.RestoreStatus", {

@@ -6,8 +6,8 @@ import { bool, bytes, byteStr, durationNs, durationText, oneOf, str, u64, uint }
 import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import { entryFields, stamped } from "../kv/structs.ts";
+import { features } from "../gossip/features.ts";
 
 const optional = { omitEmptyJson: true } as const;
 
@@ -17,7 +17,7 @@ export const QueueSettings = struct("QueueSettings", {
   /** 0 for no limit. */
   MaxAttempts: uint,
   /** 0 counts a stall as a failed attempt. */
-  MaxStalls: field(uint, added("proconsul", featureLevels.queueStalls)),
+  MaxStalls: field(uint, added("proconsul", features.queueStalls.level)),
   Backoff: durationText,
   MaxBackoff: durationText,
   ...raftIndex,
@@ -93,7 +93,7 @@ export const QueueRequest = struct("QueueRequest", {
   After: byteStr,
   /** `null` keeps a setting. */
   MaxAttempts: ptr(uint),
-  MaxStalls: field(ptr(uint), added("proconsul", featureLevels.queueStalls)),
+  MaxStalls: field(ptr(uint), added("proconsul", features.queueStalls.level)),
   Backoff: ptr(durationNs),
   MaxBackoff: ptr(durationNs),
   /** `wake` ends the delays that are due at this time. */

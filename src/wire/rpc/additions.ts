@@ -1,10 +1,10 @@
 /** Keeps writes away from servers that would silently drop their fields and values from after Consul 1.16. */
-import { ClusterLevel, type ServerPool } from "../gossip/cluster-level.ts";
-import { featureLevels, ownFeatureLevel, type Feature } from "../gossip/agent-tags.ts";
+import { type ServerPool, VersionGate } from "../gossip/version-gate.ts";
 import { MsgpackWriter, type AddedField } from "../msgpack/writer.ts";
 import type { Codec } from "../schema/codec.ts";
 import type { Rpc, RpcMethod } from "./method.ts";
 import { retainOrCall } from "./retained.ts";
+import { features, ownFeatureLevel, type Feature } from "../gossip/features.ts";
 
 interface Receivers {
   readonly pool: ServerPool;
@@ -17,7 +17,7 @@ export function additionText({ noun = "field", name }: AddedField): string {
 }
 
 /** Returns the lowest feature level at which a server keeps the addition. */
-export function requiredLevel({ level = featureLevels.addedFields }: AddedField): number {
+export function requiredLevel({ level = features.addedFields.level }: AddedField): number {
   return level;
 }
 
@@ -29,7 +29,7 @@ export function findAddition<T>(codec: Pick<Codec<T>, "encode">, value: T): Adde
 }
 
 export function featureOf(field: AddedField): Feature {
-  return { subject: `The ${additionText(field)}`, level: requiredLevel(field) };
+  return { ...features.addedFields, text: `The ${additionText(field)}`, level: requiredLevel(field) };
 }
 
 /**
@@ -42,10 +42,10 @@ export function refuseDroppedWrite<Q>(
 ): void {
   if (method.kind !== "write" || method.grpc !== undefined || method.isDeletion === true) return;
   // Finding an addition costs an encoding, so only a mixed cluster pays for it.
-  const level = ClusterLevel.ofServers(receivers.pool, receivers.datacenter);
-  if (level.supports(ownFeatureLevel)) return;
+  const gate = new VersionGate(receivers.pool, receivers.datacenter);
+  if (gate.serversBelow(ownFeatureLevel).length === 0) return;
   const addition = findAddition(method.request, request);
-  if (addition !== undefined) level.require(featureOf(addition), `a server of ${receivers.datacenter}`);
+  if (addition !== undefined) gate.require(featureOf(addition), `a server of ${receivers.datacenter}`);
 }
 
 /** Applies `refuseDroppedWrite` to each call. */

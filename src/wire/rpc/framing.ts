@@ -7,7 +7,6 @@
  * claimed length; it buffers only received bytes, up to a limit. Source: protocol reference, RPC section 3.
  */
 import { DecodeError } from "../../lib/errors.ts";
-import { ownFeatureLevel } from "../gossip/agent-tags.ts";
 import type { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
 import type { Infer } from "../schema/codec.ts";
@@ -16,6 +15,7 @@ import { bool, counter, str } from "../schema/scalars.ts";
 import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
 import { wireNameOf, selectorOf } from "./namespaces.ts";
+import { ownFeatureLevel } from "../gossip/features.ts";
 
 const Sequence = struct("UpdateSequence", { Number: counter, Run: counter, Sender: str });
 

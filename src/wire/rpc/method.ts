@@ -1,11 +1,11 @@
 /** An RPC method: its wire name, codecs, kind, permissions and place in namespaces. */
-import type { Feature } from "../gossip/agent-tags.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { RetainedReply } from "./dependency.ts";
 import type { Codec } from "../schema/codec.ts";
 import { normalizeAccess, type Access, type DeclaredAccess } from "../acl/access.ts";
 import { assert } from "../../lib/assert.ts";
+import type { Feature } from "../gossip/features.ts";
 
 /**
  * A `write` runs on the leader. So does a `read`, unless it allows stale results, and a `leader-read`, whose data only

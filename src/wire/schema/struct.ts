@@ -57,8 +57,8 @@ export interface FieldOptions {
 
 /**
  * Returns the options of a field that Consul 1.16 lacks. It is omitted if empty, and may enter the log only if all
- * servers know it. `since` is the Consul version that introduced it, or "proconsul". `level` is the value of
- * `featureLevels` that introduced it, if above `addedFields`.
+ * servers know it. `since` is the Consul version that introduced it, or "proconsul". `level` is that of the row of
+ * `features` that introduced it, if above `addedFields`.
  */
 export function added(
   since: string,

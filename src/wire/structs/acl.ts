@@ -1,6 +1,5 @@
 /** Stored ACL tokens, policies, roles, binding rules and auth methods. Source: Consul's structs/acl.go. */
 import { DecodeError } from "../../lib/errors.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import { jsonMethods, type Codec, type Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
@@ -8,9 +7,10 @@ import { bareName, bool, bytes, durationNs, durationText, str } from "../schema/
 import { added, field, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { raftIndex } from "./common.ts";
+import { features } from "../gossip/features.ts";
 
 const maybe = { omitEmptyJson: true } as const;
-const ofNamespaces = added("proconsul", featureLevels.namespaces);
+const ofNamespaces = added("proconsul", features.namespaces.level);
 
 /** Reference to a policy or role: by ID or, in requests, by name. */
 export const AclLink = struct("ACLTokenPolicyLink", { ID: str, Name: str });

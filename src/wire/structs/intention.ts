@@ -2,7 +2,6 @@
  * Individual intentions as clients see them: one per source of a `service-intentions` entry. Source: Consul's
  * structs/intention.go.
  */
-import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Codec, Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { bareName, bool, bytes, int, str } from "../schema/scalars.ts";
@@ -10,6 +9,7 @@ import { added, field, sparse, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex, ServiceName } from "./common.ts";
 import { IntentionJWTRequirement, IntentionPermission, SourceIntention } from "./config/intentions.ts";
+import { features } from "../gossip/features.ts";
 
 /** Marks a server-computed field. It is ignored in JSON input, since clients send back what they read. */
 function serverComputed<T>(codec: Codec<T | null>): Codec<T | null> {
@@ -53,7 +53,7 @@ export const IntentionRequest = struct("IntentionRequest", {
   Op: str,
   Intention: ptr(Intention),
   /** Set if the intention names a namespace, to keep it from servers that would apply it to the default one. */
-  Namespaces: field(bool, added("proconsul", featureLevels.namespaces)),
+  Namespaces: field(bool, added("proconsul", features.namespaces.level)),
   Mutation: ptr(
     struct("IntentionMutation", {
       ID: str,

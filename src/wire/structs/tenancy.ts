@@ -1,10 +1,10 @@
 /** The fields by which config entries and prepared queries name a namespace. */
 import { partitionProblem } from "../../domain/namespaces.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import type { Codec } from "../schema/codec.ts";
 import { str } from "../schema/scalars.ts";
 import { added, field } from "../schema/struct.ts";
+import { features } from "../gossip/features.ts";
 
 /** Accepts the only partition. */
 const defaultPartition: Codec<string> = {
@@ -21,7 +21,7 @@ const omitted = { omitEmptyJson: true, omitEmptyWire: true } as const;
 
 /** A reference keeps its partition, because Terraform compares an entry with what it wrote. */
 export const tenancy = {
-  Namespace: field(str, added("proconsul", featureLevels.namespaces)),
+  Namespace: field(str, added("proconsul", features.namespaces.level)),
   Partition: field(defaultPartition, omitted),
 } as const;
 

@@ -10,9 +10,9 @@ import { NodeService } from "../definitions/service.ts";
 import { IntentionRequest } from "../structs/intention.ts";
 import { Session } from "../sessions/structs.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
-import { featureLevels } from "../gossip/agent-tags.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { ItemCopy } from "../queues/item-copy.ts";
+import { features } from "../gossip/features.ts";
 
 const emptyJson = { omitEmptyJson: true } as const;
 const extension = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -26,7 +26,7 @@ export const TxnKVOp = struct("TxnKVOp", {
   /** Set by the leader: `sequence` adds it to the log index. */
   IndexOffset: field(uint, extension),
   /** For `sequence`: time for which no worker gets the item. */
-  Delay: field(durationNs, added("proconsul", featureLevels.queues)),
+  Delay: field(durationNs, added("proconsul", features.queues.level)),
 });
 export type TxnKVOp = Infer<typeof TxnKVOp>;
 export const TxnNodeOp = struct("TxnNodeOp", { Verb: str, Node });

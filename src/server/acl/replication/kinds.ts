@@ -3,7 +3,6 @@ import { anonymousId } from "../../../acl/authorizer.ts";
 import { addedFieldsText } from "../../../acl/hashes.ts";
 import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../../fsm/acl/acl-writes.ts";
-import type { Consensus } from "../../../ports/consensus.ts";
 import type { Refusal } from "../../../state/store/refusal.ts";
 import * as methods from "../../../wire/rpc/acl-methods.ts";
 import { RpcError, type Rpc } from "../../../wire/rpc/method.ts";
@@ -20,6 +19,7 @@ import { hiddenSecret } from "../common.ts";
 import type { RowDigest } from "./differences.ts";
 import type { AclReplicationKind } from "./status.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import type { GatedConsensus } from "../../../fsm/propose.ts";
 
 /** Common options of requests to the primary datacenter. */
 export interface PrimaryQuery {
@@ -41,7 +41,7 @@ export interface ReplicatedKind {
   local(scope: Scope): readonly RowDigest[];
   /** Fetches rows from the primary and returns size-limited writes that store them locally. */
   fetch(primary: Rpc, query: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
-  remove(consensus: Consensus, ids: readonly string[]): Promise<Refusal | undefined>;
+  remove(consensus: GatedConsensus, ids: readonly string[]): Promise<Refusal | undefined>;
 }
 
 export interface Waiting {
@@ -51,7 +51,7 @@ export interface Waiting {
 
 /** The secondary datacenter. */
 interface Replica {
-  readonly consensus: Consensus;
+  readonly consensus: GatedConsensus;
   readonly store: Scope;
   /** Set while one of its servers does not know the fields added after Consul 1.16. Copies then omit them. */
   readonly hasOlderServer: boolean;

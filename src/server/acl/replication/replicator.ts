@@ -5,8 +5,6 @@
  * Each kind has its own loop: run a blocking query, diff, and write the differences. A failure triggers a full
  * comparison. Source: Consul's acl_replication.go.
  */
-import { featureLevels } from "../../../wire/gossip/agent-tags.ts";
-import { clusterLevel } from "../../../wire/gossip/cluster-level.ts";
 import { anyNamespace } from "../../../domain/namespaces.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
@@ -31,6 +29,7 @@ import {
 } from "./kinds.ts";
 import { outcomesOf } from "./outcomes.ts";
 import type { AclReplicationTracker } from "./status.ts";
+import { features } from "../../../wire/gossip/features.ts";
 
 const deletionsMax = 4096;
 /** Delay between writes, so that a large sync does not starve other Raft traffic. */
@@ -157,7 +156,7 @@ export class AclReplicator {
     const { clock } = context;
     const primary = namespacedRpc(this.#deps.primary, store.namespace);
     const consensus = consensusIn(context, store.namespace);
-    const hasOlderServer = !clusterLevel(context).supports(featureLevels.addedFields);
+    const hasOlderServer = !context.consensus.gate.has(features.addedValues);
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       digests
         .filter(({ id }) => !held.has(id))

@@ -1,7 +1,6 @@
 /** The autopilot configuration: from the replicated state, or this server's until the first leader stores one. */
 import { autopilotCommand } from "../../../fsm/autopilot-commands.ts";
-import { propose } from "../../../fsm/propose.ts";
-import type { Consensus } from "../../../ports/consensus.ts";
+import { propose, type GatedConsensus } from "../../../fsm/propose.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 import { getAutopilotConfig } from "../../../state/cluster/autopilot.ts";
 import { AutopilotSetConfigRequest, type AutopilotConfig } from "../../../wire/structs/operator.ts";
@@ -24,7 +23,7 @@ export function toAutopilotSettings(config: AutopilotConfig): AutopilotSettings 
 
 /** Stores `initial` unless a configuration exists. Leader only; rejects as `propose` does. */
 export async function initializeAutopilot(
-  { consensus, scope }: { readonly consensus: Consensus; readonly scope: Scope },
+  { consensus, scope }: { readonly consensus: GatedConsensus; readonly scope: Scope },
   initial: AutopilotConfig,
 ): Promise<void> {
   if (getAutopilotConfig(scope) !== undefined) return;

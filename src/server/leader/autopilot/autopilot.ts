@@ -5,12 +5,7 @@
  * hashicorp/raft-autopilot (run.go, raft.go).
  */
 import type { Clock } from "../../../lib/clock.ts";
-import {
-  serversFormQuorum,
-  type Consensus,
-  type ConsensusServer,
-  type ConsensusStatus,
-} from "../../../ports/consensus.ts";
+import { serversFormQuorum, type ConsensusServer, type ConsensusStatus } from "../../../ports/consensus.ts";
 import { ProconsulError, messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import type { MemberPool } from "../../../ports/members.ts";
@@ -36,6 +31,7 @@ import { nodeStatusOf, serverById, serverMembers, toKnownServer } from "../../kn
 import { raftStatsOf, toLogStats } from "../../telemetry/raft-stats.ts";
 import { StatsFetcher } from "./server-stats-fetcher.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import type { GatedConsensus } from "../../../fsm/propose.ts";
 
 /** Interval of dead server cleanup. Source: Consul. */
 const reconcileIntervalMs = 10_000;
@@ -56,7 +52,7 @@ export interface ClusterMembership {
 }
 
 export interface AutopilotDeps {
-  readonly consensus: Consensus;
+  readonly consensus: GatedConsensus;
   readonly store: Scope;
   readonly pool: MemberPool;
   readonly clock: Clock;

@@ -19,6 +19,7 @@ import { detoursFor, type Detour, type Step } from "./entry-detours.ts";
 import { configKey } from "../../../wire/structs/config/stored-entry.ts";
 import { stateMachine } from "../../../fsm/state-machine.ts";
 import type { Scope } from "../../../state/store/scope.ts";
+import { VersionGate } from "../../../wire/gossip/version-gate.ts";
 
 /** Entries by `entryKey`. */
 export type Entries = ReadonlyMap<string, ConfigEntry>;
@@ -121,6 +122,7 @@ async function simulate(
   const scratch = StateStore.copyOf(store);
   const fsm = stateMachine(scratch);
   const log = {
+    gate: VersionGate.ofNoServers(),
     propose: async (command: Uint8Array): Promise<unknown> => completeCommand(fsm.apply(0, command)),
   };
   const taken: Step[] = [];

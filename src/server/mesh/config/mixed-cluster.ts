@@ -1,15 +1,15 @@
 /** Guards Consul agents against config entries that they cannot enforce, or that crash them. */
-import { ClusterLevel, clusterLevel } from "../../../wire/gossip/cluster-level.ts";
 import { services } from "../../../state/catalog/tables.ts";
 import { readEntriesOf } from "../../../state/mesh/config-entries.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { findNilHeaderMerge } from "../../../mesh/chain/nil-headers.ts";
 import { foldName } from "../../../state/store/fold-name.ts";
-import { featureLevelOf, featureLevels } from "../../../wire/gossip/agent-tags.ts";
+import { featureLevelOf } from "../../../wire/gossip/agent-tags.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { restrictionOf } from "../../../wire/structs/config/restrictions.ts";
 import type { ScopedContext } from "../../context.ts";
+import { features } from "../../../wire/gossip/features.ts";
 
 /**
  * Throws `RpcError` if the entry gains a restriction that a member would drop. An entry that already has one stays
@@ -29,11 +29,11 @@ export function refuseUnenforceable(
   const restriction = restrictionOf(entry);
   if (restriction === undefined || (before && restrictionOf(before)) !== undefined) return;
   // `propose` refuses the entry then, and names the server.
-  if (!clusterLevel(server).supports(featureLevels.addedFields)) return;
-  const agent = ClusterLevel.ofAgents([
+  if (!server.consensus.gate.has(features.addedValues)) return;
+  const agent = server.consensus.gate.findOlder(features.meshRestrictions, [
     ...server.pool.members(),
     ...(server.wideAreaMembers?.() ?? []),
-  ]).findBelow(featureLevels.addedFields);
+  ]);
   if (agent === undefined) return;
   throw new RpcError(
     `${restriction} in ${entry.Kind} requires all agents to run a current Proconsul: ${agent} does not, and its proxies would ignore it. Replace that agent`,
@@ -42,11 +42,11 @@ export function refuseUnenforceable(
 
 /** Throws `RpcError` if a Consul server would panic when it applies the normalized entry. */
 export function refuseIfConsulPanics(
-  { server: { pool, settings }, scope }: ScopedContext,
+  { server: { consensus }, scope }: ScopedContext,
   entry: ConfigEntry,
 ): void {
   if (entry.Kind !== "service-splitter") return;
-  const server = clusterLevel({ pool, settings }).findBelow(featureLevels.keyTtl);
+  const server = consensus.gate.findOlder(features.nilHeaderMerges);
   if (server === undefined) return;
   const stored = findNilHeaderMerge(readEntriesOf(scope, entry.Kind), entry);
   if (stored === undefined) return;
@@ -60,7 +60,7 @@ export function refuseIfConsulPanics(
  * for the default namespace's service of that name. `subject` begins the message.
  */
 export function requireNamespacedMesh({ server, scope }: ScopedContext, subject: string): void {
-  const level = featureLevels.namespaces;
+  const { level } = features.namespacedAgents;
   const inMesh = server.pool
     .members()
     .filter(
@@ -70,7 +70,10 @@ export function requireNamespacedMesh({ server, scope }: ScopedContext, subject:
           .ownedBy(scope.cluster, foldName(member.name))
           .some(({ row }) => row.Kind !== "" || row.Connect.Native),
     );
-  const agent = ClusterLevel.ofAgents([...inMesh, ...(server.wideAreaMembers?.() ?? [])]).findBelow(level);
+  const agent = server.consensus.gate.findOlder(features.namespacedAgents, [
+    ...inMesh,
+    ...(server.wideAreaMembers?.() ?? []),
+  ]);
   if (agent !== undefined)
     throw new RpcError(
       `${subject} requires all agents in the mesh to run a current Proconsul: ${agent} does not, and cannot tell namespaces apart. Replace that agent`,

@@ -1,0 +1,17 @@
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { dataFormat } from "../runtime/data/data-format.ts";
+import { ownFeatureLevel, releaseLevels } from "../wire/gossip/features.ts";
+
+const lastRelease = { name: "0.4", level: 12, format: 14 };
+
+test("a release adds at most one feature level and one data format", () => {
+  expect(ownFeatureLevel - lastRelease.level).toBeOneOf([0, 1]);
+  expect(dataFormat - lastRelease.format).toBeOneOf([0, 1]);
+});
+
+test("the changelog's last release is in `lastRelease` and in `releaseLevels`", () => {
+  const changelog = readFileSync(new URL("../../CHANGELOG.md", import.meta.url), "utf8");
+  expect(/^## (\d+\.\d+)\./mu.exec(changelog)?.[1]).toBe(lastRelease.name);
+  expect(releaseLevels.get(lastRelease.name)).toBe(lastRelease.level);
+});
