@@ -14,7 +14,7 @@ export const runtimeSettings = {
   UV_THREADPOOL_SIZE: "8",
   // The heap may double between full collections. On hosts with 16 GiB or more, the default lets it triple.
   BUN_JSC_heapGrowthMaxIncrease: "1",
-  // Reserves the top JIT tier for hot code. With the default of 64000, it takes a quarter of the CPU time of a new load.
+  // Reserves the top JIT tier for hot code. At the default of 64000, it takes a quarter of the CPU time of a new load.
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "500000",
 } as const;
 
