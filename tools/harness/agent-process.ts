@@ -1,6 +1,6 @@
 import { openHttp2Proxy, httpsSettings } from "./http2-proxy.ts";
 import { program as ours } from "./program.ts";
-import { LoopbackHost } from "./launch.ts";
+import { LoopbackHost, type WaitOptions } from "./launch.ts";
 
 /** An agent in a child process. Disposing kills it and removes its directory. */
 export interface AgentProcess extends AsyncDisposable {
@@ -28,6 +28,8 @@ export interface StartOptions {
   /** Opens the HTTPS port. With `proxy`, requests to `httpUrl` reach the agent there, over HTTP/2. */
   readonly https?: "open" | "proxy" | undefined;
   readonly extra?: readonly string[];
+  /** Overrides the wait for a leader. */
+  readonly wait?: WaitOptions;
 }
 
 /** Flag for federated dev agents, whose own gossip timing declares a busy server dead within a second. */
@@ -37,7 +39,7 @@ export const productionWanGossip =
 /**
  * Starts `command agent -dev` (Proconsul by default) on free ports in an empty directory and waits for a leader.
  *
- * Throws with the process's output if it exits early or is not ready within 90 s.
+ * Throws with the process's output if it exits early or is not ready in time, by default 90 s.
  */
 export async function startAgent(
   command: readonly [string, ...string[]] = [ours],
@@ -68,7 +70,7 @@ export async function startAgent(
     },
   };
   try {
-    await launched.until("a leader", () => knowsLeader(agent.httpUrl));
+    await launched.until("a leader", () => knowsLeader(agent.httpUrl), options.wait);
   } catch (error) {
     await agent[Symbol.asyncDispose]();
     throw error;

@@ -15,7 +15,7 @@ export interface LaunchOptions {
   readonly output?: "keep" | "discard";
 }
 
-interface WaitOptions {
+export interface WaitOptions {
   readonly timeoutMs?: number;
   readonly pollMs?: number;
 }
