@@ -1,7 +1,7 @@
 /**
  * The `agent` command: parses the command line, runs the agent and handles signals.
  *
- * Exit codes match Consul: 0 after a graceful leave, 2 after SIGQUIT, 1 otherwise.
+ * Exit codes match Consul: 0 after a graceful leave, 2 after SIGQUIT, 1 otherwise. See also `stopExitCode`.
  */
 import { metricsText } from "../agent/metrics/metrics-text.ts";
 import type { CliHost } from "../cli/host.ts";
@@ -38,7 +38,12 @@ import { systemNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import { markDataFormat } from "../runtime/data/data-format.ts";
 import { cLibraryWarnings } from "../runtime/host/c-library.ts";
-import { notifyService, serviceNotifyWarnings, startWatchdog } from "../runtime/host/service-notify.ts";
+import {
+  notifyService,
+  serviceNotifyWarnings,
+  startWatchdog,
+  stopExitCode,
+} from "../runtime/host/service-notify.ts";
 import { openSyslog, type Syslog } from "../runtime/logging/syslog.ts";
 import { LogHub, renderJsonLine, renderText } from "../runtime/logging/text-log.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
@@ -291,7 +296,7 @@ class Session implements Disposable {
     if (signal.aborted) return;
     if (leaves) return this.#leaveGracefully();
     this.#log.info("Graceful shutdown disabled. Exiting");
-    this.#end(1);
+    this.#end(stopExitCode(this.#host.env));
   }
 
   #leaveGracefully(): void {

@@ -79,6 +79,12 @@ export const signalRows: readonly Row[] = [
     consul: undefined,
   },
   stops("SIGINT", {}, 1),
+  {
+    name: "SIGTERM ends a server with PROCONSUL_STOP_EXIT_CODE",
+    observe: async (scene) => (await scene.agent({}, ["PROCONSUL_STOP_EXIT_CODE=143"])).end("SIGTERM"),
+    want: 143,
+    consul: 1,
+  },
   stops("SIGTERM", { leave_on_terminate: true }, 0),
   { ...stops("SIGQUIT", {}, 2), consul: { exit: 2, hasPidFile: true } },
   {

@@ -99,6 +99,8 @@ function entriesOf(packager: Packager, { root, content }: PackageRequest): reado
     { path: "usr/share/proconsul", mode: 0o755 },
     { path: "usr/share/proconsul/monitoring", mode: 0o755 },
     ...filesIn("usr/share/proconsul/monitoring", join(root, "deploy/monitoring")),
+    { path: "usr/share/proconsul/systemd", mode: 0o755 },
+    ...filesIn("usr/share/proconsul/systemd", join(root, "deploy/packages/drop-ins")),
     { path: "usr/share/doc/proconsul", mode: 0o755 },
     // Debian's policy wants a reference to the system's copy of the license.
     license("copyright", join(root, packager === "deb" ? "deploy/packages/copyright" : "LICENSE")),

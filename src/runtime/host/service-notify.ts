@@ -1,6 +1,7 @@
 /** Notifies systemd of the agent's state. Source: sd_notify(3). */
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { environmentValue, type Environment } from "../../lib/environment.ts";
 import { openUnixDatagrams, systemMonotonicUs } from "../net/unix-datagram.ts";
 import { hasCLibrary } from "./c-library.ts";
 
@@ -47,6 +48,12 @@ export function startWatchdog(clock: Clock, env: Readonly<NodeJS.ProcessEnv> = p
   const ping = (): void => void notifyService("alive", env["NOTIFY_SOCKET"]);
   ping();
   return every(clock, watchdogMs / 2, ping);
+}
+
+/** Returns the exit code for a requested stop without a leave. A supervisor cannot tell Consul's 1 from a failure. */
+export function stopExitCode(env: Environment): number {
+  const text = environmentValue(env, "PROCONSUL_STOP_EXIT_CODE");
+  return /^\d+$/u.test(text) && Number(text) <= 255 ? Number(text) : 1;
 }
 
 async function messageOf(state: ServiceState): Promise<string> {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { once } from "node:events";
 import { systemClock } from "../clock.ts";
-import { notifyService, startWatchdog } from "./service-notify.ts";
+import { notifyService, startWatchdog, stopExitCode } from "./service-notify.ts";
 import { setOwner } from "../net/socket-owner.ts";
 import { facilityNumber, openSyslog, syslogLine } from "../logging/syslog.ts";
 import type { LogRecord } from "../logging/text-log.ts";
@@ -146,6 +146,12 @@ describe.if(hasPython)("datagrams to Unix sockets", () => {
     await notifyService("ready", name);
     expect(JSON.parse(await line())).toBe("READY=1");
   });
+});
+
+test("a stop exits with 1, unless the environment gives a valid code", () => {
+  const codeOf = (text: string | undefined): number => stopExitCode({ PROCONSUL_STOP_EXIT_CODE: text });
+  expect(["0", "143", "255"].map(codeOf)).toEqual([0, 143, 255]);
+  expect([undefined, "", "256", "-1", "yes"].map(codeOf)).toEqual([1, 1, 1, 1, 1]);
 });
 
 test("does nothing without a listener", async () => {

@@ -1,0 +1,124 @@
+/**
+ * Runs the .deb package under systemd in a virtual machine. The tests are steps on one machine.
+ *
+ * Run with `npm run test:systemd`; needs root on Debian for x86-64, debootstrap and qemu-system-x86.
+ * `PROCONSUL_TEST_DEB` names a package to test in place of a new build.
+ */
+import { beforeAll, expect, setDefaultTimeout, test } from "bun:test";
+import { join } from "node:path";
+import { until } from "../../../src/runtime/testing/until.ts";
+import { commitTimeS } from "../../../tools/packages/content.ts";
+import { makePackage } from "../../../tools/packages/linux-packages.ts";
+import { atEnd } from "../../support/at-end.ts";
+import { releaseContent } from "../built-content.ts";
+import { Machine } from "./machine.ts";
+
+setDefaultTimeout(1_800_000);
+
+const root = join(import.meta.dirname, "../../..");
+const dropIns = "/etc/systemd/system/proconsul.service.d";
+const report = "/var/lib/proconsul/privileges";
+/** A script check that lists its privileges, unless the list exists. */
+const probe = `[ -e ${report} ] && exit
+{
+  ping -c 1 127.0.0.1 >&2 && echo ping
+  [ "$(sudo -n id -u)" = 0 ] && echo sudo
+  touch /srv/writable/file && echo write
+} >${report}.new
+mv ${report}.new ${report}`;
+
+let machine: Machine;
+
+beforeAll(async () => {
+  machine = await Machine.boot(process.env["PROCONSUL_TEST_DEB"] ?? (await buildPackage()));
+  atEnd(() => machine[Symbol.asyncDispose]());
+});
+
+async function buildPackage(): Promise<string> {
+  const content = await releaseContent();
+  const request = { root, content, version: "0.0.1", timeS: commitTimeS(root), target: content };
+  return makePackage("deb", { ...request, arch: "amd64", isQuick: true });
+}
+
+const write = (path: string, text: string): Promise<string> =>
+  machine.run(`cat >${path} <<'END'\n${text}\nEND`);
+const property = (name: string): Promise<string> =>
+  machine.run(`systemctl show proconsul --value -p ${name}`);
+const eventually = (script: string): Promise<string> =>
+  until(script, () => machine.run(script), { timeoutMs: 300_000 });
+
+async function privileges(): Promise<readonly string[]> {
+  await machine.run(`rm -f ${report}`);
+  return (await eventually(`cat ${report}`)).match(/\w+/gu) ?? [];
+}
+
+function useDropIn(name: string): Promise<string> {
+  return machine.run(`rm -rf ${dropIns}
+    install -D -m 644 -t ${dropIns} /usr/share/proconsul/systemd/${name}
+    systemctl daemon-reload`);
+}
+
+test("the package installs, and its server starts", async () => {
+  await machine.run("dpkg -i /package.deb");
+  expect(await property("ActiveState")).toBe("inactive");
+  await write("/etc/proconsul.d/own.hcl", "bootstrap_expect = 1\nenable_local_script_checks = true");
+  await machine.run("systemctl enable --now proconsul");
+  expect(await property("SubState")).toBe("running");
+});
+
+test("a reload adds a script check, which runs in the sandbox", async () => {
+  const pid = await property("MainPID");
+  await machine.run("install -d -o proconsul /srv/writable");
+  await write("/etc/sudoers.d/proconsul", "proconsul ALL=(root) NOPASSWD: /usr/bin/id");
+  const check = { name: "probe", args: ["/bin/sh", "-c", probe], interval: "3s", timeout: "2m" };
+  await write("/etc/proconsul.d/own.json", JSON.stringify({ check }));
+  await machine.run("systemctl reload proconsul");
+  expect(await privileges()).toEqual([]);
+  await eventually("systemctl is-active proconsul | grep -x active");
+  expect(await property("MainPID")).toBe(pid);
+});
+
+test("a stop leaves the unit inactive, not failed", async () => {
+  await machine.run("systemctl stop proconsul");
+  expect(await property("ActiveState")).toBe("inactive");
+  expect(await property("Result")).toBe("success");
+});
+
+test("a failure counts as one, and systemd restarts the agent", async () => {
+  await write("/etc/proconsul.d/broken.hcl", "no_such_key = true");
+  const output = await machine.run(
+    "systemctl start proconsul || echo refused; rm /etc/proconsul.d/broken.hcl",
+  );
+  expect(output).toEndWith("refused");
+  await eventually("systemctl is-active proconsul");
+  expect(await machine.run("journalctl -u proconsul -o cat")).toMatch(
+    /status=1\/FAILURE.*result 'exit-code'/su,
+  );
+});
+
+test("allow-ping.conf permits only ping, after the restart that follows a stray SIGTERM", async () => {
+  await useDropIn("allow-ping.conf");
+  const pid = await property("MainPID");
+  expect(pid).not.toBe("0");
+  await machine.run(`kill ${pid}`);
+  await eventually(`test ! -e /proc/${pid}; systemctl is-active proconsul`);
+  expect(await privileges()).toEqual(["ping"]);
+});
+
+test("allow-sudo.conf permits sudo and ping", async () => {
+  await useDropIn("allow-sudo.conf");
+  await machine.run("systemctl restart proconsul");
+  expect(await privileges()).toEqual(["ping", "sudo"]);
+});
+
+test("a purge stops the agent, and keeps only the operator's files", async () => {
+  const pid = await property("MainPID");
+  await machine.run("dpkg --purge proconsul");
+  expect(await property("LoadState")).toBe("not-found");
+  expect(await property("ActiveState")).toBe("inactive");
+  expect(await machine.run("echo $(ls /etc/proconsul.d)")).toBe("own.hcl own.json");
+  const folders = "/usr/bin /usr/share /var/lib /var/log /etc/systemd/system/*.wants";
+  expect(await machine.run(`test ! -e /proc/${pid}; find ${folders} -maxdepth 1 -name 'proconsul*'`)).toBe(
+    "",
+  );
+});
