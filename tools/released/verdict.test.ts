@@ -14,12 +14,13 @@ function result(outcome: Partial<SuiteResult["outcome"]>, usage = ["program"]): 
 }
 
 test.each([
-  ["the listed failure", 1, failure, []],
-  ["a listed failure that passes", 0, "", ["kv: expected to fail, but did not: get > status"]],
-  ["another failure", 2, `${failure}(fail) put\n`, ["kv: unexpected failure: put"]],
-  ["another reason", 1, failure.replace("404", "403"), ["kv: failed for another reason: get > status"]],
-  ["a stray error", 1, `${failure}# Unhandled error between tests`, ["kv: failed outside of a test"]],
-])("judges %s", (_what, failed, output, problems) => {
+  ["the listed failure", failure, []],
+  ["a listed failure that passes", "", ["kv: expected to fail, but did not: get > status"]],
+  ["another failure", `${failure}(fail) put\n`, ["kv: unexpected failure: put"]],
+  ["another reason", failure.replace("404", "403"), ["kv: failed for another reason: get > status"]],
+  ["a stray error", `${failure}# Unhandled error between tests`, ["kv: failed outside of a test"]],
+])("judges %s", (_what, output, problems) => {
+  const failed = output.split("(fail)").length - 1;
   expect(suiteProblems(result({ failed, output }), listed)).toEqual(problems);
 });
 
