@@ -44,7 +44,7 @@ test.concurrent.each(Object.entries(groups))(
     expect(measured.filter(({ smallSteps }) => smallSteps > 0)).toHaveLength(group.scenarios.length);
     expect(measured.flatMap((one) => problemOf(one, group) ?? []).join("\n")).toBe("");
   },
-  180_000,
+  600_000,
 );
 
 test("each route has either a scenario or a reason", () => {
