@@ -1,4 +1,4 @@
-/** What a leader refuses while the disks are short of space, and what goes on. */
+/** Tests which writes a leader refuses while the disks are short of space. */
 import { expect, test } from "bun:test";
 import * as codes from "../../domain/errors/codes.ts";
 import { nodeMaintenanceId, semaphoreFlags } from "../../domain/well-known-names.ts";
