@@ -6,7 +6,8 @@ import { until } from "../../src/runtime/testing/until.ts";
 import { exchange, httpPort, type Answer, type Request } from "./http.ts";
 import type { Servers } from "./servers.ts";
 
-const timeoutMs = 10_000;
+/** A save may wait for one snapshot, and then writes and compresses another. */
+const timeoutMs = 40_000;
 const prefix = "/v1/kv/filler/";
 const value = "x".repeat(400_000);
 

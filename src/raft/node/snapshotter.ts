@@ -60,6 +60,8 @@ export class Snapshotter {
   #last: LastSnapshot;
   /** The core learns of a snapshot only in its next step. */
   #takenIndex = 0;
+  /** The snapshot that waits for the store, and has not captured the state yet. */
+  #next: Promise<SnapshotMeta> | undefined;
 
   constructor(deps: SnapshotterDeps) {
     this.#deps = deps;
@@ -70,9 +72,13 @@ export class Snapshotter {
     return this.#last;
   }
 
-  /** Snapshots the applied state. Returns the existing snapshot if nothing was applied since. */
+  /**
+   * Snapshots the applied state. Returns the existing snapshot if nothing was applied since. Callers that wait for the
+   * store share the next one, so that retries form no backlog.
+   */
   take(): Promise<SnapshotMeta> {
-    return this.#exclusively(async () => {
+    this.#next ??= this.#exclusively(async () => {
+      this.#next = undefined;
       const { applier, store, log, metrics, clock, input, snapshotIndex } = this.#deps;
       const startMs = clock.monotonicMs();
       const { metadata, chunks } = await applier.capture();
@@ -97,6 +103,7 @@ export class Snapshotter {
         input({ kind: "snapshotTaken", snapshot: metadataOf(meta), through: this.#deps.discardThrough() });
       return meta;
     });
+    return this.#next;
   }
 
   /** Stores a user snapshot under `metadata`. */
