@@ -10,7 +10,13 @@ const epochMs = 1_750_000_000_000;
 const soonMs = 20;
 const stepsPerSample = 499;
 const samplesMax = 100;
-const hangMs = 60_000;
+/** In CPU time, which a busy host does not stretch. An idle loop polls, so it uses that up too. */
+const hangMs = 120_000;
+
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
 
 export interface Turn {
   readonly steps: number;
@@ -62,21 +68,21 @@ export class StepLoop {
 
   /** Like `measure`, but the steps take no time. */
   async run<T>(work: () => Promise<T>): Promise<T> {
-    const deadlineMs = performance.now() + hangMs;
+    const deadlineMs = cpuMs() + hangMs;
     const state = { isDone: false };
     const result = work();
     result.then(
       () => (state.isDone = true),
       () => (state.isDone = true),
     );
-    for (let hasFired = false; ;) {
+    for (let hasFired = false, turns = 0; ;) {
       // Only an idle loop waits for real work, such as compression.
       if (hasFired) drainMicrotasks();
       else await new Promise((resolve) => void setImmediate(resolve));
       this.#endTurn();
       hasFired = this.#fireWithin(state.isDone ? 0 : this.#passCount > 0 ? Infinity : soonMs);
       if (state.isDone && !hasFired) return result;
-      if (performance.now() > deadlineMs) throw new Error("the work does not end");
+      if ((turns += 1) % 1024 === 0 && cpuMs() > deadlineMs) throw new Error("the work does not end");
     }
   }
 
