@@ -4,6 +4,9 @@
 /** Keeps identifiers, for readable stack traces. */
 export const minify = { syntax: true, whitespace: true, identifiers: false };
 
+/** Also keeps lines, since users step through the client library. */
+export const libraryMinify = { ...minify, whitespace: false };
+
 /**
  * Returns the options that compile an entry module into an executable.
  * @param {string} entry

@@ -18,6 +18,7 @@ import {
 import { dirname, join, posix } from "node:path";
 import { assert } from "../../src/lib/assert.ts";
 import { writeClientTypes } from "../docs/api/client-types.ts";
+import { libraryMinify } from "./compiler-options.mjs";
 import { readerPlugin } from "./reader-plugin.ts";
 
 type Entries = readonly ("client" | "testing")[];
@@ -41,7 +42,7 @@ export async function buildSdk(folder: string, entries: Entries = ["client", "te
       format: "esm",
       splitting: true,
       plugins: [readerPlugin],
-      minify: { syntax: true, whitespace: false, identifiers: false },
+      minify: libraryMinify,
     });
     await buildForRequire(scratch, entries);
     writeTypes(scratch, entries);
@@ -67,7 +68,7 @@ async function buildForRequire(folder: string, entries: Entries): Promise<void> 
       ? 'const moduleUrl = require("node:url").pathToFileURL(__filename).href;'
       : "",
     plugins: [readerPlugin],
-    minify: { syntax: true, whitespace: false, identifiers: false },
+    minify: libraryMinify,
   });
   const text = (await built.outputs[0]?.text()) ?? "";
   writeFileSync(join(folder, "all.cjs"), text);

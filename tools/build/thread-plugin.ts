@@ -1,6 +1,7 @@
 /** Embeds the program of the HTTP threads as text, so that every build can start them without further files. */
 import { join } from "node:path";
 import type { BunPlugin } from "bun";
+import { minify } from "./compiler-options.mjs";
 
 /** Returns the value of `threadProgram` in a build. */
 export async function bundledThreadProgram(): Promise<{ source: string; isCode: true }> {
@@ -10,7 +11,7 @@ export async function bundledThreadProgram(): Promise<{ source: string; isCode: 
     target: "node",
     // Both runtimes evaluate a worker's text as CommonJS.
     format: "cjs",
-    minify: { syntax: true, whitespace: true, identifiers: false },
+    minify,
   });
   const [output] = outputs;
   if (output === undefined) throw new Error(`the bundler wrote nothing for ${entry}`);
