@@ -6,8 +6,9 @@ import { fileURLToPath } from "node:url";
 
 // A terminal sends Ctrl-C to the program too, and a second signal would abort an agent's graceful leave.
 process.on("SIGINT", () => undefined);
-process.on("SIGTERM", () => child.kill("SIGTERM"));
-process.on("SIGHUP", () => child.kill("SIGHUP"));
+// Without a listener, SIGUSR1 opens Node's debugger, and the others end this process and orphan the program.
+const forwarded = /** @type {const} */ (["SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGALRM"]);
+for (const name of forwarded) process.on(name, () => child.kill(name));
 
 const launcher = fileURLToPath(new URL("proconsul", import.meta.url));
 const child = spawn("/bin/sh", [launcher, ...process.argv.slice(2)], { stdio: "inherit" });

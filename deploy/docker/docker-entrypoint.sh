@@ -1,13 +1,14 @@
 #!/bin/sh
 # Entry point of the `full` image. Takes the arguments and variables of Consul's image: see docs/operate/kubernetes.md.
+# Variables start with _pc_, because an assignment would change a variable of that name that the caller has exported.
 set -eu
 
-data=${CONSUL_DATA_DIR:-/consul/data}
-config=${CONSUL_CONFIG_DIR:-/consul/config}
+_pc_data=${CONSUL_DATA_DIR:-/consul/data}
+_pc_config=${CONSUL_CONFIG_DIR:-/consul/config}
 
 if [ -n "${CONSUL_LOCAL_CONFIG:-}" ]; then
   # It may contain tokens.
-  (umask 027 && printf '%s\n' "$CONSUL_LOCAL_CONFIG" >"$config/local.json")
+  (umask 027 && printf '%s\n' "$CONSUL_LOCAL_CONFIG" >"$_pc_config/local.json")
 fi
 
 # Prints the template that the agent resolves to an interface's first IPv4 address.
@@ -18,9 +19,10 @@ address_of() {
 case ${1:--help} in
   agent)
     shift
-    bind=${CONSUL_BIND:-${CONSUL_BIND_INTERFACE:+-bind=$(address_of "$CONSUL_BIND_INTERFACE")}}
-    client=${CONSUL_CLIENT:-${CONSUL_CLIENT_INTERFACE:+-client=$(address_of "$CONSUL_CLIENT_INTERFACE")}}
-    set -- consul agent "-data-dir=$data" "-config-dir=$config" ${bind:+"$bind"} ${client:+"$client"} "$@"
+    _pc_bind=${CONSUL_BIND:-${CONSUL_BIND_INTERFACE:+-bind=$(address_of "$CONSUL_BIND_INTERFACE")}}
+    _pc_client=${CONSUL_CLIENT:-${CONSUL_CLIENT_INTERFACE:+-client=$(address_of "$CONSUL_CLIENT_INTERFACE")}}
+    set -- consul agent "-data-dir=$_pc_data" "-config-dir=$_pc_config" \
+      ${_pc_bind:+"$_pc_bind"} ${_pc_client:+"$_pc_client"} "$@"
     ;;
   -*) set -- consul "$@" ;;
   consul | proconsul | */*) ;;
@@ -30,13 +32,13 @@ esac
 
 # A container that starts as root hands its directories to the agent's user, and runs the agent as that user.
 if [ "$(id -u)" = 0 ] && [ -z "${CONSUL_DISABLE_PERM_MGMT+set}" ] && { [ "$1" = consul ] || [ "$1" = proconsul ]; }; then
-  uid=${CONSUL_UID:-$(id -u consul)}
-  gid=${CONSUL_GID:-$(id -g consul)}
-  for path in "$data" "$config" ${CONSUL_LOCAL_CONFIG:+"$config/local.json"}; do
+  _pc_uid=${CONSUL_UID:-$(id -u consul)}
+  _pc_gid=${CONSUL_GID:-$(id -g consul)}
+  for _pc_path in "$_pc_data" "$_pc_config" ${CONSUL_LOCAL_CONFIG:+"$_pc_config/local.json"}; do
     # A read-only mount keeps its owner.
-    if [ -w "$path" ]; then chown "$uid:$gid" "$path"; fi
+    if [ -w "$_pc_path" ]; then chown "$_pc_uid:$_pc_gid" "$_pc_path"; fi
   done
-  set -- setpriv --reuid "$uid" --regid "$gid" --clear-groups "$@"
+  set -- setpriv --reuid "$_pc_uid" --regid "$_pc_gid" --clear-groups "$@"
 fi
 
 # Process 1 must reap the orphans of script checks.

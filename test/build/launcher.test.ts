@@ -6,6 +6,7 @@ import {
   cpSync,
   mkdirSync,
   mkdtempSync,
+  readFileSync,
   rmSync,
   symlinkSync,
   utimesSync,
@@ -92,6 +93,53 @@ describe("with bun installed", () => {
     symlinkSync(inTree("links/proc"), inTree("consul"));
     expect((await run(inTree("consul"))).said).toMatchObject({ runtime: "bun" });
     expect((await run("./consul")).said).toMatchObject({ runtime: "bun" });
+  });
+
+  test("works through a relative symlink in a symlinked directory", async () => {
+    mkdirSync(inTree("app/links"));
+    symlinkSync("../bin/proconsul", inTree("app/links/consul"));
+    symlinkSync("app/links", inTree("links"));
+    expect((await run(inTree("links/consul"))).said).toMatchObject({ runtime: "bun" });
+  });
+
+  test("works through a symlink that is named without a directory", async () => {
+    symlinkSync("app/bin/proconsul", inTree("consul"));
+    expect((await run("/bin/sh", { args: ["consul"] })).said).toMatchObject({ runtime: "bun" });
+  });
+
+  test("ignores CDPATH", async () => {
+    const result = await run("/bin/sh", { args: ["app/bin/proconsul"], env: { CDPATH: tree } });
+    expect(result.said).toMatchObject({ runtime: "bun" });
+  });
+
+  test.each(["bin/proconsul", "deploy/docker/docker-entrypoint.sh"])(
+    "%s keeps the caller's variables, whichever of its words names them",
+    async (path) => {
+      const script = readFileSync(join(root, path), "utf8");
+      const given = Object.fromEntries(
+        Array.from(script.matchAll(/\b[a-z]\w+/gu), ([word]) => [word, "mine"]),
+      );
+      put(`app/${path}`, script);
+      put("app/src/main.ts", "console.log(JSON.stringify(process.env));");
+      symlinkSync("app/bin/proconsul", inTree("consul"));
+      const env = { ...given, PATH: `${tree}:${process.env["PATH"]}`, CONSUL_DISABLE_PERM_MGMT: "1" };
+      const { said } = await run("/bin/sh", { args: [`app/${path}`, "agent"], env });
+      const seen = said as NodeJS.ProcessEnv;
+      expect(Object.keys(given).filter((name) => seen[name] !== "mine")).toEqual([]);
+    },
+  );
+
+  test("run by Node, it outlives the signals that an agent handles or ignores, and passes them on", async () => {
+    put(
+      "app/src/main.ts",
+      `const names = ["SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGALRM"];
+      const parent = process.ppid;
+      const next = () => (names.length === 0 ? process.exit(7) : process.kill(parent, names.shift()));
+      for (const name of names) process.on(name, next);
+      setInterval(() => process.kill(parent, 0), 100);
+      next();`,
+    );
+    expect(await run("node", { args: [inTree("app/bin/proconsul")] })).toMatchObject({ code: 7, stderr: "" });
   });
 
   test("run by Node, as Yarn does, it passes on the arguments, SIGTERM and the exit code", async () => {

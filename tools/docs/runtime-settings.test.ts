@@ -16,7 +16,7 @@ const unit = {
 };
 
 test.each([
-  { path: "bin/proconsul", pattern: /^defaults=.*/gmu, lines: `defaults="${values}"`, count: 1 },
+  { path: "bin/proconsul", pattern: /^_pc_defaults=.*/gmu, lines: `_pc_defaults="${values}"`, count: 1 },
   { path: "deploy/systemd/proconsul.service", ...unit },
   { path: "deploy/systemd/proconsul-snapshot.service", ...unit },
   {
