@@ -138,6 +138,15 @@ describe("ports.grpc", () => {
     expect(warnings.join("\n")).toMatch(/accepts both.*use_auto_cert = true.*grpc_tls = -1/u);
   });
 
+  test.each([
+    [{ defaults: { verify_incoming: true } }, true],
+    [{ grpc: { verify_incoming: true } }, true],
+    [{ defaults: { verify_incoming: true }, grpc: { verify_incoming: false } }, false],
+    [{ https: { verify_incoming: true } }, false],
+  ])("with tls = %j, warns that plaintext bypasses verify_incoming: %p", (tls, isWarned) => {
+    expect(warningsOf(grpc, https, autoEncrypt, { tls }).includes("despite verify_incoming")).toBe(isWarned);
+  });
+
   test("keeps its address, and does not verify clients because of verify_incoming", () => {
     const { config } = load(grpc, certificate, { addresses: { grpc: "10.0.0.5" }, verify_incoming: true });
     expect(config.addresses.grpcTls).toEqual([{ kind: "tcp", host: "10.0.0.5", port: 8502 }]);

@@ -44,8 +44,11 @@ function migrateGrpcPort(tree: SettingTree, problems: Problems, given: SettingTr
   const reason = grpcTlsReason(settings);
   if (reason === undefined) return tree;
   if (reason === issuedWithHttps && given["tls"] !== undefined) {
+    const verifies =
+      settings.bool("tls.grpc.verify_incoming") ?? settings.bool("tls.defaults.verify_incoming");
     problems.warn(
       `ports.grpc (${port}) serves plaintext, where Consul 1.12 served TLS because ${reason}. ` +
+        (verifies === true ? "It requires no client certificate, despite verify_incoming. " : "") +
         "For TLS, set tls.grpc.use_auto_cert = true. To keep plaintext, set ports.grpc_tls = -1.",
     );
     return tree;
