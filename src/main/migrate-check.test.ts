@@ -309,6 +309,9 @@ test.each<[string, boolean, Cluster]>([
   ["grpc-becomes-tls", false, { version: "1.12.0", config: grpc, settings: { HTTPSPort: 8501 } }],
   ["grpc-becomes-tls", false, { version: "1.13.2", config: grpc }],
   ["grpc-becomes-tls", false, { version: "1.14.0", config: issued }],
+  ["envoy-selects-tls", true, { version: "1.16.4", config: issued }],
+  ["envoy-selects-tls", false, { version: "1.12.0", config: issued }],
+  ["envoy-selects-tls", false, { config: { ...issued, ports: { ...issued.ports, grpc_tls: -1 } } }],
   [
     "grpc-becomes-plaintext",
     true,

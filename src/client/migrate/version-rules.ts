@@ -21,11 +21,8 @@ function warningsLike({ config }: MigrationFacts, pattern: RegExp): readonly str
 }
 
 /** Up to 1.12, the HTTPS port turned on TLS for gRPC. From 1.13.2, an issued certificate needed `use_auto_cert`. */
-function grpcTlsWarnings(facts: MigrationFacts): readonly string[] {
-  const self = facts.lan.filter(({ name }) => name === facts.agent.name);
-  if (consulBetween(self, { before: "1.13" }).length === 0)
-    return warningsLike(facts, /^ports\.grpc \(\d+\) serves TLS.* because ports\.https is set/u);
-  return facts.agent.hasHttpsPort ? [] : warningsLike(facts, /^ports\.grpc \(\d+\) serves TLS/u);
+function isGrpcTlsTiedToHttps({ lan, agent }: MigrationFacts): boolean {
+  return consulBetween(lan, { before: "1.13" }).some(({ name }) => name === agent.name);
 }
 
 /** Value of the `acls` tag while a server cannot use policies. */
@@ -122,7 +119,18 @@ export const versionRules: readonly Rule[] = [
     Fact: "The agent's gRPC port is plaintext now, and would serve TLS. Its proxies would lose their connection.",
     Remedy:
       "Give Envoy the CA, or add ports.grpc_tls = -1 at the switch. Consul before 1.14 rejects that key.",
-    find: (facts) => grpcTlsWarnings(facts).length > 0,
+    find: (facts) =>
+      isGrpcTlsTiedToHttps(facts) &&
+      !facts.agent.hasHttpsPort &&
+      warningsLike(facts, /^ports\.grpc \(\d+\) serves TLS/u).length > 0,
+  },
+  {
+    Code: "envoy-selects-tls",
+    Severity: "warning",
+    Fact: 'The gRPC port would also offer TLS. If "connect envoy" selects it, a new proxy needs the CA of the mesh.',
+    Remedy: "To keep plaintext, pass -grpc-addr without https://, or add ports.grpc_tls = -1 at the switch.",
+    find: (facts) =>
+      !isGrpcTlsTiedToHttps(facts) && warningsLike(facts, /^ports\.grpc \(\d+\) accepts both/u).length > 0,
   },
   {
     Code: "grpc-becomes-plaintext",
