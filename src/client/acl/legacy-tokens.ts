@@ -5,6 +5,7 @@ import { call } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { flag, objectOf, text } from "../json/reader.ts";
 import { eachRecord } from "../snapshot/items.ts";
+import { aclList, aclPolicies } from "./store.ts";
 
 export type { LegacyToken };
 
@@ -23,4 +24,13 @@ export async function readAclSource(client: HttpClient): Promise<string | undefi
   const to = objectOf({ Enabled: flag, SourceDatacenter: text });
   const { Enabled, SourceDatacenter } = await call(client, "GET /v1/acl/replication", { to });
   return Enabled && SourceDatacenter !== "" ? SourceDatacenter : undefined;
+}
+
+/**
+ * Like `readAclSource`, but `undefined` means that the client addresses the primary. A secondary's new leader starts
+ * the replication before it serves a consistent read. Source: `establishLeadership` in Consul's leader.go.
+ */
+export async function readSettledAclSource(client: HttpClient): Promise<string | undefined> {
+  await aclList(client, aclPolicies, { consistent: true });
+  return readAclSource(client);
 }

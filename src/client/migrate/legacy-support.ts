@@ -15,18 +15,26 @@ export function legacySupportOf(versions: readonly string[]): LegacySupport {
   return older.length === versions.length ? "honored" : "mixed";
 }
 
+export interface GossipView {
+  /** The agent's datacenter, or "" if it is unknown. */
+  readonly local: string;
+  /** The datacenter that the client addresses. */
+  readonly datacenter: string;
+}
+
 /**
  * Prefers gossip, because autopilot learns the versions only some seconds after an election. Autopilot covers the
- * servers that the agent cannot see. `remoteDatacenter` is the one that `client` addresses, unless it is the agent's.
+ * servers that the agent cannot see.
  */
 export async function readLegacySupport(
   client: HttpClient,
-  remoteDatacenter: string | undefined,
+  { local, datacenter }: GossipView,
 ): Promise<LegacySupport> {
   const { servers: peers } = await raftConfiguration(client);
-  const wan = remoteDatacenter !== undefined;
-  const members = memberFactsOf(await agentMembers(client, wan ? { wan } : {}));
-  const gossiped = peerVersions(peers, members, wan ? `.${remoteDatacenter}` : "");
+  const wan = datacenter !== local;
+  // Servers of different datacenters can share a name, so an unidentified pool proves nothing.
+  const members = local === "" ? [] : memberFactsOf(await agentMembers(client, wan ? { wan } : {}));
+  const gossiped = peerVersions(peers, members, wan ? `.${datacenter}` : "");
   if (!gossiped.includes("")) return legacySupportOf(gossiped);
   try {
     const reported = new Map((await serverVersions(client)).map(({ Name, Version }) => [Name, Version]));

@@ -42,7 +42,7 @@ const obstacles = {
   unknown: {
     reason: "the version of a server is unknown",
     remedy:
-      "Wait until all servers are alive, and use an agent of the primary datacenter. To convert the tokens on any version, pass -grant-ignored-rules.",
+      "Wait until all servers are alive, and use an agent of the primary datacenter and a token with agent:read and node:read. To convert the tokens on any version, pass -grant-ignored-rules.",
   },
   mixed: {
     reason: "only some servers honor it",

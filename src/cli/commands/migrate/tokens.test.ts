@@ -154,6 +154,23 @@ test("reads from the primary datacenter, also before the replication has started
   }
 });
 
+const denied = { status: 403, body: "Permission denied" };
+
+test.each<[string, FakeReply, string[]]>([
+  ["the token lacks agent:read", denied, []],
+  ["the agent names no primary", json({ Config: { Datacenter: "dc1" } }), []],
+  ["another datacenter is addressed", json({ Config: { Datacenter: "dc1" } }), ["-datacenter=dc2"]],
+])("waits for a new leader to name the primary if %s", async (_, self, flags) => {
+  const replies = { 1: json({ Enabled: false }), self, health: health("1.7.3", "1.7.3") };
+  const { sent, exit } = await migrate({ tokens: [legacy("a")], primary: "hub", replies }, "-yes", ...flags);
+  expect(exit).toBe(0);
+  expect(sent.slice(2, 5).map(({ target }) => target)).toEqual([
+    expect.stringMatching(/policies.*consistent/u),
+    expect.stringContaining("replication"),
+    expect.stringMatching(/snapshot.*dc=hub/u),
+  ]);
+});
+
 const raft2 = {
   status: 500,
   body: "all servers must have raft_protocol set to 3 or higher to use this endpoint",
@@ -167,6 +184,13 @@ test.each<[string, number, string, Partial<Cluster>]>([
     0,
     "Converted 1",
     { replies: { members: json(null), health: health("1.7.3", "1.7.3") } },
+  ],
+  ["agent:read is denied", 0, "Converted 1", { replies: { self: denied, health: health("1.7.3", "1.7.3") } }],
+  [
+    "only an unidentified pool has the versions",
+    2,
+    "agent:read",
+    { versions: ["1.11.0"], replies: { self: denied } },
   ],
   ["no source has the versions", 2, "is unknown", { replies: { members: json([]), health: raft2 } }],
   ["a version is unknown", 2, "is unknown", { versions: ["1.11.0", ""] }],

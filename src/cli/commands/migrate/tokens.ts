@@ -1,13 +1,19 @@
 /** `migrate tokens`: converts the legacy tokens of a Consul cluster through its API. */
 import { globalManagement } from "../../../acl/rules/built-in.ts";
-import { legacyTokensOf, readAclSource, type LegacyToken } from "../../../client/acl/legacy-tokens.ts";
+import {
+  legacyTokensOf,
+  readAclSource,
+  readSettledAclSource,
+  type LegacyToken,
+} from "../../../client/acl/legacy-tokens.ts";
 import type { AclToken } from "../../../client/acl/rows.ts";
 import { aclCreate, aclList, aclPolicies, aclRead, aclTokens, aclUpdate } from "../../../client/acl/store.ts";
 import { agentSelf } from "../../../client/agent/agent.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { agentFactsOf } from "../../../client/migrate/cluster-facts.ts";
-import { readLegacySupport } from "../../../client/migrate/legacy-support.ts";
+import { problemOf } from "../../../client/http/problem.ts";
+import { agentFactsOf, type AgentFacts } from "../../../client/migrate/cluster-facts.ts";
+import { readLegacySupport, type GossipView } from "../../../client/migrate/legacy-support.ts";
 import { redactorOf } from "../../../client/migrate/redactor.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
@@ -41,29 +47,39 @@ type ConversionStep = Conversion & { readonly token: LegacyToken };
 
 interface Primary {
   readonly client: HttpClient;
-  /** `undefined` if it is the agent's datacenter. */
-  readonly remoteDatacenter: string | undefined;
+  readonly view: GossipView;
+}
+
+/** Returns `undefined` if the token lacks `agent:read`. */
+async function readAgent(client: HttpClient): Promise<AgentFacts | undefined> {
+  try {
+    return agentFactsOf(await agentSelf(client));
+  } catch (error) {
+    if (problemOf(error)?.kind === "denied") return undefined;
+    throw error;
+  }
 }
 
 async function connectToPrimary(context: Context): Promise<Primary> {
   const settings = await clientSettings(context);
   const client = clientOf(context, settings);
   const source = await readAclSource(client);
-  const agent = agentFactsOf(await agentSelf(client));
-  if (agent.datacenter === "") throw new CommandFailure("The agent did not report its datacenter.");
-  const addressed = settings.datacenter || agent.datacenter;
-  // A secondary reports no source until its leader has started the replication.
-  const configured = addressed === agent.datacenter && agent.hasAcls ? agent.primaryDatacenter : "";
-  const datacenter = source ?? (configured || addressed);
-  const remoteDatacenter = datacenter === agent.datacenter ? undefined : datacenter;
-  if (datacenter === addressed) return { client, remoteDatacenter };
+  const agent = await readAgent(client);
+  const local = agent?.datacenter ?? "";
+  const addressed = settings.datacenter || local;
+  const configured = addressed === local && agent?.hasAcls === true ? agent.primaryDatacenter : "";
+  // An agent without primary_datacenter may name its own, so only another name is evidence.
+  const named = configured === "" || configured === local ? undefined : configured;
+  const datacenter = source ?? named ?? (await readSettledAclSource(client)) ?? addressed;
+  const view = { local, datacenter };
+  if (datacenter === addressed) return { client, view };
   context.out(context.inline(`Using the primary datacenter ${datacenter}, which owns the legacy tokens.`));
-  return { client: clientOf(context, { ...settings, datacenter }), remoteDatacenter };
+  return { client: clientOf(context, { ...settings, datacenter }), view };
 }
 
 async function loadPlan(
   context: Context,
-  { client, remoteDatacenter }: Primary,
+  { client, view }: Primary,
   state: Uint8Array,
 ): Promise<readonly TokenStep[]> {
   const tokens = legacyTokensOf(state);
@@ -76,9 +92,7 @@ async function loadPlan(
   }
   return planTokens({
     tokens,
-    support: context.flags["grant-ignored-rules"]
-      ? "honored"
-      : await readLegacySupport(client, remoteDatacenter),
+    support: context.flags["grant-ignored-rules"] ? "honored" : await readLegacySupport(client, view),
     takenNames: new Set(policies.map(({ Name }) => Name.toLowerCase())),
     reusable,
   });
