@@ -19,7 +19,7 @@ function append(token: number, first: number, last: number): LogWrite {
 }
 
 /** Returns the last index after each commit, and the tokens as they are reported. */
-async function trace(writes: readonly LogWrite[]): Promise<string> {
+async function trace(writes: readonly LogWrite[], compactThrough = 0): Promise<string> {
   const store = new MemoryLogStore();
   const seen: string[] = [];
   const commit = store.commit.bind(store);
@@ -40,6 +40,9 @@ async function trace(writes: readonly LogWrite[]): Promise<string> {
   for (const write of writes) queue.push(write);
   queue.start();
   await settled();
+  queue.compact(logIndex(compactThrough));
+  queue.start();
+  await settled();
   await queue.stop();
   return seen.join(" ");
 }
@@ -51,4 +54,9 @@ test("a long append is committed in parts, and is written only with its last", a
 test("a long write that also changes the term stays atomic", async () => {
   const hardState = { term: term(1), votedFor: undefined };
   expect(await trace([{ ...append(1, 1, 10), hardState }])).toBe("10 #1");
+});
+
+test("a compaction of any length is one commit", async () => {
+  const hardState = { term: term(1), votedFor: undefined };
+  expect(await trace([{ ...append(1, 1, 10_000), hardState }], 9_000)).toBe("10000 #1 10000");
 });

@@ -11,9 +11,6 @@ import type { LogIndex } from "../../domain/log-index.ts";
 import type { LogWrite } from "../core/effects.ts";
 import type { LogCommit, LogStore } from "./log-store.ts";
 
-/** Maximum entries compacted per commit, so that compaction never delays a write for long. */
-const compactEntriesMax = 2_048;
-
 /** A longer append is committed in parts, since the store copies a commit several times without a break. */
 const appendBytesMax = 4 * 1024 * 1024;
 
@@ -82,7 +79,7 @@ export class CommitQueue {
     this.#issued = write.token;
   }
 
-  /** Schedules incremental compaction, after the writes issued so far. */
+  /** Schedules a compaction, after the writes issued so far. It takes one commit, since each starts a checkpoint. */
   compact(through: LogIndex): void {
     if (through > this.#compactThrough) this.#compactThrough = through;
   }
@@ -221,10 +218,10 @@ export class CommitQueue {
     });
   }
 
-  /** Returns the next compaction target, limited by `compactEntriesMax` and the store's last index. */
+  /** Returns the next compaction target, limited by the store's last index. */
   #nextCompaction(): LogIndex | undefined {
     const { firstIndex, lastIndex } = this.#store;
-    const through = Math.min(this.#compactThrough, firstIndex - 1 + compactEntriesMax, lastIndex);
+    const through = Math.min(this.#compactThrough, lastIndex);
     if (through >= firstIndex) return through as LogIndex;
     // Compaction is complete.
     this.#compactThrough = 0;
