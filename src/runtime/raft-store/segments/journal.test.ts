@@ -3,8 +3,10 @@ import { logIndex, term } from "../../../domain/log-index.ts";
 import { StorageError } from "../../../lib/errors/storage-error.ts";
 import { change, someEntries } from "../../../raft/node/testing/log-store-contract.ts";
 import type { LogCommit, LogStore } from "../../../raft/node/log-store.ts";
+import { entryCodec } from "../../../raft/node/entry-codec.ts";
 import { FaultyFolder } from "../testing/faulty-folder.ts";
 import { openOn } from "../testing/kit.ts";
+import { readExtent } from "./read-extent.ts";
 import { blockBytes } from "./record.ts";
 
 const [first, second] = ["segment-00000001", "segment-00000002"];
@@ -175,4 +177,25 @@ test("damage in a checkpointed record is reported, and hides only the entries up
   expect(reported).toEqual([expect.stringContaining(`${first} is damaged: the record at byte 4096`)]);
   expect(store.entries(logIndex(3), logIndex(4), Infinity).map(({ data }) => data.length)).toEqual([3, 4]);
   for (const index of [1, 2]) expect(() => store.termAt(logIndex(index))).toThrow(reported[0]);
+});
+
+test("an extent takes one read, and an unreadable block loses only its record", async () => {
+  const image = (await killedAfter(three)).get(first)!;
+  const extent = { segment: 1, start: 0, end: segmentBytes, sequence: 1, first: 1, last: 3, bytes: 0 };
+  let [reads, badAt] = [0, -1];
+  const read = (at: number, length: number): Uint8Array => {
+    reads += 1;
+    if (at <= badAt && badAt < at + length) throw Object.assign(new Error("EIO"), { code: "EIO" });
+    return image.slice(at, at + length);
+  };
+  const file = { path: first, size: image.length, read };
+  const format = { nonce: image.slice(8, 16), codec: entryCodec };
+  expect(readExtent(file, extent, format).entries).toHaveLength(3);
+  expect(reads).toBe(1);
+  badAt = blockBytes;
+  expect(readExtent(file, extent, format)).toMatchObject({
+    leading: [{ index: 1 }],
+    entries: [{ index: 3 }],
+    damage: { reason: "corrupt" },
+  });
 });

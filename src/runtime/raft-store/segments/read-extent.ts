@@ -3,10 +3,9 @@ import { DecodeError } from "../../../lib/errors.ts";
 import { isDamage, type StorageError } from "../../../lib/errors/storage-error.ts";
 import type { Entry } from "../../../raft/core/entry.ts";
 import { toDamage } from "../error.ts";
-import type { LogFile } from "../log-folder.ts";
 import type { Extent } from "./layout.ts";
 import { blockBytes, decodeRecord } from "./record.ts";
-import { consecutiveRecords, type RecordFormat } from "./scan.ts";
+import { consecutiveRecords, withReadAhead, type ReadableFile, type RecordFormat } from "./scan.ts";
 
 export interface ExtentContents {
   /** Contiguous, and end with the extent. All its entries, or else those after the last damage. */
@@ -24,10 +23,10 @@ interface Run {
 }
 
 /** Verifies each record. Throws only errors that mean no damage. */
-export function readExtent(file: LogFile, extent: Extent, format: RecordFormat): ExtentContents {
+export function readExtent(file: ReadableFile, extent: Extent, format: RecordFormat): ExtentContents {
   const { start, end, first, last } = extent;
   const isLast = (run: Run): boolean => run.end === end && run.entries.at(-1)?.index === last;
-  const head = readRun(file, extent, format);
+  const head = readRun(withReadAhead(file, start, end), extent, format);
   const leading = head.entries[0]?.index === first ? head.entries : [];
   if (isLast(head) && leading.length > 0) return { entries: leading, leading, damage: undefined };
   const problem = `the record at byte ${head.end}, with entries between ${first} and ${last}, cannot be read`;
@@ -40,7 +39,7 @@ export function readExtent(file: LogFile, extent: Extent, format: RecordFormat):
 }
 
 function readRun(
-  file: LogFile,
+  file: ReadableFile,
   { start, end, sequence, first, last }: Extent,
   { nonce, codec }: RecordFormat,
 ): Run {
@@ -55,7 +54,8 @@ function readRun(
           if (entry.index < first || entry.index > last) continue;
           // An index that comes again follows a truncation.
           const position = entry.index - (entries[0]?.index ?? Infinity);
-          entries.length = position >= 0 && position <= entries.length ? position : 0;
+          if (position !== entries.length)
+            entries.length = position >= 0 && position < entries.length ? position : 0;
           entries.push(entry);
         }
       }

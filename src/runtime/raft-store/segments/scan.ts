@@ -28,8 +28,10 @@ export interface RecordFormat {
   readonly codec: EntryCodec;
 }
 
+export type ReadableFile = Pick<LogFile, "path" | "size" | "read">;
+
 interface FilePosition {
-  readonly file: LogFile;
+  readonly file: ReadableFile;
   readonly start: number;
 }
 
@@ -54,6 +56,25 @@ export function* consecutiveRecords(
     previous = found.head.sequence;
     at = found.end;
   }
+}
+
+/** Returns a view of a file that has read a range with one system call, instead of one or two for each record. */
+export function withReadAhead(file: ReadableFile, start: number, end: number): ReadableFile {
+  let bytes: Uint8Array;
+  try {
+    bytes = file.read(start, end - start);
+  } catch {
+    // Reading each record finds the unreadable block, and reports its error.
+    return file;
+  }
+  return {
+    path: file.path,
+    size: file.size,
+    read: (at, length) =>
+      at >= start && at + length <= start + bytes.length
+        ? bytes.subarray(at - start, at - start + length)
+        : file.read(at, length),
+  };
 }
 
 export interface Replay extends RecordFormat {
