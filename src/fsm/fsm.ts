@@ -98,13 +98,18 @@ export class Fsm implements StateMachine {
   }
 
   #begin(command: AnyCommand, index: number, body: never): unknown {
-    const work = this.#run(command, index, body);
-    if (command.isLong?.(this.#store, body) !== true) return this.#commit(command, completeWork(work));
-    this.#store.beginLong();
-    return this.#turn(command, work);
+    const store = this.#store;
+    if (command.isLong?.(store, body) === true) {
+      store.beginLong();
+      return this.#turn(command, this.#runLong(command, index, body));
+    }
+    // A generator would add to the cost of every plain write. The commit settles the store.
+    const result = completeWork(command.apply(store, index, body));
+    completeWork(handOverLocks(store, index));
+    return this.#commit(command, result);
   }
 
-  *#run(command: AnyCommand, index: number, body: never): SlicedWork<unknown> {
+  *#runLong(command: AnyCommand, index: number, body: never): SlicedWork<unknown> {
     const store = this.#store;
     const outcome = command.apply(store, index, body);
     const result = isSliced(outcome) ? yield* outcome : outcome;

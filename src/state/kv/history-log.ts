@@ -67,8 +67,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     return change.IsTransient ? 0 : changeBytes(change);
   }
 
-  override restore(change: KeyChange): void {
-    super.restore(change);
+  protected override count(change: KeyChange): void {
+    super.count(change);
     this.transientBytes += transientBytesOf(change);
   }
 
@@ -120,9 +120,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   }
 
   override *replace(changes: KeyChange[]): SlicedWork<void> {
-    yield* super.replace(changes);
     this.transientBytes = 0;
-    yield* forEachEntry(changes, (change) => (this.transientBytes += transientBytesOf(change)));
+    yield* super.replace(changes);
   }
 
   /**

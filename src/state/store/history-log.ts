@@ -116,6 +116,11 @@ export abstract class HistoryLog<Entry> {
   restore(entry: Entry): void {
     this.#entries[this.#length] = entry;
     this.#length += 1;
+    this.count(entry);
+  }
+
+  /** Adds an entry to the totals. */
+  protected count(entry: Entry): void {
     this.#bytes += this.bytesOf(entry);
   }
 
@@ -148,7 +153,7 @@ export abstract class HistoryLog<Entry> {
     this.#entries = entries;
     this.#length = entries.length;
     this.#bytes = 0;
-    yield* forEachEntry(entries, (entry) => (this.#bytes += this.bytesOf(entry)));
+    yield* forEachEntry(entries, (entry) => this.count(entry));
     this.compactAtBytes = Math.min(this.bytesMax, Math.max(compactAtBytesMin, 2 * this.#bytes));
   }
 
