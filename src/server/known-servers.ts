@@ -28,10 +28,24 @@ export function serverById(
   pool: Pick<MemberPool, "members" | "servers">,
   id: string,
 ): ServerMember | undefined {
-  // Runs for each Raft request, so it skips the client agents and parses only the matching servers.
   const matching = (pool.servers?.() ?? pool.members()).filter(({ tags }) => tags["id"] === id);
   const found = serverMembers({ members: () => matching });
   return found.find(({ member }) => nodeStatusOf(member.status) === "alive") ?? found[0];
+}
+
+/** Returns the address lookup for Raft requests. It parses a server's tags again only after the members change. */
+export function addressResolver(
+  pool: Pick<MemberPool, "members" | "servers">,
+): (id: string) => string | undefined {
+  const addresses = new Map<string, string | undefined>();
+  let resolved: readonly Member[] | undefined;
+  return (id) => {
+    const members = pool.servers?.() ?? pool.members();
+    if (members !== resolved) addresses.clear();
+    resolved = members;
+    if (!addresses.has(id)) addresses.set(id, serverById(pool, id)?.address);
+    return addresses.get(id);
+  };
 }
 
 /** Reports whether gossip shows the server with this Raft ID as Consul. An unknown server is not. */

@@ -19,7 +19,7 @@ import { memoryLimitBytes } from "../../runtime/host/system-facts.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { lostLogsCause } from "../../server/quorum/diagnosis.ts";
-import { runsConsul, serverMembers, serverById } from "../../server/known-servers.ts";
+import { runsConsul, serverMembers, addressResolver } from "../../server/known-servers.ts";
 import { handOver } from "../../server/leader/hand-over.ts";
 import { LeaderAbsence } from "../../server/leader/absence.ts";
 import { leaveServer } from "../../server/leader/leave.ts";
@@ -174,7 +174,7 @@ async function assemble(
 }
 
 function raftTransport({ net, clock, log, metrics }: ServerCoreDeps, lan: MemberPool): NetTransport {
-  const resolveAddress = (id: string): string | undefined => serverById(lan, id)?.address;
+  const resolveAddress = addressResolver(lan);
   const lacksPreVote = (id: string): boolean => runsConsul(lan, id);
   return new NetTransport({
     net,
