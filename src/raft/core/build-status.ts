@@ -7,9 +7,7 @@ import type { RaftStatus } from "./status.ts";
 export function statusOf(
   state: RaftState,
   role: Role,
-  leading:
-    | { followers(): readonly FollowerStatus[]; leadsUntilMs(): number; lacksRoom(): boolean }
-    | undefined,
+  leading: { followers(): readonly FollowerStatus[]; leadsUntilMs(): number } | undefined,
 ): RaftStatus {
   const followers = leading?.followers();
   const { log, membership, snapshot } = state;
@@ -34,7 +32,6 @@ export function statusOf(
     lastContactMs: followers === undefined ? state.lastContactMs : undefined,
     diskProblem: state.isDiskFull ? "full" : state.isDiskHung ? "stalled" : undefined,
     repair: state.repair?.lostEnd,
-    lacksRoom: leading?.lacksRoom() === true,
     followers: followers ?? [],
     leadsUntilMs: leading?.leadsUntilMs() ?? -Infinity,
   };

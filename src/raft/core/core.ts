@@ -93,8 +93,7 @@ export class RaftCore {
   step(inputs: readonly Input[]): Effects {
     for (const input of inputs) this.#take(input);
     this.#fireTimers();
-    const resignation = this.#leading?.conclude();
-    if (resignation !== undefined) this.#becomeFollower();
+    if (this.#leading?.conclude() !== undefined) this.#becomeFollower();
     const write = this.#takeWrite();
     const apply = this.#state.takeCommitted();
     this.#status = undefined;
@@ -106,6 +105,11 @@ export class RaftCore {
       wakeAtMs: this.#wakeAtMs(),
       isWriting: this.#state.log.isWriting,
     });
+  }
+
+  /** True on a leader that is short of disk space, or that needs such a follower for its quorum. */
+  get lacksRoom(): boolean {
+    return this.#leading?.lacksRoom() === true;
   }
 
   /** Returns the current status. It is built at most once per step, since every read asks for it. */
@@ -339,9 +343,8 @@ export class RaftCore {
       return this.#failed(requestId, undefined);
     }
     if (message.kind === "requestPreVoteResponse") return this.#handlePreVoteResponse(requestId, message);
-    if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term)) {
+    if ("term" in message && this.#state.rules.isNewerTerm(message.term, this.#state.term))
       return this.#enterTerm(message.term);
-    }
     if (message.kind !== "requestVoteResponse") return this.#leading?.receive(requestId, message);
     const voter = this.#voteRequests.get(requestId);
     if (voter === undefined || this.#state.membership.isMisdirected(voter, message.header)) return;

@@ -108,20 +108,20 @@ describe("short of space", () => {
     server.step(short);
     const { core } = report(server, "n2", "n3");
     expect(core.status().commitIndex).toBe(core.status().lastIndex);
-    expect(core.status().lacksRoom).toBe(true);
+    expect(core.lacksRoom).toBe(true);
     expect(offers(report(server, "n3"))).toEqual(["n2"]);
   });
 
   test("a leader lacks room while its quorum needs a short follower", () => {
     const server = leader("n1", "n2", "n3");
-    expect(report(server, "n2").core.status().lacksRoom).toBe(false);
-    expect(report(server, "n2", "n3").core.status().lacksRoom).toBe(true);
-    expect(report(server).core.status().lacksRoom).toBe(false);
+    expect(report(server, "n2").core.lacksRoom).toBe(false);
+    expect(report(server, "n2", "n3").core.lacksRoom).toBe(true);
+    expect(report(server).core.lacksRoom).toBe(false);
     server.propose();
     for (const { requestId, to } of server.takeRequests())
       if (to === "n2") server.respond(requestId, { to, success: true, lacksRoom: true });
       else server.step({ kind: "failed", requestId });
-    expect(server.core.status().lacksRoom).toBe(true);
+    expect(server.core.lacksRoom).toBe(true);
   });
 
   test("a follower votes, stores entries and reports the shortage", () => {

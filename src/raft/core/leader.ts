@@ -216,7 +216,7 @@ export class LeaderState {
     return this.#transfer.isInProgress ? -Infinity : this.#leaderLeaseEndMs();
   }
 
-  /** See `RaftStatus.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */
+  /** See `RaftCore.lacksRoom`. During a transfer, proposals are refused anyway, and retried at the successor. */
   lacksRoom(): boolean {
     const { isDiskShort, membership, id } = this.#state;
     const replicator = this.#replicator;

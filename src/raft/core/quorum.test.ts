@@ -17,11 +17,11 @@ test("no voters yield -Infinity", () => {
   expect(reachedByMajority([])).toBe(-Infinity);
 });
 
-test("reachedByMajority agrees with counting", () => {
+test("reachedByMajority agrees with sorting", () => {
   fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (values) => {
-      const counted = values.filter((v) => values.filter((other) => other >= v).length * 2 > values.length);
-      expect(reachedByMajority(values)).toBe(Math.max(...counted));
+      const sorted = values.toSorted((a, b) => b - a);
+      expect(reachedByMajority(values)).toBe(sorted[values.length >> 1]!);
     }),
   );
 });

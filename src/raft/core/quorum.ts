@@ -6,12 +6,18 @@ export function majority(voters: number): number {
 }
 
 /**
- * Returns the highest value that a quorum has reached, or -Infinity without voters. O(n log n).
+ * Returns the highest value that a quorum has reached, or -Infinity without voters. O(n²), but allocates nothing.
  *
  * For match indexes this is the candidate commit index, for contact times the start of the leader lease, and for
  * ReadIndex rounds the latest confirmed round.
  */
 export function reachedByMajority(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => b - a);
-  return sorted[majority(sorted.length) - 1] ?? -Infinity;
+  let highest = -Infinity;
+  for (const value of values) {
+    if (value <= highest) continue;
+    let count = 0;
+    for (const other of values) if (other >= value) count += 1;
+    if (count >= majority(values.length)) highest = value;
+  }
+  return highest;
 }

@@ -66,8 +66,6 @@ export interface RaftStatus {
   readonly diskProblem: "full" | "stalled" | undefined;
   /** Set while the log is under repair. See `HardState`. */
   readonly repair: LogEnd | undefined;
-  /** True on a leader that is short of disk space, or that needs such a follower for its quorum. */
-  readonly lacksRoom: boolean;
   /** On a leader only. */
   readonly followers: readonly FollowerStatus[];
   /** Expiry time of the leader lease; `-Infinity` without one. */

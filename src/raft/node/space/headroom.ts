@@ -37,7 +37,7 @@ export class Headroom {
 
   /** See `Consensus.lacksRoom`. */
   lacksRoom(bytes: number): boolean {
-    if (this.#core.status().lacksRoom) return true;
+    if (this.#core.lacksRoom) return true;
     // The core lets a short leader pass only while it hands over, so that the write is retried at its successor.
     if (this.#space?.isShort === true && this.#core.status().leadsUntilMs === -Infinity) return false;
     const spareBytes = this.#space?.spareBytes;

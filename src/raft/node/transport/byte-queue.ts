@@ -17,7 +17,7 @@ export class ByteQueue {
 
   /** View of all buffered bytes. */
   get bytes(): Uint8Array {
-    return this.#buffer.subarray(this.#start, this.#end);
+    return this.#view(this.length);
   }
 
   /** Appends a chunk and takes ownership of it. Copies only if the queue is not empty. */
@@ -46,8 +46,15 @@ export class ByteQueue {
   /** Removes and returns the first `count` bytes. They are never overwritten. */
   take(count: number): Uint8Array {
     assert(count <= this.length, "cannot take more bytes than are buffered");
-    const taken = this.#buffer.subarray(this.#start, this.#start + count);
+    const taken = this.#view(count);
     this.#start += count;
     return taken;
+  }
+
+  /** A chunk usually holds exactly one message, which needs no new view. */
+  #view(count: number): Uint8Array {
+    return count === this.#buffer.length
+      ? this.#buffer
+      : this.#buffer.subarray(this.#start, this.#start + count);
   }
 }

@@ -60,7 +60,7 @@ const utf8 = new TextDecoder("utf-8");
 const byteText: Codec<string> = {
   ...str,
   encode: (writer, value) => (value === "" ? writer.nil() : writer.text(value)),
-  decode: (reader) => utf8.decode(reader.bytes() ?? undefined),
+  decode: (reader) => (reader.peek() === "bin" ? utf8.decode(reader.bytes() ?? undefined) : reader.text()),
 };
 
 /** Go `[]*Log`. */
@@ -314,7 +314,7 @@ function readRequest(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRequ
 }
 
 function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
-  return {
+  const request: AppendEntriesRequest = {
     kind: "appendEntries",
     header: fromHeader(value),
     term: term(value.Term),
@@ -323,8 +323,8 @@ function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
     prevLogTerm: term(value.PrevLogTerm),
     entries: value.Entries ?? [],
     leaderCommit: logIndex(value.LeaderCommitIndex),
-    ...(value.RepairID === null ? {} : { repairId: value.RepairID }),
   };
+  return value.RepairID === null ? request : { ...request, repairId: value.RepairID };
 }
 
 function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequest {
@@ -389,16 +389,16 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
     case "appendEntries": {
       const value = appendResponse.decode(reader);
       const { LastLog, NoRetryBackoff, RepairID, Success, Term } = value;
-      return {
+      const response = {
         kind: "appendEntriesResponse",
         header: fromHeader(value),
         term: term(Term),
         lastLog: logIndex(LastLog),
         success: Success,
         noRetryBackoff: NoRetryBackoff,
-        ...(RepairID === null ? {} : { repairId: RepairID }),
-        ...(value.LacksRoom ? { lacksRoom: true } : {}),
-      };
+      } as const;
+      const flagged = value.LacksRoom ? ({ ...response, lacksRoom: true } as const) : response;
+      return RepairID === null ? flagged : { ...flagged, repairId: RepairID };
     }
     case "requestVote": {
       const { Granted, Provisional, Term, ...head } = voteResponse.decode(reader);
@@ -441,6 +441,7 @@ function toHeader(value: Header): HeaderStruct {
 }
 
 function fromHeader({ Addr, ID, ProtocolVersion }: HeaderStruct): Header {
+  if (ID !== "" && Addr !== "") return { protocolVersion: ProtocolVersion, id: serverId(ID), address: Addr };
   return {
     protocolVersion: ProtocolVersion,
     ...(ID === "" ? {} : { id: serverId(ID) }),
