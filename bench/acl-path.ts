@@ -15,7 +15,7 @@ const requestsPerRound = 200_000;
 const warmRounds = 3;
 
 function appOf(server: Server): App {
-  const context: Omit<HttpContext, "renderings"> = {
+  const context: Omit<HttpContext, "renderings" | "slicer"> = {
     rpc: server,
     datacenter: "dc1",
     nodeName: "n1",

@@ -22,9 +22,7 @@ import { ruleAuthorizer } from "./rules/authorizer.ts";
 import { TokenCache } from "./token-cache.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
-import { hasLongRules } from "./rules-limit.ts";
-import { completeWork, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { SlicedResult } from "../lib/async/sliced-result.ts";
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
@@ -154,9 +152,7 @@ export class RemoteAccess implements Access {
     const generation = this.#generation;
     try {
       const reply = await this.#read(secret, signal);
-      const work = resolved(reply, settings);
-      const isLong = reply.Token !== null && hasLongRules(reply.Token, expandedLookup(reply));
-      const found = isLong ? await new SlicedResult(clock, work).done() : completeWork(work);
+      const found = await clock.slicer.run(resolved(reply, settings));
       this.#store(secret, { ...found, generation });
       return found.authorizer;
     } catch (error) {

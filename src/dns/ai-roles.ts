@@ -1,5 +1,4 @@
 /** Finds the instances that have an AI role, across services: `mcp-server.ai.consul.`. */
-import { resultOf } from "../lib/async/sliced-result.ts";
 import { filterSliced, forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -38,10 +37,7 @@ export class AiRoles {
       this.#catalog.instances(reading, { ...wanted, service, tag: "", variant: "plain" }),
     );
     const all = (await Promise.all(lists)).flat();
-    return resultOf(
-      this.#clock,
-      filterSliced(all, ({ Service }) => Service?.AI?.Role === wanted.role),
-    );
+    return this.#clock.slicer.run(filterSliced(all, ({ Service }) => Service?.AI?.Role === wanted.role));
   }
 
   async #names(reading: ReadContext, wanted: RoleLookup): Promise<readonly string[]> {

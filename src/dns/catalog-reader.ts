@@ -1,6 +1,5 @@
 /** Reads the catalog for DNS lookups. */
 import { type QualifiedName, joinName, localName, namespacePart, qualify } from "../domain/qualified-name.ts";
-import { resultOf } from "../lib/async/sliced-result.ts";
 import { flatMapSliced, forEachSliced } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
@@ -60,8 +59,8 @@ export class CatalogReader {
     const method = wanted.variant === "api-gateway" ? internalServiceGateways : healthServiceNodes;
     const reply = await this.#read(reading, reading.calls.address(method, wanted.namespace ?? ""), request);
     const { clock } = this.#deps;
-    const healthy = resultOf(clock, healthyInstances(reply, settings.onlyPassing));
-    return isImplicit ? resultOf(clock, selectByTag(await healthy, wanted.tag)) : healthy;
+    const healthy = clock.slicer.run(healthyInstances(reply, settings.onlyPassing));
+    return isImplicit ? clock.slicer.run(selectByTag(await healthy, wanted.tag)) : healthy;
   }
 
   /** Returns the names of the services that have an instance that passes the filter. */
@@ -104,8 +103,7 @@ export class CatalogReader {
     };
     const { clock } = this.#deps;
     const names = new Set<QualifiedName>();
-    await resultOf(
-      clock,
+    await clock.slicer.run(
       forEachSliced(
         gateways,
         ({ Service }) => Service && names.add(qualify(Service.Namespace, Service.Service)),
@@ -120,7 +118,7 @@ export class CatalogReader {
             Service: atPort(gateway, port),
           })),
     );
-    return resultOf(clock, listeners);
+    return clock.slicer.run(listeners);
   }
 
   async node(reading: ReadContext, wanted: NodeLookup): Promise<Node | undefined> {

@@ -1,6 +1,5 @@
 /** Finds the node that has an address. An unchanged list of nodes is the same object, so each is indexed once. */
-import { SlicedResult } from "../lib/async/sliced-result.ts";
-import { forEachSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { forEachSliced, type SlicedWork, afterWork } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
 import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Retention } from "../lib/retention/retention.ts";
@@ -14,8 +13,8 @@ export function findNodeByAddress(
   nodes: Nodes,
   address: string,
 ): Node | undefined | Promise<Node | undefined> {
-  const indexing = retention.derive(nodes, indexOf, () => new SlicedResult(clock, indexOf(nodes)));
-  return indexing.with((index) => index.get(address));
+  const indexing = retention.deriveWork(nodes, indexOf, () => indexOf(nodes));
+  return clock.slicer.run(afterWork(indexing, (index: ReadonlyMap<string, Node>) => index.get(address)));
 }
 
 function* indexOf(nodes: Nodes): SlicedWork<ReadonlyMap<string, Node>> {

@@ -16,12 +16,14 @@ import {
 import { framed } from "./frames.ts";
 import { Recursors } from "./recursor.ts";
 import { testSettings } from "./testing/kit.ts";
+import { untimedSlicer } from "../lib/async/time-slicer.ts";
 
 test("at most 512 recursor queries are in flight", async () => {
   const timers: (() => void)[] = [];
   const clock: Clock = {
     monotonicMs: () => monotonicMs(0),
     wallMs: () => wallMs(0),
+    slicer: untimedSlicer(),
     after: (_, fn) => {
       timers.push(fn);
       return { [Symbol.dispose]: () => undefined };

@@ -7,7 +7,6 @@
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
 import { unreachable } from "../lib/assert.ts";
-import { resultOf } from "../lib/async/sliced-result.ts";
 import { shuffled } from "../lib/collections/shuffled.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { Retention } from "../lib/retention/retention.ts";
@@ -292,7 +291,7 @@ export class DnsResolver {
       ttl: serviceTtl(settings, role),
     };
     if (question.type === dnsType.PTR)
-      return found({ answers: await resultOf(this.#deps.clock, serviceNameRecords(context, instances)) });
+      return found({ answers: await this.#deps.clock.slicer.run(serviceNameRecords(context, instances)) });
     return this.#chosen(queryContext, context, shuffled(instances, this.#random));
   }
 
@@ -304,7 +303,7 @@ export class DnsResolver {
     const { settings, question } = queryContext;
     queryContext.sources?.invalidate();
     const reply = await executeQuery(this.#deps, settings, { ...lookup, source: queryContext.source });
-    const nodes = await resultOf(this.#deps.clock, markKeptAsPassing(reply));
+    const nodes = await this.#deps.clock.slicer.run(markKeptAsPassing(reply));
     if (nodes.length === 0) return noSuchName;
     const context: RecordContext = {
       settings,

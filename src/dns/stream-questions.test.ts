@@ -3,6 +3,7 @@ import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
 import type { Connection, ConnectionHandler } from "../lib/net.ts";
 import { framed } from "./frames.ts";
 import { serveStream, type StreamDeps } from "./stream-questions.ts";
+import { untimedSlicer } from "../lib/async/time-slicer.ts";
 
 const nowhere = { host: "192.0.2.1", port: 1 };
 
@@ -50,6 +51,7 @@ function serve(answer: StreamDeps["answer"] = (question) => question): {
   const clock: Clock = {
     monotonicMs: () => monotonicMs(0),
     wallMs: () => wallMs(0),
+    slicer: untimedSlicer(),
     after: (_, fn) => {
       timers.push(fn);
       return { [Symbol.dispose]: () => void timers.splice(timers.indexOf(fn), 1) };

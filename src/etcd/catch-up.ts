@@ -3,7 +3,6 @@
  * compaction cannot affect it.
  */
 import { interruptible, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { range } from "../wire/etcd/api.ts";
@@ -90,7 +89,7 @@ async function loadSnapshot(
     if (signal.aborted) throw new EtcdError("unavailable", "the server is shutting down");
   };
   try {
-    replica.install(manifest, await runSliced(clock, interruptible(decode(), requireRunning)));
+    replica.install(manifest, await clock.slicer.run(interruptible(decode(), requireRunning)));
   } catch (cause) {
     if (!(cause instanceof DecodeError)) throw cause;
     throw new EtcdError("data", `${name} cannot be restored: ${cause.message}`, { cause });

@@ -3,7 +3,6 @@
  * server may take over, and this one steps down before that.
  */
 import { interruptible } from "../lib/async/sliced-work.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { pause } from "../lib/async/pause.ts";
 import {
@@ -148,7 +147,7 @@ export class Leadership {
     };
     this.#isDecoding = true;
     try {
-      return await runSliced(clock, interruptible(replica.machine.prepare(state, check), requireLeadership));
+      return await clock.slicer.run(interruptible(replica.machine.prepare(state, check), requireLeadership));
     } finally {
       this.#isDecoding = false;
     }

@@ -8,7 +8,6 @@ import { featureOf } from "../wire/rpc/additions.ts";
 import * as codes from "../domain/errors/codes.ts";
 import type { Consensus } from "../ports/consensus.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import type { Clock } from "../lib/clock.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { MsgpackReader, type Origin } from "../wire/msgpack/reader.ts";
@@ -58,7 +57,7 @@ export async function proposeLarge<Body, Result>(
   command: Command<Body, Result>,
   { body, capacity, clock }: { readonly body: Body; readonly capacity: number; readonly clock: Clock },
 ): Promise<Result> {
-  const { bytes, decoded, addedField } = await runSliced(clock, encodeLarge(command, body, capacity));
+  const { bytes, decoded, addedField } = await clock.slicer.run(encodeLarge(command, body, capacity));
   const feature = command.feature?.(body);
   if (feature !== undefined) proposer.gate.require(feature);
   if (addedField !== undefined) proposer.gate.require(featureOf(addedField));

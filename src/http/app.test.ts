@@ -10,8 +10,10 @@ import { createApp } from "./app.ts";
 import { readParams, type ReadParams } from "./read-params.ts";
 import { indentJson, jsonResponse, parseJson, plainResponse } from "./respond.ts";
 import { decodePath, QueryParams, type HttpContext, type HttpRequest, type Route } from "./types.ts";
+import { untimedSlicer } from "../lib/async/time-slicer.ts";
 
 const context: HttpContext = {
+  slicer: untimedSlicer(),
   renderings: new Renderings(new Retention()),
   rpc: { call: () => Promise.reject(new NoLeaderError()) },
   datacenter: "dc1",

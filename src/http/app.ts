@@ -32,6 +32,7 @@ import type { UiHandler } from "./ui/handler.ts";
 import { writeAccess } from "./write-access.ts";
 import { RequestContexts, type Recording } from "./request-context.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
+import { untimedSlicer } from "../lib/async/time-slicer.ts";
 
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const plainAscii = /^[!-$&-~]*$/;
@@ -45,7 +46,7 @@ const namingPrefixes = [kvPrefix, "/v1/event/fire/"];
 const malformedQuery = /;|%(?![0-9a-fA-F]{2})/;
 
 export interface AppOptions extends Omit<RetainedResponsesDeps, "context">, Pick<RenderingsDeps, "gzip"> {
-  readonly context: Omit<HttpContext, "renderings">;
+  readonly context: Omit<HttpContext, "renderings" | "slicer">;
   /** The budget of renderings and retained responses. Default: one of the app's own. */
   readonly retention?: Retention;
   readonly routes: readonly Route[];
@@ -84,7 +85,8 @@ export function createApp(options: AppOptions): App {
   };
   const log = new RequestLog(options.context.log, clock);
   const renderings = new Renderings(options.retention ?? new Retention(), options);
-  const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings };
+  const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
+  const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings, slicer };
   const retained = new RetainedResponses({ ...options, context });
   const setUp: SetUp = {
     options,

@@ -11,6 +11,7 @@ import { cursorOf } from "./paging.ts";
 import { Renderings } from "./rendering.ts";
 import { slicedJsonResponse } from "./respond.ts";
 import type { HttpResponse, RoutedRequest } from "./types.ts";
+import { TimeSlicer } from "../lib/async/time-slicer.ts";
 
 type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
 
@@ -28,7 +29,7 @@ function renderer(
     count += 1;
     writer.raw(JSON.stringify(row));
   };
-  const pieces = new ListPieces(new Retention(), () => undefined, {
+  const pieces = new ListPieces(new Retention(), {
     lengthMax: 80,
     lengthMin: 20,
     listBytesMax,
@@ -44,7 +45,7 @@ function renderer(
       deflate: isGzip ? deflate : undefined,
     };
     const parts: Uint8Array[] = [];
-    for await (const part of pieces.render(list)) parts.push(part);
+    for (const part of pieces.render(list)) if (part !== undefined) parts.push(part);
     const body = Buffer.concat(parts);
     expect((isGzip ? gunzipSync(body) : body).toString()).toBe(
       isPretty ? `${JSON.stringify(rows, null, 4)}\n` : JSON.stringify(rows),
@@ -96,7 +97,7 @@ test.each([
   [true, true],
 ])("a list is rendered within an object; gzip: %s, pretty: %s", async (isGzip, isPretty) => {
   const value = { Rows: rowsOf(40), Empty: [], Long: "x".repeat(300) };
-  const parts = new ListPieces(new Retention(), () => undefined, {
+  const parts = new ListPieces(new Retention(), {
     lengthMax: 80,
     lengthMin: 20,
     listBytesMax: 1e6,
@@ -109,7 +110,7 @@ test.each([
     deflate: isGzip ? deflate : undefined,
     enclosure: { before: '{"Rows":', after: `,"Empty":[],"Long":"${value.Long}"}` },
   });
-  const body = Buffer.concat(await Array.fromAsync(parts));
+  const body = Buffer.concat([...parts].filter((part) => part !== undefined));
   expect((isGzip ? gunzipSync(body) : body).toString()).toBe(
     isPretty ? `${JSON.stringify(value, null, 4)}\n` : JSON.stringify(value),
   );
@@ -118,8 +119,7 @@ test.each([
 test.each([false, true])("a large row is compressed in parts, with pauses; pretty: %s", async (isPretty) => {
   const rows = [{ n: 1 }, { n: 2, tags: Array.from({ length: 500 }, (_, at) => `tag ${at}`) }, { n: 3 }];
   const sincePause = { bytes: 0, bytesMax: 0 };
-  const pause = (): undefined => void (sincePause.bytes = 0);
-  const parts = new ListPieces(new Retention(), pause, {
+  const parts = new ListPieces(new Retention(), {
     lengthMax: 80,
     lengthMin: 20,
     listBytesMax: 1e6,
@@ -134,7 +134,12 @@ test.each([false, true])("a large row is compressed in parts, with pauses; prett
       return deflate(bytes);
     },
   });
-  const body = gunzipSync(Buffer.concat(await Array.fromAsync(parts))).toString();
+  const sent: Uint8Array[] = [];
+  for (const part of parts) {
+    if (part === undefined) sincePause.bytes = 0;
+    else sent.push(part);
+  }
+  const body = gunzipSync(Buffer.concat(sent)).toString();
   expect(body).toBe(isPretty ? `${JSON.stringify(rows, null, 4)}\n` : JSON.stringify(rows));
   expect(sincePause.bytesMax).toBe(80);
 });
@@ -156,18 +161,20 @@ const responders: Record<string, (request: RoutedRequest) => HttpResponse | Prom
 test.each(Object.entries(responders))("%s is indented over several turns", async (_, respond) => {
   const manual = new ManualClock();
   const counts = { readings: 0, turns: 0 };
-  const renderings = new Renderings(new Retention(), {
-    clock: {
-      wallMs: () => manual.wallMs(),
-      monotonicMs: () => monotonicMs((counts.readings += 5)),
-      after: (_delayMs, run) => {
-        counts.turns += 1;
-        setImmediate(run);
-        return { [Symbol.dispose]: () => undefined };
-      },
+  const renderings = new Renderings(new Retention());
+  const slicer = new TimeSlicer({
+    wallMs: () => manual.wallMs(),
+    monotonicMs: () => monotonicMs((counts.readings += 5)),
+    after: (_delayMs, run) => {
+      counts.turns += 1;
+      setImmediate(run);
+      return { [Symbol.dispose]: () => undefined };
     },
   });
-  const { body } = await respond({ isPretty: true, context: { renderings } } as unknown as RoutedRequest);
+  const { body } = await respond({
+    isPretty: true,
+    context: { renderings, slicer },
+  } as unknown as RoutedRequest);
   expect(counts.turns).toBeGreaterThan(3);
   expect(Buffer.from(body as Uint8Array).toString()).toBe(`${JSON.stringify(largeRows, null, 4)}\n`);
 });

@@ -4,7 +4,13 @@
  * A piece is found by the cursor of its first row, so a change costs only the piece that it falls into. Compressed
  * pieces are independent DEFLATE blocks of one gzip stream. Other requests run between two pieces.
  */
-import { afterWork, isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import {
+  afterWork,
+  isSliced,
+  type MaybeSliced,
+  type SlicedWork,
+  type SlicedItems,
+} from "../lib/async/sliced-work.ts";
 import { combineCrc32 } from "../lib/bytes/crc32.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { crc32 } from "../lib/bytes/native-crc32.ts";
@@ -64,31 +70,29 @@ type Pieces = Map<string, Piece>;
 
 export class ListPieces {
   readonly #lists: RetainedMap<string, Pieces>;
-  readonly #pause: () => Promise<void> | undefined;
   readonly #limits: PieceLimits;
 
-  /** `pause` yields to the event loop if that is due. */
-  constructor(retention: Retention, pause: () => Promise<void> | undefined, limits = defaultLimits) {
+  constructor(retention: Retention, limits = defaultLimits) {
     this.#lists = retention.map();
-    this.#pause = pause;
     this.#limits = limits;
   }
 
   /** Yields the JSON array of the rows, as a gzip stream with `deflate`. */
-  async *render<T>(list: PiecedList<T>): AsyncGenerator<Uint8Array> {
+  *render<T>(list: PiecedList<T>): SlicedItems<Uint8Array> {
     if (list.deflate !== undefined) yield gzipHeader;
     let crc = 0;
     let size = 0;
-    for await (const piece of this.#pieces(list)) {
+    for (const piece of this.#pieces(list)) {
+      yield piece?.bytes;
+      if (piece === undefined) continue;
       if (list.deflate !== undefined) crc = combineCrc32(crc, piece.crc, piece.plainSize);
       size += piece.plainSize;
-      yield piece.bytes;
     }
     const closing = closingOf(list);
     yield list.deflate === undefined ? closing : gzipEnd(closing, crc, size);
   }
 
-  async *#pieces<T>(list: PiecedList<T>): AsyncGenerator<Piece> {
+  *#pieces<T>(list: PiecedList<T>): SlicedItems<Piece> {
     const { key, rows } = list;
     const { lengthMin, listBytesMax } = this.#limits;
     // Concurrent renderings share `known`, and so each other's new pieces.
@@ -98,10 +102,10 @@ export class ListPieces {
     let usedBytes = 0;
     try {
       for (let at = 0; at < rows.length;) {
-        await this.#pause();
+        yield;
         const cursor = list.cursorOf(rows[at] as T);
         const found = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
-        const piece = isSliced(found) ? await this.#finish(found) : found;
+        const piece = isSliced(found) ? yield* found : found;
         if (key !== undefined && piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
           known.set(cursor, piece);
           used.set(cursor, piece);
@@ -142,14 +146,6 @@ export class ListPieces {
         return afterWork(encodeLongText(compact.slice(), list, { depth, partBytes }), pieceOf);
       return isPretty ? JsonWriter.render(indent, compact, encodePiece) : encodePiece(compact);
     });
-  }
-
-  async #finish<T>(work: SlicedWork<T>): Promise<T> {
-    for (;;) {
-      const step = work.next();
-      if (step.done === true) return step.value;
-      await this.#pause();
-    }
   }
 }
 

@@ -1,11 +1,18 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
-import { mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import {
+  mapSliced,
+  type SlicedWork,
+  afterWork,
+  forEachSliced,
+  type MaybeSliced,
+  type SlicedItems,
+} from "../lib/async/sliced-work.ts";
 import type { PiecedList } from "./list-pieces.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { indentedAtOnceBytesMax } from "../wire/schema/indent-sliced.ts";
 import { JsonWriter, writePretty, type WriteJson } from "../wire/schema/json-writer.ts";
-import type { Compressor } from "./rendering.ts";
+import { type Compressor, renderOnce } from "./rendering.ts";
 import { inCursorOrder, pageOf, parsePaging } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
 import { prettySliced } from "./respond.ts";
@@ -17,6 +24,8 @@ export const piecedRowsMin = 256;
 const streamedRowsMin = 5_000;
 /** Parameters that differ between the requests of one watcher. */
 const waitParameters = /(?:^|&)(?:index|wait)=[^&]*/gu;
+
+type RenderContext = Pick<HttpContext, "renderings" | "slicer">;
 
 export interface SharedList<T> {
   /** The part of the reply that the server reuses for identical requests. */
@@ -35,36 +44,34 @@ export interface SharedList<T> {
 
 export function listResponse<T>(
   request: RoutedRequest,
-  { renderings }: Pick<HttpContext, "renderings">,
+  context: RenderContext,
   list: SharedList<T>,
 ): HttpResponse | Promise<HttpResponse> {
   const { shared, variant, cursorOf, rows = () => shared as readonly T[] } = list;
   const paging = parsePaging(request);
-  if (paging === undefined) return wholeResponse(request, { renderings }, list);
-  return renderings
-    .resultOf(shared, `${variant} in order`, () => inCursorOrder(rows(), cursorOf))
-    .then((ordered) => {
-      const page = pageOf(paging, ordered, cursorOf);
-      return wholeResponse(
-        request,
-        { renderings },
-        {
-          ...list,
-          // Only an array is rendered in pieces.
-          shared: Array.isArray(shared) ? page.rows : page,
-          rows: () => page.rows,
-          headers: { ...list.headers, ...page.headers },
-        },
-      );
+  if (paging === undefined) return wholeResponse(request, context, list);
+  const ordering = renderOnce(context, [shared, `${variant} in order`], () =>
+    inCursorOrder(rows(), cursorOf),
+  );
+  return Promise.resolve(ordering).then((ordered) => {
+    const page = pageOf(paging, ordered, cursorOf);
+    return wholeResponse(request, context, {
+      ...list,
+      // Only an array is rendered in pieces.
+      shared: Array.isArray(shared) ? page.rows : page,
+      rows: () => page.rows,
+      headers: { ...list.headers, ...page.headers },
     });
+  });
 }
 
 /** Like `listResponse`, without paging. */
 export function wholeResponse<T>(
   request: RoutedRequest,
-  { renderings }: Pick<HttpContext, "renderings">,
+  context: RenderContext,
   list: SharedList<T>,
 ): HttpResponse | Promise<HttpResponse> {
+  const { renderings } = context;
   const { shared, rows = () => shared as readonly T[] } = list;
   const { writeList = (writer, some) => writer.array(some, list.write) } = list;
   const headers = { "Content-Type": "application/json", ...list.headers };
@@ -72,15 +79,15 @@ export function wholeResponse<T>(
   const isLong = Array.isArray(shared) && shared.length >= piecedRowsMin;
   const shown = isLong ? renderings.retention.derive(shared, `${list.variant} rows`, rows) : [];
   if (shown.length >= piecedRowsMin)
-    return piecedResponse(request, { renderings }, { ...list, variant, headers, rows: () => shown });
+    return piecedResponse(request, context, { ...list, variant, headers, rows: () => shown });
   const gzip =
     renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
   const encode = (plain: Uint8Array): EncodedBody => encodeBody(plain, gzip);
-  const encodePretty = (compact: Uint8Array): EncodedBody | Promise<EncodedBody> =>
+  const encodePretty = (compact: Uint8Array): MaybeSliced<EncodedBody> =>
     compact.length > indentedAtOnceBytesMax
-      ? renderings.runSliced(prettySliced(compact.slice())).then(encode)
+      ? afterWork(prettySliced(compact.slice()), encode)
       : JsonWriter.render(writePretty, compact, encode);
-  const encoded = renderings.retention.derive(shared, gzip === undefined ? variant : `${variant} gzip`, () =>
+  const encoded = renderOnce(context, [shared, gzip === undefined ? variant : `${variant} gzip`], () =>
     JsonWriter.render(writeList, rows(), request.isPretty ? encodePretty : encode),
   );
   const respond = ({ body, isGzip }: EncodedBody): HttpResponse => ({
@@ -104,9 +111,10 @@ function encodeBody(plain: Uint8Array, gzip: Compressor | undefined): EncodedBod
 
 async function piecedResponse<T>(
   request: RoutedRequest,
-  { renderings: { gzip, pieces, retention } }: Pick<HttpContext, "renderings">,
+  context: RenderContext,
   { shared, variant, write, cursorOf, ...list }: SharedList<T> & { readonly rows: () => readonly T[] },
 ): Promise<HttpResponse> {
+  const { gzip, pieces } = context.renderings;
   const deflate = gzip?.isAccepted(request.header("accept-encoding")) === true ? gzip.deflate : undefined;
   const encoding = deflate === undefined ? variant : `${variant} gzip`;
   const headers = deflate === undefined ? list.headers : { ...list.headers, "Content-Encoding": "gzip" };
@@ -114,13 +122,13 @@ async function piecedResponse<T>(
   const query = request.search.replace(waitParameters, "").replace(/^&/u, "");
   const key = `${encoding} ${request.path}?${query} ${request.namespace} ${tokenOf(request)}`;
   const rows = list.rows();
-  const render = (): AsyncIterable<Uint8Array> =>
+  const render = (): SlicedItems<Uint8Array> =>
     pieces.render({ key, rows, write, isPretty: request.isPretty, cursorOf, deflate });
-  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: render() };
+  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: stream(context, render()) };
   return {
     status: 200,
     headers,
-    body: await retention.derive(shared, `${encoding} pieces`, () => collect(render())),
+    body: await renderOnce(context, [shared, `${encoding} pieces`], () => collect(render())),
   };
 }
 
@@ -144,13 +152,25 @@ export async function enclosedListResponse<T>(
   const first = list.cursorOf(list.rows[0] as T);
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
   const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
-  return { status: 200, headers, body: list.rows.length >= streamedRowsMin ? parts : await collect(parts) };
+  if (list.rows.length >= streamedRowsMin)
+    return { status: 200, headers, body: stream(request.context, parts) };
+  return { status: 200, headers, body: await request.context.slicer.run(collect(parts), "renderings") };
 }
 
-async function collect(parts: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+function* collect(parts: SlicedItems<Uint8Array>): SlicedWork<Uint8Array> {
   const all: Uint8Array[] = [];
-  for await (const part of parts) all.push(part);
+  yield* forEachSliced(parts, (part) => all.push(part));
   return joinBytes(all);
+}
+
+async function* stream(
+  { slicer }: RenderContext,
+  parts: SlicedItems<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  for (const part of parts) {
+    if (part === undefined) await slicer.checkpoint("renderings");
+    else yield part;
+  }
 }
 
 /** Renders a JSON array that no other reader shares. */

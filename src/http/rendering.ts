@@ -1,19 +1,8 @@
 /** Renders each shared result once, under the agent's retention budget. */
-import {
-  type MaybeSliced,
-  type SlicedWork,
-  afterWork,
-  completeWork,
-  isSliced,
-  startWork,
-} from "../lib/async/sliced-work.ts";
-import { SlicedResult } from "../lib/async/sliced-result.ts";
-import { slicerOf } from "../lib/async/time-slicer.ts";
-import type { Clock } from "../lib/clock.ts";
+import type { MaybeSliced } from "../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
 import { ListPieces } from "./list-pieces.ts";
-
-const utf8 = new TextEncoder();
+import type { Slicer } from "../lib/scheduling/slicer.ts";
 
 /** Content encoding. */
 export interface Compressor {
@@ -28,8 +17,6 @@ export interface Compressor {
 }
 
 export interface RenderingsDeps {
-  /** Without it, long work does not yield to other requests. */
-  readonly clock?: Clock | undefined;
   /** Without it, the listener compresses each response. */
   readonly gzip?: Compressor | undefined;
 }
@@ -38,16 +25,13 @@ export class Renderings {
   readonly retention: Retention;
   readonly pieces: ListPieces;
   readonly gzip: Compressor | undefined;
-  readonly #clock: Clock | undefined;
   readonly #memos: RetainedMap<string, WeakMap<object, unknown>>;
   #lastList: readonly object[] = [];
 
-  constructor(retention: Retention, { clock, gzip }: RenderingsDeps = {}) {
-    const slicer = clock && slicerOf(clock);
+  constructor(retention: Retention, { gzip }: RenderingsDeps = {}) {
     this.retention = retention;
-    this.pieces = new ListPieces(retention, () => slicer?.next("renderings"));
+    this.pieces = new ListPieces(retention);
     this.gzip = gzip;
-    this.#clock = clock;
     this.#memos = retention.map();
   }
 
@@ -66,31 +50,13 @@ export class Renderings {
     if (this.#lastList[0] !== row) this.#lastList = [row];
     return this.#lastList;
   }
+}
 
-  /** Returns the bytes of `render()`, once for each `shared` value and `variant`. */
-  bytesOf(
-    shared: object,
-    variant: string,
-    render: () => SlicedWork<string>,
-  ): Uint8Array | Promise<Uint8Array> {
-    return this.retention.derive(shared, variant, () =>
-      this.finish(afterWork(startWork(render()), (text: string) => utf8.encode(text))),
-    );
-  }
-
-  /** Runs long work in slices, once for each `shared` value and `variant`. */
-  resultOf<T>(shared: object, variant: unknown, work: () => SlicedWork<T>): Promise<T> {
-    return this.retention.derive(shared, variant, () => this.runSliced(work()));
-  }
-
-  /** Returns a result that is available, or runs its work in slices. */
-  finish<T>(outcome: MaybeSliced<T>): T | Promise<T> {
-    return isSliced(outcome) ? this.runSliced(outcome) : outcome;
-  }
-
-  runSliced<T>(work: SlicedWork<T>): Promise<T> {
-    return this.#clock === undefined
-      ? Promise.resolve(completeWork(work))
-      : new SlicedResult(this.#clock, work).done();
-  }
+/** Runs long work once for each `shared` value and `variant`. */
+export function renderOnce<T>(
+  { renderings, slicer }: { readonly renderings: Renderings; readonly slicer: Slicer },
+  [shared, variant]: readonly [shared: object, variant: unknown],
+  work: () => MaybeSliced<T>,
+): T | Promise<T> {
+  return slicer.run(renderings.retention.deriveWork(shared, variant, work), "renderings");
 }

@@ -35,7 +35,7 @@ export class RequestContexts {
 
   constructor(shared: HttpContext, retention: Retention) {
     const namer = new DefaultNamer(retention);
-    this.#name = (codec, reply) => shared.renderings.finish(namer.name(codec, reply));
+    this.#name = (codec, reply) => shared.slicer.run(namer.name(codec, reply));
     this.#shared = shared;
   }
 

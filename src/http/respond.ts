@@ -1,5 +1,5 @@
 /** Helpers that handlers share: JSON in and out, and the meta headers of reads. */
-import { isSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import type { MaybeSliced, SlicedWork } from "../lib/async/sliced-work.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { decodeTextFile } from "../lib/text/text-file.ts";
@@ -41,10 +41,10 @@ export async function slicedJsonResponse(
   rendering: MaybeSliced<string>,
   headers?: Readonly<Record<string, string>>,
 ): Promise<HttpResponse> {
-  const { renderings } = request.context;
-  const json = isSliced(rendering) ? await renderings.runSliced(rendering) : rendering;
+  const { slicer } = request.context;
+  const json = await slicer.run(rendering);
   if (!request.isPretty || json.length <= indentedAtOnceBytesMax) return jsonResponse(request, json, headers);
-  const body = await renderings.runSliced(prettySliced(utf8.encode(json)));
+  const body = await slicer.run(prettySliced(utf8.encode(json)));
   return { status: 200, headers: { ...jsonHeaders, ...headers }, body };
 }
 

@@ -21,6 +21,7 @@ import { createQuorumRoutes } from "./operator/quorum-routes.ts";
 import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
 import { QueryParams, type HttpContext, type HttpRequest, type Route, type RoutedRequest } from "./types.ts";
+import { untimedSlicer } from "../lib/async/time-slicer.ts";
 
 const noBytes = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(0));
 const profiles = {
@@ -64,6 +65,7 @@ const replies: Readonly<Record<string, object>> = {
 };
 
 const context: HttpContext = {
+  slicer: untimedSlicer(),
   renderings: new Renderings(new Retention()),
   rpc: {
     call: <Q, R>({ name, reply }: RpcMethod<Q, R>) => Promise.resolve((replies[name] ?? reply.zero) as R),

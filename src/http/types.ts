@@ -17,6 +17,7 @@ import { readFlag } from "./flag-params.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
+import type { Slicer } from "../lib/scheduling/slicer.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -70,6 +71,8 @@ export interface HttpContext {
   /** Times the waits for locks, queue items and barriers, which fail if this is absent. */
   readonly clock?: Clock | undefined;
   readonly renderings: Renderings;
+  /** Runs the request's long work. */
+  readonly slicer: Slicer;
   readonly datacenter: string;
   readonly nodeName: string;
   readonly log: Log;

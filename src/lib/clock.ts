@@ -1,4 +1,5 @@
 import type { Brand } from "./brand.ts";
+import type { Slicer } from "./scheduling/slicer.ts";
 
 /** Milliseconds on a monotonic clock with an arbitrary origin. */
 export type MonotonicMs = Brand<number, "MonotonicMs">;
@@ -15,17 +16,8 @@ export function wallMs(value: number): WallMs {
   return value as WallMs;
 }
 
-/** A kind of long work with a queue of its own, so that its backlog does not delay the other kinds. */
-export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings" | "proxies";
-
-/** Schedules the steps of long work. See `async/time-slicer.ts`. */
-export interface Slicer {
-  /** Resolves when the next step may run. The steps of one queue run in order. */
-  next(queue: SlicerQueue): Promise<void>;
-}
-
-/** The only source of time below the composition root. */
-export interface Clock {
+/** Time and timers: all that a browser or the client library needs. */
+export interface BaseClock {
   /** Monotonic time with an arbitrary origin. Use it for all intervals and deadlines. */
   monotonicMs(): MonotonicMs;
   /** Wall clock time, which may jump. Use it only for values that people or peers read. */
@@ -34,8 +26,12 @@ export interface Clock {
   cpuMs?(): number;
   /** Minutes that local time is east of UTC at that time. A clock without it is in UTC. */
   utcOffsetMinutes?(wallMs: number): number;
-  /** Shared by all long work on this event loop. Without it, each task has time slices of its own. */
-  readonly slicer?: Slicer;
   /** Runs `fn` once, at the earliest `delayMs` from now. Disposing cancels. */
   after(delayMs: number, fn: () => void): Disposable;
+}
+
+/** The only source of time below the composition root. */
+export interface Clock extends BaseClock {
+  /** Runs the agent's own long work. A request's work uses the slicer of that request. */
+  readonly slicer: Slicer;
 }

@@ -1,6 +1,6 @@
 /** Retries of HTTP requests that a service throttled or could not serve, with jittered exponential backoff. */
 import { backoffMs, equalJitter, type BackoffPolicy } from "./async/backoff.ts";
-import type { Clock } from "./clock.ts";
+import type { BaseClock } from "./clock.ts";
 import { pause } from "./async/pause.ts";
 import type { Rng } from "./rng.ts";
 
@@ -12,7 +12,7 @@ export interface Sleeper {
 }
 
 /** Returns a sleeper whose waits `signal` cancels. */
-export function sleeperOf(clock: Clock, rng: Sleeper["rng"], signal: AbortSignal): Sleeper {
+export function sleeperOf(clock: BaseClock, rng: Sleeper["rng"], signal: AbortSignal): Sleeper {
   return {
     rng,
     sleep: async (delayMs) => {

@@ -1,5 +1,5 @@
 /** Timestamps of log lines: local time with its offset from UTC, in the two layouts of Consul's logger. */
-import type { Clock } from "./clock.ts";
+import type { BaseClock } from "./clock.ts";
 
 export interface LogTime {
   readonly wallMs: number;
@@ -8,7 +8,7 @@ export interface LogTime {
 }
 
 /** Reads the clock and its time zone. */
-export function logTimeNow(clock: Clock): Required<LogTime> {
+export function logTimeNow(clock: BaseClock): Required<LogTime> {
   const wallMs = clock.wallMs();
   return { wallMs, utcOffsetMinutes: clock.utcOffsetMinutes?.(wallMs) ?? 0 };
 }

@@ -1,7 +1,6 @@
 /** Snapshot archive transfer: sent in chunks with backpressure, received up to a size limit. */
 import type { Clock } from "../lib/clock.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { DecodeError } from "../lib/errors.ts";
 import type { Connection } from "../lib/net.ts";
 
@@ -48,7 +47,7 @@ export class ArchiveBuffer {
   }
 
   /** Returns the whole archive. Call only once. */
-  take(clock: Clock): Promise<Uint8Array> {
-    return runSliced(clock, joinBytesSliced(this.#chunks.splice(0)));
+  async take(clock: Clock): Promise<Uint8Array> {
+    return clock.slicer.run(joinBytesSliced(this.#chunks.splice(0)));
   }
 }

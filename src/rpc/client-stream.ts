@@ -1,6 +1,5 @@
 /** Client side of one pooled stream, which carries one RPC at a time. */
 import { interruptible } from "../lib/async/sliced-work.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { encodeSliced } from "../wire/schema/encode-sliced.ts";
 import { makingCallPrefix } from "../domain/errors/code.ts";
 import type { Clock } from "../lib/clock.ts";
@@ -106,7 +105,7 @@ export class ClientStream implements YamuxStreamHandler {
         timer: clock.after(call.timeoutMs, () => this.#abort(timeout())),
         unlisten: signal === undefined ? nothing : () => signal.removeEventListener("abort", abort),
       };
-      if (bytes === undefined) this.#sendLarge(call, capacity);
+      if (bytes === undefined) void this.#sendLarge(call, capacity);
       else this.#stream.send(bytes);
       if (signal?.aborted === true) abort();
     }) as Promise<R>;
@@ -125,17 +124,19 @@ export class ClientStream implements YamuxStreamHandler {
   }
 
   /** Sends nothing if the pending RPC ends during the encoding. */
-  #sendLarge<Q, R>(call: ClientCall<Q, R>, capacity: number): void {
+  async #sendLarge<Q, R>(call: ClientCall<Q, R>, capacity: number): Promise<void> {
     const pending = this.#pending;
     const requirePending = (): void => {
       if (this.#pending !== pending) throw new RpcAbandonedError({ mayHaveArrived: false });
     };
     const writer = new MsgpackWriter(capacity);
     const encoding = encodeSliced(writer, (frame) => writeFrame(frame, call));
-    runSliced(this.#deps.clock, interruptible(encoding, requirePending)).then(
-      () => this.#pending === pending && this.#stream.send(writer.take()),
-      (error: Error) => this.#pending === pending && this.#abort(error),
-    );
+    try {
+      await this.#deps.clock.slicer.run(interruptible(encoding, requirePending));
+      if (this.#pending === pending) this.#stream.send(writer.take());
+    } catch (error) {
+      if (this.#pending === pending) this.#abort(error as Error);
+    }
   }
 
   /** Fails the RPC with this sequence number, if it is still in flight. */
@@ -189,7 +190,9 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    const decoded = this.#deps.replies.decode(method.reply, pair, reader.position);
+    const decoded = this.#deps.clock.slicer.run(
+      this.#deps.replies.decode(method.reply, pair, reader.position),
+    );
     const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);

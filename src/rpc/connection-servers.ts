@@ -120,7 +120,8 @@ export class ConnectionServers {
     return {
       service,
       tickets,
-      longLists: retention && { clock, retention },
+      slicer: clock.slicer,
+      retention,
       log,
       metrics,
       unknownFields: this.#unknownFields,

@@ -1,35 +1,28 @@
 /** Encodes the long lists and maps of RPC replies in time slices, and a list once for all callers that get it. */
 import { asSliced, isSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
-import type { Clock } from "../lib/clock.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { MsgpackWriter, type OmittedList } from "../wire/msgpack/writer.ts";
 
 const chunkBytes = 48 * 1024;
 
-export interface LongListDeps {
-  readonly clock: Clock;
-  readonly retention: Retention;
-}
-
-/** Returns `message` with the elements of the omitted lists inserted. */
-export async function insertLists(
-  { clock, retention }: LongListDeps,
+/** Returns the parts of `message` with the elements of the omitted lists between them. */
+export function* insertLists(
+  retention: Retention,
   message: Uint8Array,
   lists: readonly OmittedList[],
-): Promise<Uint8Array> {
+): SlicedWork<readonly Uint8Array[]> {
   const parts: Uint8Array[] = [];
   let from = 0;
   for (const list of lists) {
-    const encode = (): Promise<Uint8Array> => runSliced(clock, encodeList(list));
+    const encode = (): SlicedWork<Uint8Array> => encodeList(list);
     // One variant for each pair of a codec and its sparseness.
     const form = retention.derive(list.codec, list.isSparse, () => Symbol("form"));
-    const encoding = isSliced(list.elements) ? encode() : retention.derive(list.elements, form, encode);
-    parts.push(message.subarray(from, list.at), await encoding);
+    const encoding = isSliced(list.elements) ? encode() : retention.deriveWork(list.elements, form, encode);
+    parts.push(message.subarray(from, list.at), yield* asSliced(encoding));
     from = list.at;
   }
-  return runSliced(clock, joinBytesSliced([...parts, message.subarray(from)]));
+  return [...parts, message.subarray(from)];
 }
 
 function* encodeList(list: OmittedList): SlicedWork<Uint8Array> {

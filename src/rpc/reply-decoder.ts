@@ -2,13 +2,14 @@
  * Decodes large replies in time slices, and a run of equal replies once. One change answers all watchers of a service
  * with the same bytes, and callers that get the same object also share its rendering.
  */
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { sameBytes, sameBytesSliced } from "../lib/bytes/same-bytes.ts";
 import type { Clock } from "../lib/clock.ts";
 import { Retention, type RetainedMap } from "../lib/retention/retention.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
+import { SharedWork, joinWork, type MaybeShared } from "../lib/async/shared-work.ts";
+import { asSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
 
 /** Smaller replies are cheap to decode, and would interrupt a run. */
 const sharedBytesMin = 2_048;
@@ -20,7 +21,7 @@ type Decoder<R> = Pick<Codec<R>, "decode">;
 interface Decoded {
   readonly codec: unknown;
   readonly bytes: Uint8Array;
-  /** A promise if the reply is large. */
+  /** Shared work if the reply is large. */
   readonly reply: unknown;
 }
 
@@ -35,10 +36,10 @@ export class ReplyDecoder {
   }
 
   /**
-   * Decodes the reply that begins at `start`, synchronously unless it is large. `message` must not change afterwards.
-   * Throws or rejects with `DecodeError`.
+   * Decodes the reply that begins at `start`, or returns that work if it is large. `message` must not change afterwards.
+   * Throws `DecodeError`.
    */
-  decode<R>(codec: Decoder<R>, message: Uint8Array, start = 0): R | Promise<R> {
+  decode<R>(codec: Decoder<R>, message: Uint8Array, start = 0): MaybeSliced<R> {
     if (message.length - start < sharedBytesMin) return codec.decode(new MsgpackReader(message, start));
     const bytes = message.subarray(start);
     const last = this.#held.get("last");
@@ -46,16 +47,20 @@ export class ReplyDecoder {
     const isLarge = bytes.length >= slicedDecodeBytesMin;
     if (!isLarge && candidate !== undefined && sameBytes(candidate.bytes, bytes)) return candidate.reply as R;
     const reply = isLarge
-      ? this.#decodeLarge(codec, bytes, candidate)
+      ? new SharedWork(decodeLarge(codec, bytes, candidate))
       : codec.decode(new MsgpackReader(bytes));
     if (last === undefined) this.#clock.after(heldMs, () => this.#held.clear());
     this.#held.set("last", { codec, bytes, reply }, 2 * bytes.length);
-    return reply;
+    return joinWork(reply);
   }
+}
 
-  async #decodeLarge<R>(codec: Decoder<R>, bytes: Uint8Array, candidate: Decoded | undefined): Promise<R> {
-    if (candidate !== undefined && (await runSliced(this.#clock, sameBytesSliced(candidate.bytes, bytes))))
-      return candidate.reply as Promise<R>;
-    return runSliced(this.#clock, decodeSliced(codec, new MsgpackReader(bytes)));
-  }
+function* decodeLarge<R>(
+  codec: Decoder<R>,
+  bytes: Uint8Array,
+  candidate: Decoded | undefined,
+): SlicedWork<R> {
+  if (candidate !== undefined && (yield* sameBytesSliced(candidate.bytes, bytes)))
+    return yield* asSliced(joinWork(candidate.reply as MaybeShared<R>));
+  return yield* decodeSliced(codec, new MsgpackReader(bytes));
 }

@@ -5,8 +5,6 @@
  * An error from the method leaves the stream open. If the peer closes or resets the stream, the in-flight request is
  * aborted and its response dropped. Source: protocol reference, RPC section 3.
  */
-import type { Clock } from "../lib/clock.ts";
-import { runSliced } from "../lib/async/sliced-result.ts";
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { BufferBudget } from "../lib/async/buffer-budget.ts";
@@ -29,13 +27,16 @@ import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { confineToDefault } from "./default-namespace.ts";
 import type { HealthFilter } from "./health-filter.ts";
-import { insertLists, type LongListDeps } from "./long-lists.ts";
+import { insertLists } from "./long-lists.ts";
 import { callForOlderAgent } from "./older-agents.ts";
 import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import { splitQualifiedMethod } from "../domain/qualified-name.ts";
 import { features } from "../wire/gossip/features.ts";
+import type { Slicer } from "../lib/scheduling/slicer.ts";
+import type { Retention } from "../lib/retention/retention.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -73,8 +74,9 @@ export interface RequestStreamDeps {
   readonly budget: ConnectionBudget;
   /** Absent if the connection issues none. */
   readonly tickets: IssuedTickets | undefined;
-  /** Absent if replies are encoded at once. */
-  readonly longLists: LongListDeps | undefined;
+  readonly slicer: Slicer;
+  /** Shares the encoding of long lists. Absent if replies are encoded at once. */
+  readonly retention: Retention | undefined;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
 }
@@ -197,7 +199,7 @@ export class RequestStream {
   }
 
   #serve(pair: Uint8Array, run: "first" | "repeated" = "first"): void {
-    const { service, metrics, longLists } = this.#deps;
+    const { service, metrics } = this.#deps;
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
@@ -205,12 +207,12 @@ export class RequestStream {
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
     const received = { pair, reader, header, method, run };
     const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
-    if (isLarge && longLists !== undefined) void this.#serveLarge(received, longLists.clock);
+    if (isLarge) void this.#serveLarge(received);
     else this.#dispatch(received);
   }
 
   /** Counts as a request in progress while it decodes. Never rejects. */
-  async #serveLarge(received: Received, clock: Clock): Promise<void> {
+  async #serveLarge(received: Received): Promise<void> {
     const { budget } = this.#deps;
     const { header, method, reader } = received;
     if (budget.isBusy) return this.#fail(header, codes.tryOtherServer.text);
@@ -218,7 +220,7 @@ export class RequestStream {
     budget.begin();
     let request: unknown;
     try {
-      request = await runSliced(clock, decodeSliced(method.request, reader));
+      request = await this.#deps.slicer.run(decodeSliced(method.request, reader));
     } catch (error) {
       if (!(error instanceof DecodeError)) return this.#failed(header, error);
       if (!this.#isClosed) this.#refuse(header, error.message);
@@ -299,12 +301,12 @@ export class RequestStream {
   }
 
   #reply(header: RequestHeader, { method, reply, ticket = 0 }: Reply): void {
-    const { writer, longLists } = this.#deps;
+    const { writer, retention, slicer } = this.#deps;
     if (this.#isClosed) return this.#done();
     const lists: OmittedList[] = [];
     let message: Uint8Array;
     try {
-      writer.omittedLists = longLists && lists;
+      writer.omittedLists = retention && lists;
       writer.isSparse = acceptsSparseReply(header, method);
       writer.raw(frameHeadroom);
       writeReply(writer, { seq: header.Seq, method, reply, ticket });
@@ -317,8 +319,10 @@ export class RequestStream {
       writer.omittedLists = undefined;
       writer.isSparse = false;
     }
-    if (longLists === undefined || lists.length === 0) return this.#finish(message);
-    insertLists(longLists, message, lists).then(
+    if (retention === undefined || lists.length === 0) return this.#finish(message);
+    const join = async (): Promise<Uint8Array> =>
+      slicer.run(joinBytesSliced(await slicer.run(insertLists(retention, message, lists))));
+    join().then(
       (complete) => this.#finish(complete),
       (error: unknown) => this.#failed(header, error),
     );

@@ -1,12 +1,12 @@
 /** Access to the runtime, through globals that Node, Bun, Deno and browsers have. */
 import { ClientUseError } from "../client/http/errors.ts";
-import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
+import { monotonicMs, wallMs, type BaseClock } from "../lib/clock.ts";
 import { environmentValue, type Environment } from "../lib/environment.ts";
 
 /** Timers fire at once for a longer delay, such as `Infinity`. */
 export const timerMsMax: number = 2 ** 31 - 1;
 
-export const clock: Clock = {
+export const clock: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   after: (delayMs, fn) => {
@@ -16,7 +16,7 @@ export const clock: Clock = {
 };
 
 /** Like `clock`, but its timers do not keep the process alive. */
-export const backgroundClock: Clock = {
+export const backgroundClock: BaseClock = {
   ...clock,
   after: (delayMs, fn) => {
     const timer = setTimeout(fn, Math.min(delayMs, timerMsMax));

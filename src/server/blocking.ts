@@ -6,7 +6,6 @@
  * before a rebuild, waits for the next change.
  */
 import { waitJitterShare } from "../domain/wait-jitter.ts";
-import { slicerOf } from "../lib/async/time-slicer.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
@@ -176,7 +175,7 @@ export async function waitForChange(
     };
   };
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  await slicerOf(clock).next("queries");
+  await clock.slicer.checkpoint("queries");
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;

@@ -1,7 +1,6 @@
 /** Maintains the state of one proxy with active streams, and notifies its readers. */
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { ProxyState } from "../../mesh/proxy-state.ts";
 import { Dependencies, type ReadSource, type Outcome } from "./dependencies.ts";
 
@@ -69,12 +68,10 @@ export class WatchedProxy implements Disposable {
     // No delay for the first state: each step reveals more sources to fetch.
     const delayMs = this.#state === undefined ? 0 : coalesceMs;
     this.#coalesceTimer ??= this.#clock.after(delayMs, () => {
-      void slicerOf(this.#clock)
-        .next("proxies")
-        .then(() => {
-          this.#coalesceTimer = undefined;
-          if (!this.#isOver) this.#evaluate();
-        });
+      void this.#clock.slicer.checkpoint("proxies").then(() => {
+        this.#coalesceTimer = undefined;
+        if (!this.#isOver) this.#evaluate();
+      });
     });
   }
 

@@ -7,6 +7,7 @@ import { monotonicMs, wallMs } from "../../lib/clock.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { readTar } from "../../wire/snapshot/read-tar.ts";
 import { runFake, type FakeReply, type FakeWorld } from "../testing/fake-host.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 describe("exec", () => {
   test.each([
@@ -36,6 +37,7 @@ describe("exec", () => {
       clock: {
         monotonicMs: () => monotonicMs(nowMs),
         wallMs: () => wallMs(nowMs),
+        slicer: untimedSlicer(),
         after: (delayMs, fn) => {
           const timer = delayMs < 1_000 ? setImmediate(fn) : undefined;
           return { [Symbol.dispose]: () => clearImmediate(timer) };
@@ -149,6 +151,7 @@ function eagerClock(): Clock {
   return {
     monotonicMs: () => monotonicMs(nowMs),
     wallMs: () => wallMs(1_700_000_000_000 + nowMs),
+    slicer: untimedSlicer(),
     after: (delayMs, fn) => {
       const timer = setImmediate(() => {
         nowMs += delayMs;

@@ -3,6 +3,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { runFake, type FakeWorld } from "../testing/fake-host.ts";
 import { announced } from "./progress.ts";
 import { monotonicMs, wallMs } from "../../lib/clock.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 const entries = JSON.stringify(Array.from({ length: 300 }, (_, at) => ({ key: `k${at}`, value: "" })));
 
@@ -71,6 +72,7 @@ test("synchronous work is drawn although no timer fires", () => {
     clock: {
       monotonicMs: () => monotonicMs(nowMs),
       wallMs: () => wallMs(0),
+      slicer: untimedSlicer(),
       after: () => ({ [Symbol.dispose]: () => undefined }),
     },
     stderr: { write: (data: string | Uint8Array) => void (screen += Buffer.from(data).toString()) },

@@ -28,6 +28,7 @@ import { httpRequest } from "../http-request.ts";
 import { splitCommandLine } from "../command-line.ts";
 import { findEntry } from "../registry.ts";
 import { noNetwork } from "../../config/testing/no-network.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 /** A request as it would have gone onto the wire; the body as text. */
 export interface SentRequest {
@@ -336,6 +337,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     clock: world.clock ?? {
       monotonicMs: () => monotonicMs(0),
       wallMs: () => wallMs(0),
+      slicer: untimedSlicer(),
       after: () => ({ [Symbol.dispose]: () => undefined }),
     },
     randomBytes: (count) => new Uint8Array(count).fill(world.randomByte ?? 7),

@@ -4,7 +4,7 @@
  * The protocol uses KV keys under a session: the job, and per node `NODE/ack`, `NODE/out/HEX` (empty for a
  * heartbeat) and `NODE/exit`. A user event notifies the nodes. Source: observed behaviour of Consul.
  */
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
@@ -50,7 +50,7 @@ export class RemoteExecError extends ProconsulError {
 
 export interface RemoteExecDeps {
   readonly client: HttpClient;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Aborting cancels the job and ends the event stream. */
   readonly stop: AbortSignal;
 }

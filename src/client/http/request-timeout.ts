@@ -1,4 +1,4 @@
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 
 /** Longest wait of one request. With the agent's jitter of 1/16, it stays below the 60 s timeout of nginx. */
 export const requestWaitMsMax = 50_000;
@@ -6,13 +6,13 @@ export const requestWaitMsMax = 50_000;
 /** Abort signal for one request. Aborts with the caller's signal or on timeout. */
 export class RequestTimeout implements Disposable {
   readonly signal: AbortSignal;
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #controller = new AbortController();
   readonly #caller: AbortSignal;
   #timer: Disposable | undefined;
 
   /** Without a timeout, only the caller's signal or `end` aborts it. */
-  constructor(clock: Clock, caller: AbortSignal, atMostMs?: number) {
+  constructor(clock: BaseClock, caller: AbortSignal, atMostMs?: number) {
     this.#clock = clock;
     this.#caller = caller;
     this.signal = this.#controller.signal;

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { monotonicMs, type Clock } from "../../lib/clock.ts";
+import { monotonicMs, type BaseClock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
 import { keyLock, keyLockFlags } from "./key-lock.ts";
@@ -290,7 +290,7 @@ describe("in an outage", () => {
     const world = new World();
     let pausedMs = 0;
     const { clock } = world;
-    const paused: Clock = {
+    const paused: BaseClock = {
       monotonicMs: () => monotonicMs(clock.monotonicMs() + pausedMs),
       wallMs: () => clock.wallMs(),
       after: (delayMs, fn) => clock.after(delayMs, fn),

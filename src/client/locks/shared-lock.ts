@@ -3,7 +3,7 @@
  *
  * The keys match Consul's Go client, so its locks and ours exclude each other.
  */
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 
@@ -24,7 +24,7 @@ export interface SharedLock {
 
 export interface LockOptions {
   readonly client: HttpClient;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly sessionName: string;
   /** Acquisition timeout; waits forever if absent. */
   readonly tryMs: number | undefined;

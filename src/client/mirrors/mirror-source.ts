@@ -2,7 +2,6 @@
 import * as wireMirrors from "../../wire/mirrors/structs.ts";
 import { mirrorBytesMax, mirrorEntryBytes } from "../../domain/mirrors.ts";
 import { blockingQueries } from "../../lib/async/blocking-queries.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import { displayText, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -299,10 +298,10 @@ class HttpSource implements MirrorSource {
 
 /** Lets the leader do other work between the chunks of a fast source. */
 async function* inSlices(body: AsyncIterable<Uint8Array>, clock: Clock): AsyncGenerator<Uint8Array> {
-  const slicer = slicerOf(clock);
+  const slicer = clock.slicer;
   for await (const chunk of body)
     for (let at = 0; at < chunk.length; at += sliceBytes) {
-      await slicer.next("computations");
+      await slicer.checkpoint();
       yield chunk.subarray(at, at + sliceBytes);
     }
 }

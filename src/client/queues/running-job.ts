@@ -1,5 +1,5 @@
 /** The signal and the timers of one job of a worker. */
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { LockError } from "../locks/shared-lock.ts";
 import type { ClaimedItem } from "./item-requests.ts";
 import type { AbortCause, JobEnd } from "./worker-machine.ts";
@@ -16,7 +16,7 @@ export interface Job {
 }
 
 interface JobOptions {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly jobMs: number | undefined;
   readonly graceMs: number | undefined;
   onAbortWanted(cause: "lost" | "overdue"): void;

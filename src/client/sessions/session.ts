@@ -6,7 +6,7 @@ import * as wireCommon from "../../wire/structs/common.ts";
 import * as wireCatalog from "../../wire/structs/catalog.ts";
 import { call, send } from "../http/api.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { readJson, type HttpClient } from "../http/http-client.ts";
@@ -117,7 +117,7 @@ const renewalTimeoutMsMin = 3_000;
 /** Dependencies of `RenewedSession`. */
 export interface SessionDeps {
   readonly client: HttpClient;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
 }
 
 interface Renewing {

@@ -1,5 +1,5 @@
 /** Runs one piece of work against many sites in parallel. A site that fails or freezes affects no other. */
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
@@ -41,7 +41,7 @@ export interface SiteCall<Value> {
 export type SiteWork<Value> = (site: Site, call: SiteCall<Value>) => Promise<Value>;
 
 export interface AskOptions<Value = unknown> {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly timeoutMs: number;
   /** Abandons all sites. The call then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;

@@ -7,7 +7,7 @@
 import { must } from "../../lib/assert.ts";
 import { abortedError } from "../../lib/async/or-aborted.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { authorityOf, readAll, replay } from "../http/http-client.ts";
@@ -22,7 +22,7 @@ interface Agent {
 }
 
 interface FailoverOptions {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Time in which the site must answer. All addresses are tried in its first half. */
   readonly timeoutMs: number;
   readonly pathPrefix: string;
@@ -44,7 +44,7 @@ const degradedStatuses = [500, 502, 503, 504];
 
 export class FailoverTransport implements HttpTransport {
   readonly #agents: readonly Agent[];
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #hedgeMs: number;
   readonly #leaderPath: string;
   /** The agent that answered last. */

@@ -1,5 +1,5 @@
 import { pause } from "../../lib/async/pause.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 
 const stepCount = 10;
 
@@ -10,12 +10,12 @@ const stepCount = 10;
  * it reads none of this site's, and however long that takes, it costs only one step.
  */
 export class SiteTimeout {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #timeoutMs: number;
   readonly #controller = new AbortController();
   #timer: Disposable;
 
-  constructor(clock: Clock, timeoutMs: number) {
+  constructor(clock: BaseClock, timeoutMs: number) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
     this.#timer = clock.after(timeoutMs, () => this.end());

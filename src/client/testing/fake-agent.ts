@@ -1,6 +1,6 @@
 /** An agent for tests: keys, sessions and blocking queries in memory, and faults on demand. */
 import { renderExchangeFailure } from "../http/transport-text.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { FakeStream } from "./fake-stream.ts";
 import { HttpClient } from "../http/http-client.ts";
@@ -57,11 +57,11 @@ export class FakeAgent implements HttpTransport {
   lockDelay = false;
   /** Delays responses, so that a test can reorder them. */
   deliver: (reply: HttpReply) => Promise<HttpReply> = (reply) => Promise.resolve(reply);
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   #index = 1;
   #waiting = new Set<() => void>();
 
-  constructor(clock: Clock) {
+  constructor(clock: BaseClock) {
     this.#clock = clock;
   }
 

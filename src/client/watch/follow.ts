@@ -6,7 +6,7 @@
  * `/v1/stream` is a Proconsul extension: see docs/build/watches.md. Other agents return 404 or 501.
  * The envelope of an event has no struct, so its fields are read by hand; its row passes through unchanged.
  */
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { TransportError } from "../http/errors.ts";
@@ -49,7 +49,7 @@ export interface FollowOptions extends Pick<ReadOptions, "stale" | "consistent">
   readonly after?: string;
   /** Reads from the leader. By default, any server that has contact with it responds. */
   readonly leader?: boolean;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly retry?: RetryPolicy;
   /** Bounds the memory of one event. No bound by default. */
   readonly eventBytesMax?: number;

@@ -7,12 +7,12 @@
  */
 import { must } from "../../lib/assert.ts";
 import { blockingQueries, nextIndex } from "../../lib/async/blocking-queries.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import type { Reading, ReadOptions } from "../http/http-client.ts";
 import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
 
 export interface WatchOptions {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Aborting ends the watch. */
   readonly signal: AbortSignal;
   /** Minimum interval between values; defaults to 0. */

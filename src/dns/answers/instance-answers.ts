@@ -1,6 +1,4 @@
 /** Answers about the instances of a service or of a prepared query. */
-import { turnMs } from "../../lib/async/sliced-result.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
@@ -15,33 +13,8 @@ export interface SelectionOptions {
   resolve(name: string, ttl: number): Promise<readonly DnsRecord[]>;
 }
 
-const instancesPerStep = 32;
-
-/**
- * Paces a loop over instances like a `SlicedResult`, which cannot await host names. An answer may need all instances,
- * if they share an address or have none of the wanted family.
- */
-class Pacer {
-  readonly #clock: Clock;
-  #count = 0;
-  #endMs: number | undefined;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  /** Counts an instance, and reports whether the caller must `pause`. */
-  isDue(): boolean {
-    if ((this.#count += 1) % instancesPerStep !== 0) return false;
-    const nowMs = this.#clock.monotonicMs();
-    return nowMs >= (this.#endMs ??= nowMs + turnMs);
-  }
-
-  async pause(): Promise<void> {
-    await slicerOf(this.#clock).next("computations");
-    this.#endMs = this.#clock.monotonicMs() + turnMs;
-  }
-}
+/** An answer may need all instances, if they share an address or have none of the wanted family. */
+const instancesPerStep = 64;
 
 /** Builds the answer from interchangeable instances, in the given order. */
 export async function buildInstanceAnswer(
@@ -71,9 +44,9 @@ async function addressRecords(
   let alias: readonly DnsRecord[] = [];
   const seen = new Set<string>();
   const limit = Math.min(choosing.answersMax, context.settings.aRecordLimit ?? Infinity);
-  const pacer = new Pacer(choosing.clock);
+  let count = 0;
   for (const instance of nodes) {
-    if (pacer.isDue()) await pacer.pause();
+    if ((count += 1) % instancesPerStep === 0) await choosing.clock.slicer.checkpoint();
     const target = targetOf(context, instance);
     if (target.kind === "name" && alias.length > 0) continue;
     const resolved = target.kind === "name" ? await choosing.resolve(target.name, context.ttl) : [];
@@ -101,9 +74,9 @@ async function serviceRecords(
   const answers: DnsRecord[] = [];
   const additional: DnsRecord[] = [];
   const seen = new Set<string>();
-  const pacer = new Pacer(choosing.clock);
+  let count = 0;
   for (const instance of nodes) {
-    if (pacer.isDue()) await pacer.pause();
+    if ((count += 1) % instancesPerStep === 0) await choosing.clock.slicer.checkpoint();
     const node = instance.Node;
     if (node === null) continue;
     const key = `${node.Node}:${instance.Service?.Address ?? ""}:${portOf(context, instance)}`;

@@ -6,7 +6,6 @@
  */
 import { defaultNamespace } from "../../domain/namespaces.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { resultOf } from "../../lib/async/sliced-result.ts";
 import { filterSliced } from "../../lib/async/sliced-work.ts";
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { dnsType } from "../../wire/dns/message.ts";
@@ -79,7 +78,7 @@ export class NonTerminals {
     if (lookup.kind !== "service" || lookup.tag === "") return false;
     const all = await this.#instances(reading, { ...lookup, tag: "" });
     const tagged = filterSliced(all, ({ Service }) => Service !== null && hasTagBelow(Service, lookup.tag));
-    return (await resultOf(this.#deps.clock, tagged)).length > 0;
+    return (await this.#deps.clock.slicer.run(tagged)).length > 0;
   }
 
   async #instances(

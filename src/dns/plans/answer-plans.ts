@@ -1,5 +1,4 @@
 /** Retains the answers to recurring questions, for as long as the servers confirm their dependencies. */
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { Recurrence } from "../../lib/retention/recurrence.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
 import type { DnsMessage } from "../../wire/dns/message.ts";
@@ -13,6 +12,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { AnswerDependencies } from "./answer-dependencies.ts";
 import { AnswerPlan } from "./answer-plan.ts";
 import { AnswerWriter } from "./answer-writer.ts";
+import { afterWork } from "../../lib/async/sliced-work.ts";
 
 interface Entry {
   readonly hash: number;
@@ -66,7 +66,9 @@ export class AnswerPlans {
     try {
       const answer = entry.plan.encodeResponse(this.#writer, query, Math.floor(clock.wallMs() / 1_000));
       if (answer === undefined || answer instanceof Uint8Array) return this.#record(entry, answer, use);
-      const recorded = new SlicedResult(clock, answer).with((bytes) => this.#record(entry, bytes, use));
+      const recorded = clock.slicer.run(
+        afterWork(answer, (bytes: Shortcut) => this.#record(entry, bytes, use)),
+      );
       return recorded instanceof Promise
         ? recorded.catch((error: unknown) => this.#fail(entry, error))
         : recorded;

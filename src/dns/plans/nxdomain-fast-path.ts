@@ -7,7 +7,6 @@
  *
  * Measured with dnsperf on two agents at once: the resolver needs 1.5 to 1.7 times the CPU time for such a query.
  */
-import { resultOf } from "../../lib/async/sliced-result.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { headerBytes } from "../../wire/dns/decode.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
@@ -108,7 +107,7 @@ export class NxdomainFastPath {
       const reply = await rpc.call(healthServiceNodes, request);
       if (isTooStale(settings, reply.LastContact)) return false;
       if ((reply.Nodes?.length ?? 0) === 0) return true;
-      return (await resultOf(clock, healthyInstances(reply, settings.onlyPassing))).length === 0;
+      return (await clock.slicer.run(healthyInstances(reply, settings.onlyPassing))).length === 0;
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       // The resolver will hit the same error and report it.

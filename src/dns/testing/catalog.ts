@@ -19,6 +19,7 @@ import { Recursors } from "../recursor.ts";
 import { DnsResolver } from "../resolver.ts";
 import type { DnsSettings } from "../settings.ts";
 import { testSettings } from "./kit.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 const unreachable = (): Promise<never> =>
   Promise.reject(new NetworkError("no network", { errno: "", address: undefined, cause: undefined }));
@@ -102,6 +103,7 @@ export function resolverFixture(
   const clock: Clock = {
     monotonicMs: () => monotonicMs(now.nowMs),
     wallMs: () => wallMs(now.nowMs),
+    slicer: untimedSlicer(),
     after: () => ({ [Symbol.dispose]: () => undefined }),
   };
   const made: ResolverFixture = {

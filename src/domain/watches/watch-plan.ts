@@ -6,7 +6,7 @@
  * Source: Consul's watch plan; the intervals were measured.
  */
 import { blockingQueries } from "../../lib/async/blocking-queries.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 
@@ -37,7 +37,7 @@ export interface WatchSource {
 /** Dependencies and callbacks of the watch loop. */
 export interface WatchPlan {
   readonly source: WatchSource;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Aborting ends the loop, even during a read. */
   readonly signal: AbortSignal;
   /** Called once for each changed result. */

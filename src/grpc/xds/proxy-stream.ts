@@ -1,6 +1,5 @@
 /** One proxy's xDS stream: turns requests and proxy state updates into responses. */
-import { runSliced } from "../../lib/async/sliced-result.ts";
-import { isSliced, type MaybeSliced } from "../../lib/async/sliced-work.ts";
+import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf, decodeProblem } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -114,7 +113,7 @@ export class ProxyStream {
       this.#resize(bytes);
       this.#session.update(resources);
     };
-    return isSliced(outcome) ? runSliced(this.#deps.clock, outcome).then(apply) : apply(outcome);
+    return this.#deps.clock.slicer.run(afterWork(outcome, apply));
   }
 
   /**

@@ -58,12 +58,12 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
         const access = accessOf(agent);
         const ways = alternativesOf(agent, requested);
         const reply = await context.rpc.call(aclTokenRead, read);
-        const ruleInput = await context.renderings.runSliced(authorizerInput(access, read, reply));
+        const ruleInput = await context.slicer.run(authorizerInput(access, read, reply));
         return jsonResponse(
           request,
           renderJson(
             AclExplanation,
-            await context.renderings.runSliced(
+            await context.slicer.run(
               explainOne({ ruleInput, namespace: request.namespace }, requested, ways),
             ),
           ),
@@ -85,8 +85,8 @@ async function explainMany(
   if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
   const ways = requested.map((one) => alternativesOf(agent, one));
   const reply = await context.rpc.call(aclTokenRead, read);
-  const ruleInput = await context.renderings.runSliced(authorizerInput(access, read, reply));
-  const explanations = await context.renderings.runSliced(
+  const ruleInput = await context.slicer.run(authorizerInput(access, read, reply));
+  const explanations = await context.slicer.run(
     allSliced(
       requested.map((one, index) =>
         explainOne({ ruleInput, namespace: request.namespace }, one, ways[index] ?? []),

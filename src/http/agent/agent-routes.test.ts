@@ -22,7 +22,7 @@ function setup(options?: TestAgentOptions): Fixture {
     kvValueBytesMax: 1024,
     txnBytesMax: 1024,
     agentToken: () => parts.agent.tokens.user,
-  } as Omit<HttpContext, "renderings">;
+  } as Omit<HttpContext, "renderings" | "slicer">;
   const app: App = createApp({
     routes: [
       ...createAgentRoutes(parts.agent, {

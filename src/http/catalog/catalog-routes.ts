@@ -21,6 +21,7 @@ import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.t
 import { Addressed } from "../namespaces/tenancy.ts";
 import { asSliced, forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { jsonSliced } from "../../wire/schema/json-sliced.ts";
+import { renderOnce } from "../rendering.ts";
 
 const Services = map(list(str));
 
@@ -85,9 +86,7 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   const isPaged = parsePaging(request) !== undefined;
   const whole = isPaged
     ? undefined
-    : await context.renderings.resultOf(shared, "services json", () =>
-        asSliced(jsonSliced(Services, shared)),
-      );
+    : await renderOnce(context, [shared, "services json"], () => jsonSliced(Services, shared));
   return listResponse(request, context, {
     shared,
     variant: "services",

@@ -33,7 +33,7 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
     ]);
     const monitors = parseMonitors(Entries ?? [], kvPath());
     const catalog = { nodes: Nodes ?? [], checks: HealthChecks ?? [] };
-    const checks = await context.renderings.runSliced(
+    const checks = await context.slicer.run(
       mapSliced(assignChecks(catalog, monitors, namespace), ({ check, monitor, reason }) =>
         ExternalCheck.json({ ...check, Monitor: monitor, Reason: reason }),
       ),

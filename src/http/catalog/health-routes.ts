@@ -6,14 +6,14 @@ import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { CheckServiceNode, TimedCheckServiceNode } from "../../wire/structs/catalog.ts";
 import { callCached, serviceArgs } from "./discovery.ts";
 import { withLists } from "../../wire/summaries/lists.ts";
-import { isHealthy, selectUsable, usableInstances } from "../../wire/summaries/healthy.ts";
+import { isHealthy, selectUsable } from "../../wire/summaries/healthy.ts";
 import { floorHeader } from "./floor-header.ts";
 import { cursorOf } from "../paging.ts";
 import { listResponse } from "../list-response.ts";
 import { metaHeaders } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { chunkRows } from "../../lib/async/time-slicer.ts";
+import { renderOnce } from "../rendering.ts";
 
 type InstanceKind = "service" | "connect" | "ingress";
 
@@ -40,17 +40,16 @@ async function instances(
   const shared = reply.Nodes ?? [];
   const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
-  const usable =
-    passing && shared.length > chunkRows
-      ? await context.renderings.resultOf(shared, "passing instances", () =>
-          selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
-        )
-      : undefined;
+  const usable = passing
+    ? await renderOnce(context, [shared, "passing instances"], () =>
+        selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
+      )
+    : undefined;
   return listResponse(request, context, {
     shared,
     variant: (passing ? "passing" : "all") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
-    rows: () => usable ?? (passing ? usableInstances(reply, true) : shared),
+    rows: () => usable ?? shared,
     write: (writer, row) => codec.writeJson(writer, withLists(row)),
     cursorOf: instanceCursor,
   });

@@ -2,7 +2,6 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { batchBodyBytesMax, batchesAtOnceMax, batchSizeProblem } from "../../domain/kv-limits.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
@@ -20,6 +19,7 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 import { refuseTtl } from "./kv-params.ts";
 import { UploadBudget } from "./upload-budget.ts";
 import { checkKvOp } from "../txn/txn-ops.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 const slotWaitMsMax = 30_000;
 /** Keeps a slow sender from holding its bytes. */
@@ -53,7 +53,7 @@ async function handle(
   let reply = await send([]);
   if (request.header("content-length") !== "0")
     reply = await withBody(request, { clock, uploads }, (body) =>
-      slots.run(async () => send(await parseBatch(body, { context, clock })), {
+      slots.run(async () => send(await context.slicer.run(parseBatch(body, context))), {
         clock,
         waitMsMax: slotWaitMsMax,
         error: busyError,
@@ -86,17 +86,13 @@ async function withBody<T>(
   return await use(await Promise.race([failure.promise, reading]));
 }
 
-async function parseBatch(
-  body: Uint8Array,
-  { context, clock }: { readonly context: HttpContext; readonly clock: Clock },
-): Promise<readonly KVBatchOp[]> {
-  const slicer = slicerOf(clock);
+function* parseBatch(body: Uint8Array, context: HttpContext): SlicedWork<readonly KVBatchOp[]> {
   const ops: KVBatchOp[] = [];
   let bytes = 0;
   let stepStart = 0;
   for (let start = 0, number = 1; start < body.length; number += 1) {
     if (start - stepStart >= step.bytes || number % step.lines === 0) {
-      await slicer.next("computations");
+      yield;
       stepStart = start;
     }
     const found = body.indexOf(ascii.lineFeed, start);

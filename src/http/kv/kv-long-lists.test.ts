@@ -4,6 +4,7 @@ import { Retention } from "../../lib/retention/retention.ts";
 import { Renderings } from "../rendering.ts";
 import { kvRoutes } from "./kv-routes.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 const entries: readonly DirEntry[] = Array.from({ length: 20_500 }, (_, at) =>
   DirEntry.make({ Key: `a/${"long-".repeat(12)}${at}` as never }),
@@ -22,6 +23,7 @@ test.each(["recurse", "keys"])("a long list is streamed in chunks and is complet
     agentToken: "",
   };
   const context = {
+    slicer: untimedSlicer(),
     renderings: new Renderings(new Retention()),
     rpc: { call: async () => reply },
     datacenter: "dc1",

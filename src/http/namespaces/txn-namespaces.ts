@@ -36,10 +36,8 @@ async function callNamed<Q extends TxnOperations, R>(
   const named = names.filter((name) => name !== "");
   request.auditNamespaces(named);
   try {
-    const { rpc, renderings } = request.context;
-    return await renderings.finish(
-      new DefaultNamer().name(across.reply, await rpc.call(across, args, signal)),
-    );
+    const { rpc, slicer } = request.context;
+    return await slicer.run(new DefaultNamer().name(across.reply, await rpc.call(across, args, signal)));
   } catch (error) {
     if (hasCode(error, codes.crossNamespaceUnsupported))
       throw new HttpError(codes.crossNamespaceUnsupported.status, originalText(error));

@@ -54,6 +54,7 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
   const authorizer = async (): Promise<Authorizer> => requestAuthorizer(agent, request);
   const subscriber = new StreamSubscriber({
     renderings: context.renderings,
+    slicer: context.slicer,
     clock: agent.clock,
     read: topics.length === 0 ? undefined : read,
     events: names.length === 0 ? undefined : { log: agent.events, names: new Set(names), authorizer },

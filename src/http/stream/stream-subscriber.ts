@@ -1,5 +1,5 @@
 /** One stream subscriber: long-polls a server for changes and watches user events. */
-import { collectSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { collectSliced, type SlicedWork, afterWork } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { UserEvent } from "../../agent/events.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -8,9 +8,10 @@ import { messageOf } from "../../lib/errors.ts";
 import { quoteJson } from "../../wire/schema/json-text.ts";
 import type { StreamEvent, StreamReply, StreamRequest } from "../../wire/structs/stream.ts";
 import { userEventJson } from "../agent/event-routes.ts";
-import type { Renderings } from "../rendering.ts";
+import { type Renderings, renderOnce } from "../rendering.ts";
 import { renderEvent, renderHeartbeat } from "./sse.ts";
 import { renderPositionSuffix, type StreamPosition } from "./stream-position.ts";
+import type { Slicer } from "../../lib/scheduling/slicer.ts";
 
 /** Heartbeat interval of an idle stream. */
 const heartbeatMs = 15_000;
@@ -35,6 +36,7 @@ export interface UserEventTopics {
 
 export interface SubscriberDeps {
   readonly renderings: Renderings;
+  readonly slicer: Slicer;
   readonly clock: Clock;
   /** Reads changes from a server; `undefined` if only user events are subscribed. */
   readonly read: ((options: Partial<StreamRequest>) => Promise<StreamReply>) | undefined;
@@ -213,7 +215,9 @@ export class StreamSubscriber {
     this.#index = events.at(-1)?.Index ?? this.#index;
     const suffix = this.#suffix();
     // Subscribers at the same position share the rendered bytes.
-    yield await this.#deps.renderings.bytesOf(events, suffix, () => renderChanges(events, suffix));
+    yield await renderOnce(this.#deps, [events, suffix], () =>
+      afterWork(renderChanges(events, suffix), (text: string) => new TextEncoder().encode(text)),
+    );
     this.#index = Math.max(this.#index, reply.Index);
   }
 

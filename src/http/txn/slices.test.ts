@@ -13,7 +13,7 @@ test("a large transaction waits for the next time slice, and a small one overtak
   const world = new HttpWorld();
   const slicer = new TimeSlicer(world.clock);
   Object.assign(world.clock, { slicer });
-  await slicer.next("queries");
+  await slicer.checkpoint("queries");
   world.clock.spend(10);
 
   const large = world.send("PUT txn", writes(64));
@@ -74,7 +74,7 @@ test("many reads of a long tree take turns, and a read of a short one overtakes 
   world.store.commit();
   const slicer = new TimeSlicer(world.clock);
   Object.assign(world.clock, { slicer });
-  await slicer.next("queries");
+  await slicer.checkpoint("queries");
   world.clock.spend(10);
   const rules = 'key_prefix "" { policy = "write" } key_prefix "t/" { policy = "deny" }';
   const countKeys = async (Key: string): Promise<number> => {

@@ -1,7 +1,5 @@
 /** `/v1/txn`. Read-only transactions use the read RPC, which needs no Raft log entry. */
 import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
-import type { SlicerQueue } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { txnApi } from "../../wire/api/keys.ts";
 import { txnApply, txnRead } from "../../wire/rpc/methods.ts";
@@ -27,6 +25,7 @@ import { callTxn } from "../namespaces/txn-namespaces.ts";
 import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
 import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
+import type { SlicerQueue } from "../../lib/scheduling/slicer.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 /** A larger body has more than a few operations. It is parsed, proposed and answered in steps of the slicer. */
@@ -35,10 +34,10 @@ const unslicedBytesMax = 2_048;
 async function handle(received: RoutedRequest): Promise<HttpResponse> {
   refuseTtl(received);
   const IdempotencyKey = parseIdempotencyKey(received);
-  const { clock } = received.context;
+  const { slicer } = received.context;
   const body = await readBody(received);
   const nextStep = (queue: SlicerQueue): Promise<void> | undefined =>
-    body.length > unslicedBytesMax && clock !== undefined ? slicerOf(clock).next(queue) : undefined;
+    body.length > unslicedBytesMax ? slicer.checkpoint(queue) : undefined;
   await nextStep("transactions");
   const { request, value } = parseOps(received, body);
   await nextStep("computations");

@@ -61,6 +61,7 @@ import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { jsonSliced, listJson } from "../../wire/schema/json-sliced.ts";
+import { renderOnce } from "../rendering.ts";
 
 /** Services and checks from which one node takes milliseconds to render. */
 const largeNodeRowsMin = 1024;
@@ -103,18 +104,18 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
 
 /** Renders the nodes with many services or checks ahead, since a list pauses only between its rows. */
 async function renderLarge(
-  { renderings }: HttpContext,
+  context: HttpContext,
   all: readonly NodeInfo[],
   isShort: boolean,
 ): Promise<ReadonlyMap<NodeInfo, string>> {
-  const large = await renderings.resultOf(all, "large nodes", () =>
+  const large = await renderOnce(context, [all, "large nodes"], () =>
     collectSliced(all, (one) => (isLarge(one) ? one : undefined)),
   );
   const rendered = new Map<NodeInfo, string>();
   for (const row of large)
     rendered.set(
       row,
-      await renderings.resultOf(all, `node ${isShort} ${row.PeerName}/${row.Node}`, () =>
+      await renderOnce(context, [all, `node ${isShort} ${row.PeerName}/${row.Node}`], () =>
         nodeJson(row, isShort),
       ),
     );
@@ -169,7 +170,7 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   const instances = joined(context, reply.Nodes ?? [], reply.ImportedNodes ?? []);
   const links = isShort ? noLinks : (reply.Gateways ?? noLinks);
   const key = `services ${isShort} ${request.namespace} ${args.PeerName} ${args.Token} ${args.Filter}`;
-  const shared = await context.renderings.resultOf(instances, links, () =>
+  const shared = await renderOnce(context, [instances, links], () =>
     summarizeServices(instances, links, context.renderings.memoOf(key, instances.length * summaryBytes)),
   );
   return listResponse(request, context, {
@@ -204,7 +205,7 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
     (context.dnsDomains ?? []).map((domain) =>
       [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
     );
-  const rows = await context.renderings.runSliced(linkedServices(reply.Dump ?? [], hostsOf));
+  const rows = await context.slicer.run(linkedServices(reply.Dump ?? [], hostsOf));
   const json = jsonList(rows, (row) => LinkedServiceSummary.json(row));
   return slicedJsonResponse(request, json, readHeaders(reply));
 }
@@ -230,10 +231,10 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
   const response = {
     Protocol: found.MetricsProtocol,
     TransparentProxy: found.TransparentProxy,
-    Upstreams: await context.renderings.runSliced(
+    Upstreams: await context.slicer.run(
       neighboursOf(found.Upstreams, found.UpstreamDecisions, found.UpstreamSources),
     ),
-    Downstreams: await context.renderings.runSliced(
+    Downstreams: await context.slicer.run(
       neighboursOf(found.Downstreams, found.DownstreamDecisions, found.DownstreamSources),
     ),
     FilteredByACLs: reply.FilteredByACLs,

@@ -1,9 +1,9 @@
 /** The client side of blocking queries: repeats a query, rests between results, and backs off after failures. */
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 import { pause } from "./pause.ts";
 
 export interface QueryLoop<Result> {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Aborting ends the loop. The outcome of the query in flight is dropped. */
   readonly signal: AbortSignal;
   /** Sends one query, which blocks on `last`. There is none at first, and none after a failure. */

@@ -1,5 +1,5 @@
 /** Asks equivalent servers in order, without waiting for a silent one. Source: RFC 8305, section 5. */
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 
 export interface Attempt<Value> {
   /** Resolves with `undefined` if the server fails. A rejection fails the whole call. */
@@ -10,7 +10,7 @@ export interface Attempt<Value> {
 
 /** Resolves with the first value, or with `undefined` once all attempts have failed. Cancels no attempt. */
 export function failover<Value>(
-  clock: Clock,
+  clock: BaseClock,
   attempts: readonly Attempt<Value>[],
 ): Promise<Value | undefined> {
   return new Promise((resolve, reject) => {

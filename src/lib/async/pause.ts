@@ -1,14 +1,14 @@
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 
 /** Resolves after `delayMs`, or immediately when `signal` aborts. Never rejects: callers check the signal. */
-export function pause(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+export function pause(clock: BaseClock, delayMs: number, signal?: AbortSignal): Promise<void> {
   return waitForWake((wake) => clock.after(delayMs, wake), signal);
 }
 
 type Watch = (wake: () => void) => Disposable;
 
 interface PauseOptions {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** `undefined` sets no timer. */
   readonly delayMs: number | undefined;
   readonly signal: AbortSignal | undefined;
@@ -43,7 +43,7 @@ export function waitForWake(watch: Watch, signal: AbortSignal | undefined): Prom
 }
 
 /** Calls `fn` after each interval until disposed. */
-export function every(clock: Clock, intervalMs: number, fn: () => void): Disposable {
+export function every(clock: BaseClock, intervalMs: number, fn: () => void): Disposable {
   const tick = (): void => {
     timer = clock.after(intervalMs, tick);
     fn();

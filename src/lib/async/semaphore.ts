@@ -1,8 +1,8 @@
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 
 /** Bounds the wait for a slot. */
 interface WaitLimit {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly waitMsMax: number;
   /** Creates the rejection of a task that waited too long. */
   error(): Error;

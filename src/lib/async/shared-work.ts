@@ -1,5 +1,19 @@
 /** Sliced work with several consumers. Each advances it, so one that cannot pause completes it for all. */
-import type { MaybeSliced, SlicedWork } from "./sliced-work.ts";
+import { type MaybeSliced, type SlicedWork, isSliced, startWork } from "./sliced-work.ts";
+
+/** A result, or the shared work that leads to it. */
+export type MaybeShared<T> = T | SharedWork<T>;
+
+/** Runs the work up to its first yield, and returns a value that can be stored for several consumers. */
+export function shareWork<T>(work: MaybeSliced<T>): MaybeShared<T> {
+  const outcome = startWork(work);
+  return isSliced(outcome) ? new SharedWork(outcome) : outcome;
+}
+
+/** Returns the result, or one consumer's work toward it. */
+export function joinWork<T>(shared: MaybeShared<T>): MaybeSliced<T> {
+  return shared instanceof SharedWork ? shared.join() : shared;
+}
 
 export class SharedWork<T> {
   /** Set once the work is done. */

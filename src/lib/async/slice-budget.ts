@@ -4,10 +4,10 @@
  * The time adds up across calls. Several short calls in one turn of the event loop therefore hold it no longer than one
  * long call does.
  */
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 
 export interface SliceBudgetDeps {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** Runs a callback after pending I/O. */
   readonly defer: (run: () => void) => void;
   readonly sliceMs: number;

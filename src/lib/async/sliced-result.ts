@@ -6,7 +6,6 @@
 import type { Clock } from "../clock.ts";
 import { SharedWork } from "./shared-work.ts";
 import { isSliced, startWork, type MaybeSliced, type SlicedWork } from "./sliced-work.ts";
-import { slicerOf } from "./time-slicer.ts";
 
 /** Length of one turn of a computation, which is one step of the slicer. */
 export const turnMs = 2;
@@ -40,9 +39,9 @@ export class SlicedResult<T> extends SharedWork<T> {
   }
 
   async #finish(): Promise<T> {
-    const slicer = slicerOf(this.#clock);
+    const slicer = this.#clock.slicer;
     while (this.now === undefined) {
-      await slicer.next("computations");
+      await slicer.checkpoint();
       this.#turn();
     }
     return this.now.value;

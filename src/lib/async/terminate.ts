@@ -1,5 +1,5 @@
 /** Ends a child process and its descendants: with SIGTERM, and after a grace period with SIGKILL. */
-import type { Clock } from "../clock.ts";
+import type { BaseClock } from "../clock.ts";
 import { pause } from "./pause.ts";
 
 /** Signals that ask a process to stop. */
@@ -21,7 +21,7 @@ export const graceMs = 5_000;
 const killTimeoutMs = 2_000;
 
 interface TerminateOptions {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** A signal to forward ahead of SIGTERM. */
   readonly cause?: StopSignal | undefined;
   readonly beforeKill?: () => void;

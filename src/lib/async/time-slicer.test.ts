@@ -4,7 +4,7 @@ import { monotonicMs, type Clock } from "../clock.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import type { SlicedWork } from "./sliced-work.ts";
 import { SlicedResult } from "./sliced-result.ts";
-import { slicerOf, TimeSlicer, withSlicer } from "./time-slicer.ts";
+import { TimeSlicer, withSlicer } from "./time-slicer.ts";
 
 /** Returns the sizes of the groups in which queries of the given cost pass. */
 async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
@@ -16,7 +16,7 @@ async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
   });
   const slicer = new TimeSlicer(clock);
   const all = Array.from({ length: queryCount }, (_, at) => at);
-  for (const one of all) void slicer.next("queries").then(() => passed.push(one));
+  for (const one of all) void slicer.checkpoint("queries").then(() => passed.push(one));
   const sizes: number[] = [];
   for (let before = 0; timers.timerCount > 0; timers.advance(1)) {
     await setImmediate();
@@ -74,9 +74,7 @@ test.each(["queries", "renderings", "proxies"] as const)(
     const { clock, work, runSlices } = eventLoop();
     let passed = 0;
     for (let count = 0; count < 5_000; count += 1)
-      void slicerOf(clock)
-        .next(queue)
-        .then(() => (passed += 1));
+      void clock.slicer.checkpoint(queue).then(() => (passed += 1));
     const passedMeanwhile = new SlicedResult(clock, work(20)).done().then(() => passed);
     await runSlices(40);
     expect(await passedMeanwhile).toBeWithin(1_000, 2_000);
@@ -98,10 +96,10 @@ test("a step that throws fails only its own computation", async () => {
 });
 
 test("a step that arrives while a later queue is served runs in the same slice", async () => {
-  const slicer = slicerOf(eventLoop().clock);
+  const slicer = eventLoop().clock.slicer;
   const steps = slicer
-    .next("queries")
-    .then(() => slicer.next("renderings"))
-    .then(() => slicer.next("queries"));
+    .checkpoint("queries")
+    .then(() => slicer.checkpoint("renderings"))
+    .then(() => slicer.checkpoint("queries"));
   expect(await Promise.race([steps, setImmediate("delayed")])).toBeUndefined();
 });

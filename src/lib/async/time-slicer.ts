@@ -7,28 +7,55 @@
  * The queues begin slices round-robin, and a queue that runs empty leaves the rest of its slice to the others. With one
  * queue, each step of a join would wait behind all those queries, and the ones that await it would resume together.
  */
-import type { Clock, Slicer, SlicerQueue } from "../clock.ts";
+import { type BaseClock, type Clock, monotonicMs, wallMs } from "../clock.ts";
+import type { Slicer, SlicerQueue } from "../scheduling/slicer.ts";
+import { isSliced, startWork, type MaybeSliced, type SlicedWork } from "./sliced-work.ts";
 
 /** One query of a large service takes as long as a thousand small ones, so a slice is limited in time. */
 export const sliceMs = 4;
 /** Limits a slice whose steps await something before they spend their time. */
-const stepsMax = 256;
+const sliceStepsMax = 256;
 /** Microtasks between two releases. A step that needs more is still charged, only to a later release. */
 const headStartCount = 4;
 
 export class TimeSlicer implements Slicer {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
+  readonly #stepsMax: number;
   /** The steps released since the event loop last ran its timers. */
   #slice: { readonly endMs: number; count: number } | undefined;
   #isReleasing = false;
   /** In order of priority. */
   readonly #queues = new Map<SlicerQueue, Set<() => void>>();
 
-  constructor(clock: Clock) {
+  constructor(clock: BaseClock, { stepsMax = sliceStepsMax } = {}) {
+    this.#stepsMax = stepsMax;
     this.#clock = clock;
   }
 
-  next(queue: SlicerQueue): Promise<void> {
+  run<T>(work: MaybeSliced<T>, queue?: SlicerQueue): T | Promise<T> {
+    const started = startWork(work);
+    if (!isSliced(started)) return started;
+    const step = this.#turn(started);
+    return step.done === true ? step.value : this.#finish(started, queue);
+  }
+
+  async #finish<T>(work: SlicedWork<T>, queue: SlicerQueue | undefined): Promise<T> {
+    for (;;) {
+      await this.checkpoint(queue);
+      const step = this.#turn(work);
+      if (step.done === true) return step.value;
+    }
+  }
+
+  #turn<T>(work: SlicedWork<T>): IteratorResult<undefined, T> {
+    const endMs = this.#clock.monotonicMs() + sliceMs / 2;
+    for (;;) {
+      const step = work.next();
+      if (step.done === true || this.#clock.monotonicMs() >= endMs) return step;
+    }
+  }
+
+  checkpoint(queue: SlicerQueue = "computations"): Promise<void> {
     const waiting = this.#queues.get(queue) ?? new Set();
     this.#queues.set(queue, waiting);
     const turn = new Promise<void>((resolve) => void waiting.add(resolve));
@@ -42,7 +69,7 @@ export class TimeSlicer implements Slicer {
     for (const { queue, waiting, proceed } of this.#steps()) {
       const slice = (this.#slice ??= { endMs: clock.monotonicMs() + sliceMs, count: 0 });
       if (slice.count === 0) this.#endSliceAfterIo(queue, waiting, isInTimer);
-      if (slice.count >= stepsMax || (slice.count > 0 && clock.monotonicMs() >= slice.endMs)) break;
+      if (slice.count >= this.#stepsMax || (slice.count > 0 && clock.monotonicMs() >= slice.endMs)) break;
       slice.count += 1;
       waiting.delete(proceed);
       proceed();
@@ -84,13 +111,17 @@ export class TimeSlicer implements Slicer {
 }
 
 /** Returns the clock with the slicer of its event loop. */
-export function withSlicer(clock: Clock): Clock {
+export function withSlicer(clock: BaseClock): Clock {
   return { ...clock, slicer: new TimeSlicer(clock) };
 }
 
-/** Returns the slicer of the clock's event loop, or a new one if the clock has none. */
-export function slicerOf(clock: Clock): Slicer {
-  return clock.slicer ?? new TimeSlicer(clock);
+/** Returns a slicer for which no time passes, so that work never pauses. */
+export function untimedSlicer(): Slicer {
+  const never = { [Symbol.dispose]: () => undefined };
+  return new TimeSlicer(
+    { monotonicMs: () => monotonicMs(0), wallMs: () => wallMs(0), after: () => never },
+    { stepsMax: Infinity },
+  );
 }
 
 /** Rows that take about a millisecond to check or filter. */
@@ -103,10 +134,10 @@ export async function mapChunks<T, U>(
   map: (chunk: readonly T[]) => U,
 ): Promise<U[]> {
   if (rows.length <= chunkRows) return [map(rows)];
-  const slicer = slicerOf(clock);
+  const slicer = clock.slicer;
   const results: U[] = [];
   for (let at = 0; at < rows.length; at += chunkRows) {
-    await slicer.next("queries");
+    await slicer.checkpoint("queries");
     results.push(map(rows.slice(at, at + chunkRows)));
   }
   return results;

@@ -6,10 +6,10 @@
  * least recently used of a few random entries. Unlike strict LRU, that still hits when clients cycle through more
  * entries than fit. Sizes are estimates of what an entry keeps alive.
  */
-import { SharedWork } from "../async/shared-work.ts";
+import { SharedWork, joinWork, shareWork } from "../async/shared-work.ts";
 import { assert } from "../assert.ts";
-import { SlicedResult } from "../async/sliced-result.ts";
 import type { Clock } from "../clock.ts";
+import type { MaybeSliced } from "../async/sliced-work.ts";
 
 export const retainedBytesDefault = 128 * 1024 * 1024;
 /** An entry, its key, its watch and their closures. */
@@ -161,6 +161,11 @@ export class Retention {
     return value;
   }
 
+  /** Like `derive`, for long work. Each reader advances it in its own time, so it stops when the last one has gone. */
+  deriveWork<T>(source: object, variant: unknown, compute: () => MaybeSliced<T>): MaybeSliced<T> {
+    return joinWork(this.derive(source, variant, () => shareWork(compute())));
+  }
+
   /** Drops idle entries periodically, until disposed. */
   sweepWith(clock: Clock): Disposable {
     const sweep = (): void => {
@@ -192,7 +197,7 @@ export class Retention {
       if (owner.at >= 0) this.#charge(owner, this.#adopt(owner, result, 0));
     };
     if (part instanceof Promise) part.then(charge, () => undefined);
-    else if (part instanceof SlicedResult || part instanceof SharedWork) part.whenComplete(charge);
+    else if (part instanceof SharedWork) part.whenComplete(charge);
     else charge(part);
   }
 
@@ -204,7 +209,7 @@ export class Retention {
     if (source.owner !== undefined && source.owner.at >= 0) return 0;
     source.owner = owner;
     if (part instanceof Uint8Array) return part.length;
-    if (part instanceof SlicedResult) {
+    if (part instanceof SharedWork) {
       if (part.now !== undefined) return this.#adopt(owner, part.now.value, depth);
       this.#chargeFor(owner, part);
       return 0;

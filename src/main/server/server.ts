@@ -1,6 +1,5 @@
 /** Builds a server: state, state machine, consensus, endpoints and the leader's duties. */
 import { messageOf } from "../../lib/errors.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import type { Config } from "../../config/config.ts";
 import type { RecordedAccess } from "../../acl/recorded-access.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
@@ -187,7 +186,7 @@ async function openEngine(
   fsm.onGap((type) => deps.log.named("server").error(gapText, { type }));
   fsm.onRestore(() => {
     const log = deps.log.named("server");
-    runSliced(deps.clock, countLegacyTokens(store)).then(
+    (async () => deps.clock.slicer.run(countLegacyTokens(store)))().then(
       (count) => count > 0 && log.warn(legacyTokensText, { count }),
       (error: unknown) => log.error("failed to count legacy tokens", { error: messageOf(error) }),
     );

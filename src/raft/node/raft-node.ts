@@ -6,7 +6,6 @@
  * callers are rejected and `onFailed` is called.
  */
 import { interruptible } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import type { UserSnapshot } from "./applier.ts";
 import {
   LeadershipLostError,
@@ -341,7 +340,7 @@ export class RaftNode implements Consensus {
     };
     this.#isDecoding = true;
     try {
-      return await runSliced(clock, interruptible(machine.prepare(state, check), requireLeadership));
+      return await clock.slicer.run(interruptible(machine.prepare(state, check), requireLeadership));
     } finally {
       this.#isDecoding = false;
     }

@@ -2,7 +2,6 @@
 import { RaftShutdownError } from "./refusal.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 import { interruptible, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { must } from "../../lib/assert.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
@@ -143,7 +142,7 @@ export class Snapshotter {
       };
       const chunks = whileWanted(transfer.chunks, requireWanted);
       const check = async (received: readonly Uint8Array[]): Promise<void> => {
-        replace = await runSliced(clock, interruptible(decode(machine, received), requireWanted));
+        replace = await clock.slicer.run(interruptible(decode(machine, received), requireWanted));
       };
       return store.write(metadata, checkedState(chunks, announced.sizeBytes, check), announced.crc);
     });

@@ -6,7 +6,6 @@
  */
 import { systemClock } from "../clock.ts";
 import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { BodyTooLargeError, DecodeError } from "../../lib/errors.ts";
 import { ChunkedDecoder } from "../../wire/http/chunked.ts";
 import type { BodyFraming } from "../../wire/http/header-fields.ts";
@@ -187,7 +186,7 @@ export class RequestBody {
     using blocks = this.#blocks;
     this.#blocks = undefined;
     this.#parts = this.#parts.concat(blocks?.parts() ?? []);
-    const joined = await runSliced(systemClock, joinBytesSliced(this.#parts));
+    const joined = await systemClock.slicer.run(joinBytesSliced(this.#parts));
     if (!this.#isDiscarding) this.#parts = [joined];
     return joined;
   }

@@ -16,7 +16,7 @@ import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import { noDelaysText } from "../../client/queues/support.ts";
 import type { ReceiptCoverage } from "../../domain/receipt-coverage.ts";
 import { must } from "../../lib/assert.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { ConsulError } from "../errors.ts";
 import { systemErrorOf } from "../failures.ts";
@@ -58,13 +58,13 @@ const errorBytesMax = 1024 * 1024;
 export class AgentPool {
   readonly listeners: Listeners = { connect: new Set(), disconnect: new Set(), failover: new Set() };
   readonly #agents: readonly Agent[];
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #pingTimeoutMs: number;
   #current = 0;
 
   constructor(
     links: readonly AgentLink[],
-    deps: { readonly clock: Clock; readonly pingTimeoutMs: number | undefined },
+    deps: { readonly clock: BaseClock; readonly pingTimeoutMs: number | undefined },
   ) {
     this.#agents = links.map((link) => ({
       link,

@@ -12,12 +12,12 @@ import { covers, isOutageResponse, repetitionWindowMs } from "../../client/http/
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import type { ReceiptCoverage } from "../../domain/receipt-coverage.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { receiptOf } from "./idempotency.ts";
 
 export interface RepetitionPolicy {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   /** The caller's limit, if any. */
   readonly retries: number | undefined;
   /** The call's deadline, on the monotonic clock. */

@@ -14,7 +14,7 @@ import type { HttpReply } from "../../client/http/transport.ts";
 import { assert } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { pause } from "../../lib/async/pause.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { endingWith } from "./bodies.ts";
 import type { ConnectionBudget } from "./budget.ts";
@@ -41,9 +41,9 @@ const decoder = new TextDecoder();
 
 export class Scheduler {
   readonly #agents: Agents;
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
 
-  constructor(agents: Agents, clock: Clock) {
+  constructor(agents: Agents, clock: BaseClock) {
     this.#agents = agents;
     this.#clock = clock;
   }

@@ -2,7 +2,7 @@
 import type { ReadOptions } from "../../client/http/http-client.ts";
 import { RequestTimeout, requestWaitMsMax } from "../../client/http/request-timeout.ts";
 import { nextIndex } from "../../lib/async/blocking-queries.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { SharedStreams, type StreamTopic } from "./shared-streams.ts";
 
 /** Result of one query. Watches share it, so none may change or expose `value`. */
@@ -54,13 +54,13 @@ const timeoutMs = 90_000;
 const unchangedIntervalMs = 1_000;
 
 export class SharedQueries {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #streams: SharedStreams;
   readonly #flights = new Map<string, Flight<unknown>>();
   /** The waiting queries that have a topic. */
   #streamableCount = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: BaseClock) {
     this.#clock = clock;
     this.#streams = new SharedStreams(clock);
   }

@@ -10,7 +10,7 @@ import { renderQuery } from "../../client/http/url.ts";
 import { follow } from "../../client/watch/follow.ts";
 import { streamOverlapMax, streamTopicsMax } from "../../domain/watches/stream-limits.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 export interface StreamTopic {
@@ -63,13 +63,13 @@ const suspensionMs = 30_000;
 const stableMs = 5_000;
 
 export class SharedStreams {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #streams = new Set<Stream>();
   /** The last failure of each caller, since a revoked token says nothing about the streams of another. */
   readonly #failures = new Map<string, { readonly atMs: number; readonly isSuspended: boolean }>();
   #version = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: BaseClock) {
     this.#clock = clock;
   }
 

@@ -21,6 +21,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { must } from "../../lib/assert.ts";
 import { monotonicMs, type Clock } from "../../lib/clock.ts";
 import { WatchSet } from "../../state/store/watch.ts";
+import { withSlicer } from "../../lib/async/time-slicer.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
 
@@ -119,11 +120,11 @@ test("an outdated join is released with the changes that outdated it", () => {
 function hurriedClock(): Clock {
   const clock = new ManualClock();
   let nowMs = 0;
-  return {
+  return withSlicer({
     wallMs: () => clock.wallMs(),
     after: (delayMs, run) => clock.after(delayMs, run),
     monotonicMs: () => monotonicMs((nowMs += 10)),
-  };
+  });
 }
 
 function storeOf(count: number): StateStore {

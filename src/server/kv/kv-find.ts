@@ -4,7 +4,6 @@
  * No index applies, so keys are scanned in short steps that yield to other requests. The scan is bounded; clients
  * continue from the returned cursor.
  */
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import { kvMaxIndex } from "../../state/kv/kv.ts";
 import { kvsFind } from "../../wire/rpc/find-methods.ts";
 import type { FoundKeys, KeyFindRequest } from "../../wire/kv/structs.ts";
@@ -20,8 +19,8 @@ export function kvFindEndpoints(): readonly AnyEndpoint[] {
     const meta = readMeta(server, request, Math.max(1, kvMaxIndex(caller.scope)));
     const { authorizer } = caller;
     const search = new KeySearch(caller.scope, request, { authorizer, limits: defaultSearchLimits });
-    const slicer = slicerOf(clock);
-    while (!search.step() && caller.signal?.aborted !== true) await slicer.next("computations");
+    const slicer = clock.slicer;
+    while (!search.step() && caller.signal?.aborted !== true) await slicer.checkpoint();
     return { ...search.found(), ...meta };
   }
 

@@ -6,6 +6,7 @@ import { silentLog, type Log } from "../../lib/log.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { BootstrapExpect, bootstrapConfiguration, decideBootstrap } from "./bootstrap-expect.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 function member(name: string, tags: Readonly<Record<string, string>> = {}): Member {
   return {
@@ -137,6 +138,7 @@ function setUp(o: {
   const clock: Clock = {
     monotonicMs: () => monotonicMs(0),
     wallMs: () => wallMs(0),
+    slicer: untimedSlicer(),
     after: (ms, fn) => {
       delays.push(ms);
       queueMicrotask(fn);

@@ -25,7 +25,6 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { unlessRefused } from "../refused.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import { slicerOf } from "../../lib/async/time-slicer.ts";
 import type { Checks } from "../../wire/acl/access.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 import { restoreStatusEndpoint } from "./restore-status.ts";
@@ -53,7 +52,7 @@ async function apply(server: ServerContext, request: QueueRequest, caller: Calle
     Count += reply.Count;
     if (reply.Next === "") return { ...reply, Count };
     After = reply.Next;
-    await slicerOf(server.clock).next("computations");
+    await server.clock.slicer.checkpoint();
     await caller.refresh?.();
     enforce(caller.authorizer, methods.queueWrite, request);
   }

@@ -22,6 +22,7 @@ import { Server } from "../server.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
 import { clockSkewFindings, isOutvoted } from "./clock-skew.ts";
 import { clusterTimeEndpoint, TimeSync } from "./time-sync.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 const hourMs = 3_600_000;
 const servers = ["a", "b", "c"].map((id) => ({ id, address: `${id}:8300`, voter: true }));
@@ -86,6 +87,7 @@ class Cluster {
     const own: Clock = {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => wallMs(clock.wallMs() + clockErrorMs),
+      slicer: untimedSlicer(),
       after: (delayMs, run) => clock.after(delayMs, run),
     };
     this.running.set(id, new Process(this, id, own));

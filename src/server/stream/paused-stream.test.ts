@@ -14,12 +14,13 @@ import { StreamRequest, type StreamReply } from "../../wire/structs/stream.ts";
 import { Server } from "../server.ts";
 import { streamEndpoints } from "./stream.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
+import { withSlicer } from "../../lib/async/time-slicer.ts";
 
 /** Ends each slice after one step, and calls `onPause` between two slices. Long timers never fire. */
 function pausingClock(onPause: () => void): Clock {
   const manual = new ManualClock();
   let nowMs = 0;
-  return {
+  return withSlicer({
     wallMs: () => manual.wallMs(),
     monotonicMs: () => monotonicMs((nowMs += 10)),
     after: (delayMs, run) => {
@@ -30,7 +31,7 @@ function pausingClock(onPause: () => void): Clock {
       });
       return { [Symbol.dispose]: () => clearImmediate(immediate) };
     },
-  };
+  });
 }
 
 test("a stream that pauses in a summary replies with the index at its start, and misses no later change", async () => {

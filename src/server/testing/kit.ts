@@ -26,6 +26,7 @@ import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
 import { withFeatureGate } from "../mixed-cluster.ts";
+import { untimedSlicer } from "../../lib/async/time-slicer.ts";
 
 /** The one server of a `testContext`. */
 export const testServer: ConsensusServer = {
@@ -191,6 +192,7 @@ function testAutopilot(store: StateStore, consensus: GatedConsensus): Autopilot 
 export const stoppedClock: Clock = {
   monotonicMs: () => monotonicMs(0),
   wallMs: () => wallMs(1_700_000_000_000),
+  slicer: untimedSlicer(),
   after: () => ({ [Symbol.dispose]: () => undefined }),
 };
 

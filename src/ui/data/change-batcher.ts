@@ -1,5 +1,5 @@
 import type { Change } from "../../client/watch/follow.ts";
-import type { Clock, MonotonicMs } from "../../lib/clock.ts";
+import type { BaseClock, MonotonicMs } from "../../lib/clock.ts";
 import type { TabPort } from "./messages.ts";
 
 /** Changes per second above which delivery is throttled. */
@@ -9,7 +9,7 @@ const windowMs = 1_000;
 
 /** Delivers changes to a tab, keeping only the latest change per row. Throttles to four batches a second under load. */
 export class ChangeBatcher {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #tab: TabPort;
   readonly #waiting = new Map<string, Change>();
   #timer: Disposable | undefined;
@@ -17,7 +17,7 @@ export class ChangeBatcher {
   #count = 0;
   #countBefore = 0;
 
-  constructor(clock: Clock, tab: TabPort) {
+  constructor(clock: BaseClock, tab: TabPort) {
     this.#clock = clock;
     this.#tab = tab;
     this.#windowAt = clock.monotonicMs();

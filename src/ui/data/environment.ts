@@ -1,7 +1,7 @@
 import type { ReadonlySignal } from "@preact/signals-core";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import type { WebClientOptions } from "../../client/http/web-client.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import type { HubMessage, SubscriptionRequest } from "./messages.ts";
 
 /** Connection to the hub. */
@@ -13,7 +13,7 @@ export interface HubConnection {
 
 /** Browser facilities that the data layer depends on. */
 export interface Environment {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   openClient(agent: WebClientOptions): HttpClient;
   /** Tab visibility: `hidden` in the background, `gone` after navigating away or closing. */
   readonly presence: ReadonlySignal<"seen" | "hidden" | "gone">;

@@ -5,13 +5,13 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { statusLeader } from "../../client/operator/status.ts";
 import { watch, type WatchEvent } from "../../client/watch/watch.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { ChangeBatcher } from "./change-batcher.ts";
 import type { FeedState, TabPort, SubscriptionRequest } from "./messages.ts";
 
 export interface FeedParts {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly client: HttpClient;
   /** Called when the last tab has left. */
   ended(): void;

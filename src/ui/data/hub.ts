@@ -10,12 +10,12 @@
  */
 import type { HttpClient } from "../../client/http/http-client.ts";
 import type { WebClientOptions } from "../../client/http/web-client.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { Feed } from "./feed.ts";
 import type { TabPort, SubscriptionRequest } from "./messages.ts";
 
 export interface HubParts {
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   open(agent: WebClientOptions): HttpClient;
   /** Receives unexpected errors (bugs). */
   failed(error: unknown): void;

@@ -1,12 +1,12 @@
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 
 /** Auto-reset event. Any number of `set` calls wake the waiter once. */
 export class Latch {
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   #isSet = false;
   #wake: (() => void) | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: BaseClock) {
     this.#clock = clock;
   }
 

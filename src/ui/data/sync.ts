@@ -11,7 +11,7 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { Retry } from "../../client/http/retry.ts";
 import { watch } from "../../client/watch/watch.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Latch } from "./latch.ts";
 import type { AgentApi, Source } from "./live.ts";
@@ -21,7 +21,7 @@ import type { Subscriptions, SyncMode } from "./subscriptions.ts";
 export interface SyncContext<T> {
   readonly source: Source<T>;
   readonly agent: AgentApi;
-  readonly clock: Clock;
+  readonly clock: BaseClock;
   readonly subscriptions: Subscriptions;
   readonly slots: QuerySlots;
   readonly store: ValueStore<T>;

@@ -2,7 +2,7 @@
 import { computed, signal, type ReadonlySignal } from "@preact/signals-core";
 import type { Reading } from "../../client/http/http-client.ts";
 import type { Problem } from "../../client/http/problem.ts";
-import type { Clock } from "../../lib/clock.ts";
+import type { BaseClock } from "../../lib/clock.ts";
 import type { Freshness } from "./live.ts";
 import type { Subscriptions, TokenRejection } from "./subscriptions.ts";
 import { isTokenRejection } from "./token.ts";
@@ -39,10 +39,10 @@ export class ValueStore<T> {
   readonly #value;
   readonly #state = signal(unknown);
   #rejection: TokenRejection | undefined;
-  readonly #clock: Clock;
+  readonly #clock: BaseClock;
   readonly #subscriptions: Subscriptions;
 
-  constructor(clock: Clock, subscriptions: Subscriptions, seen: CachedValue<T> | undefined) {
+  constructor(clock: BaseClock, subscriptions: Subscriptions, seen: CachedValue<T> | undefined) {
     this.#clock = clock;
     this.#subscriptions = subscriptions;
     this.#value = signal<T | undefined>(seen?.value);

@@ -1,7 +1,7 @@
-import { monotonicMs, wallMs, type Clock } from "../../lib/clock.ts";
+import { monotonicMs, wallMs, type BaseClock } from "../../lib/clock.ts";
 
 /** Clock for pages and workers. */
-export const webClock: Clock = {
+export const webClock: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   after: (delayMs, fn) => {

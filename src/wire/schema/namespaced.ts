@@ -1,9 +1,7 @@
 /** Structs of the rows that belong to a namespace. */
 import { defaultNamespace } from "../../domain/namespaces.ts";
-import { SharedWork } from "../../lib/async/shared-work.ts";
 import {
   asSliced,
-  isSliced,
   startWork,
   stepsPerYield,
   type MaybeSliced,
@@ -56,12 +54,8 @@ export class DefaultNamer {
   }
 
   #name<T extends object>(codec: Formed, value: T, steps: Steps): MaybeSliced<T> {
-    const start = (): T | SharedWork<T> => {
-      const outcome = startWork(this.#copy(codec, value, { steps, isInList: false }));
-      return isSliced(outcome) ? new SharedWork(outcome) : outcome;
-    };
-    const found = this.#retention === undefined ? start() : this.#retention.derive(value, this, start);
-    return found instanceof SharedWork ? found.join() : found;
+    const copy = (): SlicedWork<T> => this.#copy(codec, value, { steps, isInList: false });
+    return this.#retention === undefined ? startWork(copy()) : this.#retention.deriveWork(value, this, copy);
   }
 
   *#copy<T extends object>({ form }: Formed, value: T, { steps, isInList }: Position): SlicedWork<T> {

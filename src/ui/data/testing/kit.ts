@@ -2,7 +2,7 @@
 import { effect, signal, type ReadonlySignal, type Signal } from "@preact/signals-core";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { openWebClient, type WebClientOptions } from "../../../client/http/web-client.ts";
-import type { Clock } from "../../../lib/clock.ts";
+import type { BaseClock } from "../../../lib/clock.ts";
 import { Hub } from "../hub.ts";
 import { webClock } from "../web-clock.ts";
 import type { Environment } from "../environment.ts";
@@ -16,7 +16,7 @@ export interface TestTab extends Environment {
 }
 
 export interface TestTabParts {
-  readonly clock?: Clock;
+  readonly clock?: BaseClock;
   readonly openClient?: (agent: WebClientOptions) => HttpClient;
   /** Hub shared with other tabs; defaults to a private one. */
   readonly hub?: Hub;
