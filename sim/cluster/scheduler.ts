@@ -5,10 +5,10 @@
  * after each event, so the same seed always gives the same run.
  */
 import { drainMicrotasks } from "bun:jsc";
-import { withSlicer } from "../../src/lib/async/time-slicer.ts";
 import { monotonicMs, wallMs, type Clock } from "../../src/lib/clock.ts";
 import { Violation } from "../raft/checkers.ts";
 import { EventQueue } from "../event-queue.ts";
+import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 /** Wall clock time at the start of every run. */
 const epochMs = 1_750_000_000_000;

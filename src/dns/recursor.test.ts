@@ -16,7 +16,7 @@ import {
 import { framed } from "./frames.ts";
 import { Recursors } from "./recursor.ts";
 import { testSettings } from "./testing/kit.ts";
-import { untimedSlicer } from "../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 test("at most 512 recursor queries are in flight", async () => {
   const timers: (() => void)[] = [];

@@ -3,7 +3,7 @@ import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
 import type { Connection, ConnectionHandler } from "../lib/net.ts";
 import { framed } from "./frames.ts";
 import { serveStream, type StreamDeps } from "./stream-questions.ts";
-import { untimedSlicer } from "../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 const nowhere = { host: "192.0.2.1", port: 1 };
 

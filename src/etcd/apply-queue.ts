@@ -5,8 +5,8 @@
  */
 import { assert } from "../lib/assert.ts";
 import { SliceBudget, type SliceBudgetDeps } from "../lib/async/slice-budget.ts";
-import { sliceMs } from "../lib/async/time-slicer.ts";
 import { PausedCommand } from "../ports/consensus.ts";
+import { sliceMs } from "../lib/scheduling/time-slices.ts";
 
 export interface ApplyQueueDeps extends Omit<SliceBudgetDeps, "sliceMs"> {
   /** Called if the state machine throws in a later slice. The node must stop. */

@@ -10,7 +10,7 @@ import { createApp } from "./app.ts";
 import { readParams, type ReadParams } from "./read-params.ts";
 import { indentJson, jsonResponse, parseJson, plainResponse } from "./respond.ts";
 import { decodePath, QueryParams, type HttpContext, type HttpRequest, type Route } from "./types.ts";
-import { untimedSlicer } from "../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 const context: HttpContext = {
   slicer: untimedSlicer(),

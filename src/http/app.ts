@@ -32,7 +32,10 @@ import type { UiHandler } from "./ui/handler.ts";
 import { writeAccess } from "./write-access.ts";
 import { RequestContexts, type Recording } from "./request-context.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
-import { untimedSlicer } from "../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
+import { tokenOf } from "./read-params.ts";
+import { RequestJob } from "./scheduling/request-job.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const plainAscii = /^[!-$&-~]*$/;
@@ -104,9 +107,10 @@ export function createApp(options: AppOptions): App {
     if (!("route" in resolved)) return headersOf.all(resolved);
     const onResponse = log.begin(request);
     if (request.repeat !== undefined && log.wants(request)) forbidRepeat(request);
+    const running = new RequestJob(slicer, request);
     const complete = (response: HttpResponse): HttpResponse => {
       onResponse?.();
-      return headersOf.all(headersOf.api(response));
+      return headersOf.all(headersOf.api(running.finish(response)));
     };
     const failed = (error: unknown): HttpResponse => {
       const response = failure(error, request, log);
@@ -115,7 +119,7 @@ export function createApp(options: AppOptions): App {
     };
     const { route } = resolved;
     const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
-      dispatch(request, { route, recording }, setUp);
+      dispatch(request, { route, recording, running }, setUp);
     return settled(route.isRetainable === true ? () => retained.respond(request, handle) : handle, {
       complete,
       failed,
@@ -155,6 +159,7 @@ interface SetUp {
 interface Target {
   readonly route: Route;
   readonly recording: Recording | undefined;
+  readonly running: RequestJob;
   /** Overrides the namespace of the query and the header. */
   readonly namespace?: string;
 }
@@ -256,6 +261,7 @@ class Routed implements RoutedRequest {
   readonly rest: string;
   readonly tenancy: Tenancy;
   readonly namespace: string;
+  readonly job: Job;
   readonly context: HttpContext;
   #query: QueryParams | undefined;
 
@@ -269,6 +275,8 @@ class Routed implements RoutedRequest {
     this.rest = request.path.slice(route.pattern.length);
     this.namespace = target.namespace ?? admitTenancy(this, route);
     if (this.namespace !== "" || target.namespace !== undefined) request.namespace = this.namespace;
+    this.job = target.running.job;
+    target.running.identify(tokenOf(this));
     this.context = setUp.contexts.build(this, route, recording);
   }
 
@@ -323,7 +331,7 @@ class Routed implements RoutedRequest {
     onProgress?: (bytes: number) => void,
   ): Promise<Uint8Array> {
     const { tolerateBody: tolerate, admitBody: admit } = this.#target.route;
-    const received = this.#request.body(bytesMax, onProgress);
+    const received = this.#target.running.readBody(this.#target.route, bytesMax, onProgress);
     const reading = tolerate === undefined ? received : received.then((body) => tolerate(this, body));
     return admit === undefined
       ? reading

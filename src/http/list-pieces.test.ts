@@ -11,7 +11,7 @@ import { cursorOf } from "./paging.ts";
 import { Renderings } from "./rendering.ts";
 import { slicedJsonResponse } from "./respond.ts";
 import type { HttpResponse, RoutedRequest } from "./types.ts";
-import { TimeSlicer } from "../lib/async/time-slicer.ts";
+import { Scheduler } from "../lib/scheduling/scheduler.ts";
 
 type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
 
@@ -162,7 +162,7 @@ test.each(Object.entries(responders))("%s is indented over several turns", async
   const manual = new ManualClock();
   const counts = { readings: 0, turns: 0 };
   const renderings = new Renderings(new Retention());
-  const slicer = new TimeSlicer({
+  const slicer = new Scheduler({
     wallMs: () => manual.wallMs(),
     monotonicMs: () => monotonicMs((counts.readings += 5)),
     after: (_delayMs, run) => {

@@ -17,6 +17,7 @@ import { inCursorOrder, pageOf, parsePaging } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
 import { prettySliced } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
+import type { Slicer } from "../lib/scheduling/slicer.ts";
 
 /** Lists of at least this length are rendered in pieces. */
 export const piecedRowsMin = 256;
@@ -124,7 +125,7 @@ async function piecedResponse<T>(
   const rows = list.rows();
   const render = (): SlicedItems<Uint8Array> =>
     pieces.render({ key, rows, write, isPretty: request.isPretty, cursorOf, deflate });
-  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: stream(context, render()) };
+  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: await stream(request, render()) };
   return {
     status: 200,
     headers,
@@ -153,7 +154,7 @@ export async function enclosedListResponse<T>(
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
   const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
   if (list.rows.length >= streamedRowsMin)
-    return { status: 200, headers, body: stream(request.context, parts) };
+    return { status: 200, headers, body: await stream(request, parts) };
   return { status: 200, headers, body: await request.context.slicer.run(collect(parts), "renderings") };
 }
 
@@ -163,10 +164,16 @@ function* collect(parts: SlicedItems<Uint8Array>): SlicedWork<Uint8Array> {
   return joinBytes(all);
 }
 
-async function* stream(
-  { slicer }: RenderContext,
+/** Waits for room first: the rows stay in memory for as long as the client takes to read them. */
+async function stream(
+  { job }: RoutedRequest,
   parts: SlicedItems<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
+): Promise<AsyncIterable<Uint8Array>> {
+  await job.reserve();
+  return inTurns(job, parts);
+}
+
+async function* inTurns(slicer: Slicer, parts: SlicedItems<Uint8Array>): AsyncGenerator<Uint8Array> {
   for (const part of parts) {
     if (part === undefined) await slicer.checkpoint("renderings");
     else yield part;

@@ -5,7 +5,7 @@
  */
 import { foldNamespace } from "../domain/namespaces.ts";
 import type { Retention } from "../lib/retention/retention.ts";
-import type { RpcMethod } from "../wire/rpc/method.ts";
+import type { RpcMethod, Rpc } from "../wire/rpc/method.ts";
 import { tokenNamespace, RequestCalls, cacheTypeIn } from "../wire/rpc/namespaces.ts";
 import type { Codec } from "../wire/schema/codec.ts";
 import { DefaultNamer } from "../wire/schema/namespaced.ts";
@@ -27,27 +27,28 @@ export interface Recording {
 
 type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
 
-type NameDefault = <T>(codec: Pick<Codec<unknown>, "form">, reply: T) => T | Promise<T>;
-
 export class RequestContexts {
   readonly #shared: HttpContext;
-  readonly #name: NameDefault;
+  readonly #namer: DefaultNamer;
 
   constructor(shared: HttpContext, retention: Retention) {
-    const namer = new DefaultNamer(retention);
-    this.#name = (codec, reply) => shared.slicer.run(namer.name(codec, reply));
+    this.#namer = new DefaultNamer(retention);
     this.#shared = shared;
   }
 
   build(request: RoutedRequest, route: Route, recording: Recording | undefined): HttpContext {
     const shared = this.#shared;
+    const { job } = request;
     const recorded = recording === undefined ? shared : recordingSources(shared, recording);
-    const sources = mayLeaveDefault(request, route)
-      ? addressedSources(recorded, request, this.#name)
+    const { rpc, cache, metrics } = mayLeaveDefault(request, route)
+      ? addressedSources(recorded, request, this.#namer)
       : recorded;
-    return sources === shared
-      ? shared
-      : { ...shared, rpc: sources.rpc, cache: sources.cache, metrics: sources.metrics };
+    const call: Rpc["call"] = (method, args, signal) => {
+      // A change stream would otherwise keep the room of its first reply.
+      job.release();
+      return rpc.call({ ...method, job }, args, signal);
+    };
+    return { ...shared, rpc: { call }, cache, metrics, slicer: job };
   }
 }
 
@@ -61,8 +62,10 @@ function mayLeaveDefault(request: RoutedRequest, { pattern }: Route): boolean {
 function addressedSources(
   { rpc, cache, metrics }: Sources,
   request: RoutedRequest,
-  name: NameDefault,
+  namer: DefaultNamer,
 ): Sources {
+  const name = <T>(codec: Pick<Codec<unknown>, "form">, reply: T): T | Promise<T> =>
+    request.job.run(namer.name(codec, reply));
   const namespaceOf = ({ namespace }: Pick<RpcMethod<unknown, unknown>, "namespace">): string =>
     namespace ??
     (request.namespace === "" && tokenOf(request) !== "" ? tokenNamespace : foldNamespace(request.namespace));

@@ -21,7 +21,7 @@ import { createQuorumRoutes } from "./operator/quorum-routes.ts";
 import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
 import { QueryParams, type HttpContext, type HttpRequest, type Route, type RoutedRequest } from "./types.ts";
-import { untimedSlicer } from "../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 const noBytes = (): Promise<Uint8Array> => Promise.resolve(new Uint8Array(0));
 const profiles = {
@@ -135,6 +135,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
   const route = routeOf(filled);
   for (const search of new Set(["", pairs.join("&"), ...pairs, ...(combinations[path] ?? [])])) {
     const request: RoutedRequest = {
+      job: untimedSlicer(),
       warnOnce: () => undefined,
       method,
       path: filled,

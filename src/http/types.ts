@@ -17,7 +17,7 @@ import { readFlag } from "./flag-params.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
-import type { Slicer } from "../lib/scheduling/slicer.ts";
+import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -36,6 +36,8 @@ export interface HttpRequest {
   readonly remotePort?: number | undefined;
   /** Present if the listener would like to repeat the response for identical requests. */
   readonly repeat?: RepeatRequest | undefined;
+  /** Calls `sent` once the response is written. Absent or false if the connection has a budget of its own. */
+  onSent?(sent: () => void): boolean;
   /** Set by the app once the request has named a namespace, for the audit log. */
   namespace?: string;
 }
@@ -223,6 +225,8 @@ export interface RoutedRequest extends HttpRequest {
   readonly query: QueryParams;
   /** Reads the whole body. Throws `BodyTooLargeError` above `bytesMax`, which defaults to the app's limit. */
   body(bytesMax?: number, onProgress?: (bytes: number) => void): Promise<Uint8Array>;
+  /** Also the `slicer` of `context`. */
+  readonly job: Job;
   /** True if JSON responses are indented. */
   readonly isPretty: boolean;
   /** Default token for requests without one. */

@@ -17,6 +17,8 @@ import type { RpcMethod } from "../wire/rpc/method.ts";
 import type { ReplyDecoder } from "./reply-decoder.ts";
 import { frameHeadroom } from "./request-stream.ts";
 import type { YamuxStreamHandler } from "./yamux-connection.ts";
+import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
+import type { Slicer } from "../lib/scheduling/slicer.ts";
 
 export interface ClientCall<Q, R> {
   readonly method: RpcMethod<Q, R>;
@@ -24,6 +26,7 @@ export interface ClientCall<Q, R> {
   /** Sequence number that the response must echo. */
   readonly seq: number;
   readonly timeoutMs: number;
+  readonly origin?: string | undefined;
   readonly signal: AbortSignal | undefined;
   /** Asks for a ticket, and is called before the RPC resolves if the server issues one. */
   readonly onTicket?: ((ticket: number) => void) | undefined;
@@ -56,10 +59,16 @@ interface Pending {
   readonly reject: (error: unknown) => void;
   readonly timer: Disposable;
   readonly unlisten: () => void;
+  readonly remote: Disposable | undefined;
+  /** Received bytes that the stream has not acknowledged, because the reply waits for room. */
+  withheldBytes: number;
 }
 
 /** A request that may be larger is encoded in time slices. */
 const encodedAtOnceBytesMax = 256 * 1024;
+
+/** Memory of a reply with its decoded rows, for each byte on the wire. */
+const decodedFactor = 4;
 
 const nothing = (): void => undefined;
 
@@ -94,7 +103,7 @@ export class ClientStream implements YamuxStreamHandler {
       const capacity = call.method.encodedBytesMax?.(call.request as never) ?? 0;
       const bytes = capacity > encodedAtOnceBytesMax ? undefined : this.#encode(call);
       const { signal } = call;
-      const abort = (): void => this.#abort(new RpcConnectionError(`${makingCallPrefix}canceled`, arrived));
+      const abort = (): void => this.#abort(canceled());
       signal?.addEventListener("abort", abort);
       this.#pending = {
         method: call.method as RpcMethod<unknown, unknown>,
@@ -102,6 +111,8 @@ export class ClientStream implements YamuxStreamHandler {
         onTicket: call.onTicket,
         resolve,
         reject,
+        remote: call.method.job?.callRemote(),
+        withheldBytes: 0,
         timer: clock.after(call.timeoutMs, () => this.#abort(timeout())),
         unlisten: signal === undefined ? nothing : () => signal.removeEventListener("abort", abort),
       };
@@ -132,7 +143,7 @@ export class ClientStream implements YamuxStreamHandler {
     const writer = new MsgpackWriter(capacity);
     const encoding = encodeSliced(writer, (frame) => writeFrame(frame, call));
     try {
-      await this.#deps.clock.slicer.run(interruptible(encoding, requirePending));
+      await this.#slicerOf(call.method).run(interruptible(encoding, requirePending));
       if (this.#pending === pending) this.#stream.send(writer.take());
     } catch (error) {
       if (this.#pending === pending) this.#abort(error as Error);
@@ -151,7 +162,7 @@ export class ClientStream implements YamuxStreamHandler {
   }
 
   data(bytes: Uint8Array): void {
-    this.#stream.consume(bytes.length);
+    this.#acknowledge(bytes.length);
     if (this.#isOver) return;
     try {
       this.#reader.push(bytes);
@@ -161,6 +172,36 @@ export class ClientStream implements YamuxStreamHandler {
       if (!(error instanceof DecodeError)) throw error;
       this.#abort(undecodable(error));
     }
+  }
+
+  /** Keeps the window shut until a large reply has room, so that the rest of it waits at the server. */
+  #acknowledge(byteCount: number): void {
+    const pending = this.#pending;
+    const job = pending?.method.job;
+    if (
+      pending === undefined ||
+      job === undefined ||
+      this.#reader.heldBytes + byteCount <= smallReplyBytesMax
+    )
+      return this.#stream.consume(byteCount);
+    const isWaiting = pending.withheldBytes > 0;
+    pending.withheldBytes += byteCount;
+    if (isWaiting) return;
+    const admission = job.reserve();
+    if (admission === undefined) return this.#openWindow(pending);
+    admission.then(
+      () => this.#pending === pending && this.#openWindow(pending),
+      () => this.#pending === pending && this.#abort(canceled()),
+    );
+  }
+
+  #openWindow(pending: Pending): void {
+    if (pending.withheldBytes > 0) this.#stream.consume(pending.withheldBytes);
+    pending.withheldBytes = 0;
+  }
+
+  #slicerOf({ job }: Pick<RpcMethod<unknown, unknown>, "job">): Slicer {
+    return job ?? this.#deps.clock.slicer.startJob("");
   }
 
   ended(): void {
@@ -190,7 +231,8 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    const decoded = this.#deps.clock.slicer.run(
+    if (method.job?.hasRoom === true) void method.job.reserve(decodedFactor * pair.length);
+    const decoded = this.#slicerOf(method).run(
       this.#deps.replies.decode(method.reply, pair, reader.position),
     );
     const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
@@ -216,6 +258,8 @@ export class ClientStream implements YamuxStreamHandler {
     this.#pending = undefined;
     pending?.timer[Symbol.dispose]();
     pending?.unlisten();
+    pending?.remote?.[Symbol.dispose]();
+    if (pending !== undefined && !this.#isOver) this.#openWindow(pending);
     return pending;
   }
 }
@@ -226,6 +270,10 @@ function writeFrame<Q, R>(writer: MsgpackWriter, call: ClientCall<Q, R>): void {
 }
 
 const arrived = { mayHaveArrived: true } as const;
+
+function canceled(): RpcConnectionError {
+  return new RpcConnectionError(`${makingCallPrefix}canceled`, arrived);
+}
 
 function undecodable(cause: DecodeError): RpcConnectionError {
   return new RpcConnectionError(`${makingCallPrefix}${cause.message}`, { ...arrived, cause });

@@ -8,12 +8,13 @@ import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import type { YamuxOptions } from "../wire/yamux/options.ts";
 import { HealthFilter, type HealthFilterField } from "./health-filter.ts";
-import { ConnectionBudget, RequestStream, type RequestStreamDeps } from "./request-stream.ts";
+import { RequestStream, type RequestStreamDeps } from "./request-stream.ts";
 import type { RpcService, SnapshotService } from "./service.ts";
 import { serveSnapshot } from "./snapshot-server.ts";
 import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
+import { ConnectionBudget } from "./connection-budget.ts";
 
 export interface ServingLimits {
   /** Maximum concurrent requests per connection. Excess requests get an error that makes clients try another server. */
@@ -53,7 +54,7 @@ export class ConnectionServers {
   serveMultiplex(service: RpcService, connection: Connection, rest: Uint8Array): void {
     const { clock, log, retention } = this.#deps;
     const tickets = retention && new IssuedTickets(retention);
-    const shared = this.#streamDeps(service, tickets);
+    const shared = this.#streamDeps(service, connection, tickets);
     const from = hostPort(connection.remote);
     new YamuxConnection(
       {
@@ -80,7 +81,7 @@ export class ConnectionServers {
   serveSingle(service: RpcService, connection: Connection, rest: Uint8Array): void {
     let unconsumedBytes = 0;
     let isEnded = false;
-    const stream = new RequestStream(this.#streamDeps(service), {
+    const stream = new RequestStream(this.#streamDeps(service, connection), {
       send: (bytes) => connection.write(bytes.subarray(frameHeaderBytes)),
       consume: (byteCount) => {
         unconsumedBytes -= byteCount;
@@ -115,12 +116,13 @@ export class ConnectionServers {
     serveSnapshot({ connection, rest, snapshots, clock, log, archiveBytesMax });
   }
 
-  #streamDeps(service: RpcService, tickets?: IssuedTickets): RequestStreamDeps {
+  #streamDeps(service: RpcService, { remote }: Connection, tickets?: IssuedTickets): RequestStreamDeps {
     const { clock, log, metrics, retention } = this.#deps;
     return {
       service,
       tickets,
       slicer: clock.slicer,
+      senderHost: remote.host,
       retention,
       log,
       metrics,

@@ -7,7 +7,6 @@
  */
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import * as codes from "../domain/errors/codes.ts";
-import { BufferBudget } from "../lib/async/buffer-budget.ts";
 import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -21,7 +20,7 @@ import {
   writeReply,
 } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
-import type { RpcMethod } from "../wire/rpc/method.ts";
+import { type RpcMethod, isRead } from "../wire/rpc/method.ts";
 import { inNamespace, asFollowUp } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
@@ -34,16 +33,18 @@ import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import { splitQualifiedMethod } from "../domain/qualified-name.ts";
 import { features } from "../wire/gossip/features.ts";
-import type { Slicer } from "../lib/scheduling/slicer.ts";
+import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
+import type { ConnectionBudget } from "./connection-budget.ts";
+import { originOf } from "./origins.ts";
+import type { SlicedWork } from "../lib/async/sliced-work.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
 
 /** A request is decoded before its token is known. The largest HTTP body stays below these. */
 const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
-const unsentLimits = { totalBytes: 64 * 1024 * 1024, chargeBytesMax: 16 * 1024 * 1024, exemptBytes: 1024 };
 
 /** A request whose header is read. `reader` is at its argument. */
 interface Received {
@@ -51,6 +52,7 @@ interface Received {
   readonly reader: MsgpackReader;
   readonly header: RequestHeader;
   readonly method: RpcMethod<unknown, unknown>;
+  readonly job: Job;
   readonly run: "first" | "repeated";
 }
 
@@ -75,52 +77,16 @@ export interface RequestStreamDeps {
   /** Absent if the connection issues none. */
   readonly tickets: IssuedTickets | undefined;
   readonly slicer: Slicer;
+  readonly senderHost: string;
   /** Shares the encoding of long lists. Absent if replies are encoded at once. */
   readonly retention: Retention | undefined;
   /** Shared scratch buffer; never held across ticks. */
   readonly writer: MsgpackWriter;
 }
 
-/** Resource limits shared by all streams of one connection. */
-export class ConnectionBudget {
-  /** Replies that the peer has not read. */
-  readonly unsent = new BufferBudget(unsentLimits);
-  readonly #requestsMax: number;
-  readonly #heldBytesMax: number;
-  #requests = 0;
-  #heldBytes = 0;
-
-  constructor(max: { readonly requests: number; readonly heldBytes: number }) {
-    this.#requestsMax = max.requests;
-    this.#heldBytesMax = max.heldBytes;
-  }
-
-  /** True if the concurrent request limit is reached. */
-  get isBusy(): boolean {
-    return this.#requests >= this.#requestsMax;
-  }
-
-  /** True if buffered request bytes exceed the limit. */
-  get isOverfull(): boolean {
-    return this.#heldBytes > this.#heldBytesMax;
-  }
-
-  begin(): void {
-    this.#requests += 1;
-  }
-
-  end(): void {
-    this.#requests -= 1;
-  }
-
-  /** Accounts for bytes received (positive) or consumed (negative). */
-  hold(byteCount: number): void {
-    this.#heldBytes += byteCount;
-  }
-}
-
 interface Reply {
   readonly method: RpcMethod<unknown, unknown>;
+  readonly job: Job;
   readonly reply: unknown;
   readonly ticket: number | undefined;
 }
@@ -138,6 +104,8 @@ export class RequestStream {
   /** Backpressure: the next request waits until the peer has read the last response. */
   #isStalled = false;
   #isClosed = false;
+  /** The last request. It keeps its room until the peer has read the reply. */
+  #job: Job | undefined;
 
   constructor(deps: RequestStreamDeps, output: RequestStreamOutput) {
     this.#deps = deps;
@@ -160,6 +128,7 @@ export class RequestStream {
   drained(): void {
     if (!this.#isStalled) return;
     this.#isStalled = false;
+    this.#job?.[Symbol.dispose]();
     this.#deps.budget.unsent.release(this);
     this.#next();
   }
@@ -205,7 +174,10 @@ export class RequestStream {
     metrics.count("rpc.request");
     const method = this.#methodOf(header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
-    const received = { pair, reader, header, method, run };
+    const job = (this.#job = this.#deps.slicer.startJob(originOf(header.Origin, this.#deps.senderHost)));
+    if (method.isPrioritized === true) job.prioritize();
+    if (isRead(method)) job.startRead(this.#gone);
+    const received = { pair, reader, header, method: { ...method, job }, job, run };
     const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
     if (isLarge) void this.#serveLarge(received);
     else this.#dispatch(received);
@@ -220,7 +192,7 @@ export class RequestStream {
     budget.begin();
     let request: unknown;
     try {
-      request = await this.#deps.slicer.run(decodeSliced(method.request, reader));
+      request = await received.job.run(decodeSliced(method.request, reader));
     } catch (error) {
       if (!(error instanceof DecodeError)) return this.#failed(header, error);
       if (!this.#isClosed) this.#refuse(header, error.message);
@@ -232,7 +204,7 @@ export class RequestStream {
     this.#next();
   }
 
-  #dispatch({ pair, reader, header, method, run }: Received, decoded?: unknown): void {
+  #dispatch({ pair, reader, header, method, job, run }: Received, decoded?: unknown): void {
     const { service, budget, tickets } = this.#deps;
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
@@ -249,7 +221,7 @@ export class RequestStream {
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
     budget.begin();
     const send = (reply: unknown, ticket?: number): void =>
-      this.#reply(header, { method, reply: filter === undefined ? reply : filter(reply), ticket });
+      this.#reply(header, { method, job, reply: filter === undefined ? reply : filter(reply), ticket });
     const fail = (error: unknown): void => this.#failed(header, error);
     const retains = header.Retain && method.isRetainable === true;
     if (!retains || tickets === undefined) return void this.#call(header, method, request).then(send, fail);
@@ -276,7 +248,7 @@ export class RequestStream {
   #call(header: RequestHeader, method: RpcMethod<unknown, unknown>, request: unknown): Promise<unknown> {
     const { service, tickets } = this.#deps;
     const { signal } = this.#gone;
-    if (tickets !== undefined && method === confirmTickets)
+    if (tickets !== undefined && method.name === confirmTickets.name)
       return tickets.confirm((request as number[] | null) ?? []);
     if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level)
       return service.call(method, request, signal);
@@ -300,8 +272,9 @@ export class RequestStream {
     return field && healthFilter.filterOf(field, pair);
   }
 
-  #reply(header: RequestHeader, { method, reply, ticket = 0 }: Reply): void {
-    const { writer, retention, slicer } = this.#deps;
+  #reply(header: RequestHeader, outcome: Reply): void {
+    const { method, job, reply, ticket = 0 } = outcome;
+    const { writer, retention } = this.#deps;
     if (this.#isClosed) return this.#done();
     const lists: OmittedList[] = [];
     let message: Uint8Array;
@@ -319,13 +292,36 @@ export class RequestStream {
       writer.omittedLists = undefined;
       writer.isSparse = false;
     }
-    if (retention === undefined || lists.length === 0) return this.#finish(message);
-    const join = async (): Promise<Uint8Array> =>
-      slicer.run(joinBytesSliced(await slicer.run(insertLists(retention, message, lists))));
-    join().then(
-      (complete) => this.#finish(complete),
+    if (retention !== undefined && lists.length > 0)
+      return void this.#finishLong(header, job, insertLists(retention, message, lists));
+    const admission = job.reserve(message.length);
+    if (admission === undefined) return this.#finish(message);
+    void this.#replyLater(header, outcome, admission);
+  }
+
+  /** Waits with the rows, which the store shares, and not with their encoding. Never rejects. */
+  #replyLater(header: RequestHeader, outcome: Reply, admission: Promise<void>): Promise<void> {
+    return admission.then(
+      () => this.#reply(header, outcome),
       (error: unknown) => this.#failed(header, error),
     );
+  }
+
+  /** Never rejects. */
+  async #finishLong(
+    header: RequestHeader,
+    job: Job,
+    encoding: SlicedWork<readonly Uint8Array[]>,
+  ): Promise<void> {
+    let message: Uint8Array;
+    try {
+      const parts = await job.run(encoding, "renderings");
+      await job.reserve(parts.reduce((sum, { length }) => sum + length, 0));
+      message = await job.run(joinBytesSliced(parts), "renderings");
+    } catch (error) {
+      return this.#failed(header, error);
+    }
+    this.#finish(message);
   }
 
   /** A read whose reply exceeds the budget runs again once there is room. */
@@ -338,6 +334,7 @@ export class RequestStream {
       return this.#done();
     }
     budget.end();
+    this.#job?.[Symbol.dispose]();
     budget.unsent.wait(this, message.length, () => this.#repeat(pair));
   }
 
@@ -383,7 +380,9 @@ export class RequestStream {
       return this.#close();
     }
     this.#isStalled = !this.#output.send(bytes);
-    if (!this.#isStalled) budget.unsent.release(this);
+    if (this.#isStalled) return;
+    budget.unsent.release(this);
+    this.#job?.[Symbol.dispose]();
   }
 
   #refuse(header: RequestHeader, text: string): void {
@@ -402,6 +401,7 @@ export class RequestStream {
     this.#deps.budget.hold(-this.#reader.heldBytes);
     if (!this.#isStalled) this.#deps.budget.unsent.release(this);
     this.#gone.abort();
+    this.#job?.[Symbol.dispose]();
   }
 }
 

@@ -74,6 +74,8 @@ export interface RpcPoolDeps {
   readonly retention?: Retention | undefined;
   /** Defers a flush until pending I/O is handled, to batch writes: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
+  /** Tests whether the server knows the header `Origin`. An earlier release would log it as an unknown field. */
+  readonly acceptsOrigin?: (server: RpcServer) => boolean;
 }
 
 export interface PoolCall<Q, R> {
@@ -131,23 +133,25 @@ export class RpcPool {
   call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
     const connection = this.#connections.get(keyOf(server));
     const ready = connection?.take();
-    if (ready !== undefined) return this.#send(ready, call, connection);
+    if (ready !== undefined) return this.#send(ready, call, { server, connection });
     // A read that has to dial first is not retained.
-    return this.#stream(server, call.handle).then((stream) => this.#send(stream, call, undefined));
+    return this.#stream(server, call.handle).then((stream) => this.#send(stream, call, { server }));
   }
 
   #send<Q, R>(
     stream: ClientStream,
     call: PoolCall<Q, R>,
-    connection: PoolConnection | undefined,
+    { server, connection }: { readonly server: RpcServer; readonly connection?: PoolConnection | undefined },
   ): Promise<R> {
     const { request, onDependency, handle } = call;
+    const origin = call.method.job?.address;
     const seq = (this.#seq += 1);
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
       method: call.method,
       request,
       seq,
+      origin: origin && this.#deps.acceptsOrigin?.(server) === true ? origin : undefined,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
       onTicket:

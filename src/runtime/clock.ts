@@ -1,10 +1,10 @@
-import { withSlicer } from "../lib/async/time-slicer.ts";
-import { monotonicMs, wallMs, type Clock } from "../lib/clock.ts";
+import { monotonicMs, wallMs, type Clock, type BaseClock } from "../lib/clock.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
+import { withSlicer } from "../lib/scheduling/scheduler.ts";
 
 const timers = { pending: 0 };
 
-export const systemClock: Clock = withSlicer({
+const time: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   cpuMs: () => {
@@ -39,6 +39,11 @@ export const systemClock: Clock = withSlicer({
       },
     };
   },
+};
+
+/** Bun reports the host's memory if no control group limits the process. */
+export const systemClock: Clock = withSlicer(time, {
+  memoryLimitBytes: process.constrainedMemory() || Infinity,
 });
 
 const longestTimerMs = 2 ** 31 - 1;

@@ -1,6 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
 import { allowAll } from "../acl/authorizer.ts";
-import { chunkRows } from "../lib/async/time-slicer.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { AclFilter } from "./acl-filter.ts";
 import { NodeService } from "../wire/definitions/service.ts";
@@ -9,6 +8,7 @@ import type { RpcMethod } from "../wire/rpc/method.ts";
 import * as methods from "../wire/rpc/methods.ts";
 import { HealthCheck } from "../wire/structs/catalog.ts";
 import { RulesWorld } from "./testing/rules.ts";
+import { chunkRows } from "../lib/async/time-slicer.ts";
 
 const Token = 'node "open" { policy = "read" } service "web" { policy = "read" }';
 

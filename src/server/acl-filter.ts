@@ -1,11 +1,11 @@
 /** Removes the rows that a caller may not read from a reply, and tracks `ResultsFilteredByACLs` for it. */
 import { peerAuthorizer, type Authorizer } from "../acl/authorizer.ts";
 import { visibleRows, type MayRead, type RowFilter } from "../acl/visible.ts";
-import { mapChunks } from "../lib/async/time-slicer.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
 import { collectSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { mapChunks } from "../lib/async/time-slicer.ts";
 
 /** The ways in which a request narrows a list. None of them may affect `ResultsFilteredByACLs`. */
 export interface Narrowing<T> {

@@ -11,6 +11,7 @@ import { DirEntry } from "../wire/kv/structs.ts";
 import { blockingRead, type Read } from "./blocking.ts";
 import { InstantConsensus, testContext } from "./testing/kit.ts";
 import { stateMachine } from "../fsm/state-machine.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 const key = "a" as ByteString;
 
@@ -31,7 +32,7 @@ test.each([
     const found = { index, value: undefined };
     return isPromised ? Promise.resolve(found) : found;
   };
-  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
   const options = { MinQueryIndex: 1, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
   expect((await blockingRead({ server, caller }, options, read)).meta.Index).toBe(2);
 });
@@ -44,7 +45,7 @@ test("a restore with equal indexes ends blocking queries, including those that a
     replaceState(store, (fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key, Flags })));
   const seen: number[] = [];
   const wait = (): void => {
-    const caller = { authorizer: allowAll, signal: undefined, scope: store };
+    const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
     const options = { MinQueryIndex: 5, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
     const read: Read<number> = (scope) => ({
       index: kvGet(scope, key).index,
@@ -69,7 +70,7 @@ test("a restore with equal indexes ends blocking queries, including those that a
 test("a query with an index beyond the log returns with the next change", async () => {
   const store = new StateStore();
   const server = testContext(store, new InstantConsensus(stateMachine(store)));
-  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
   const options = { MinQueryIndex: 300, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
   const reading = blockingRead({ server, caller }, options, (scope) => ({ ...kvGet(scope, key), value: 0 }));
   kvSet(store, 2, DirEntry.make({ Key: key }));
@@ -86,7 +87,7 @@ test("a query with an index that a restore has discarded returns, however late i
   replaceState(store, (fresh) => void kvSet(fresh, 5, DirEntry.make({ Key: key })));
   await clock.pass(60_000);
   const returned: number[] = [];
-  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
   for (const MinQueryIndex of [5, 9, 10]) {
     const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
     const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });
@@ -104,7 +105,7 @@ test("a query with an index that a rebuilt cluster has skipped returns at once",
   setSystemMetadata(store, 5, { Key: skippedIndexesKey, Value: "7,100,history" });
   store.commit();
   const returned: number[] = [];
-  const caller = { authorizer: allowAll, signal: undefined, scope: store };
+  const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: store };
   for (const MinQueryIndex of [5, 7, 8, 100, 101]) {
     const options = { MinQueryIndex, MaxQueryTime: 0, RequireConsistent: false, AllowStale: false };
     const read: Read<number> = (scope) => ({ index: kvGet(scope, key).index, value: MinQueryIndex });

@@ -174,8 +174,9 @@ export async function waitForChange(
       },
     };
   };
+  caller.job.release();
   await pauseOrChange(subscribe, { clock, delayMs: leftMs, signal: caller.signal });
-  await clock.slicer.checkpoint("queries");
+  await caller.job.checkpoint("queries");
   const refreshing = caller.refresh?.();
   if (refreshing !== undefined) await refreshing;
   return woken;

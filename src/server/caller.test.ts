@@ -4,6 +4,7 @@ import { rejection } from "../lib/testing/rejection.ts";
 import * as methods from "../wire/rpc/acl-methods.ts";
 import { AclPolicyListRequest } from "../wire/structs/acl-requests.ts";
 import { AclWorld, rootSecret } from "./acl/testing/kit.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 test("a blocking query survives a token update and fails when the token is deleted", async () => {
   const world = await AclWorld.open();
@@ -28,7 +29,7 @@ test("a resolution stays the same until the token's permissions change", async (
   const world = await AclWorld.open();
   const { AccessorID, SecretID: Token } = await world.token({});
   const { access, store: scope } = world.context;
-  const caller = new TokenCaller({ Token }, { access, scope, signal: undefined });
+  const caller = new TokenCaller({ Token }, { access, scope, signal: undefined, job: untimedSlicer() });
   const known = caller.resolve();
   expect(known.kind).toBe("known");
   expect(isSameResolution(known, caller.resolve())).toBe(true);

@@ -10,6 +10,7 @@ import { PermissionsChangedError } from "./reauthorize.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
 import type { UpdateSequence } from "../wire/rpc/method.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 
 /** The state of a token at one moment. A `pending` one needs a leader, a remote call or a compilation of its rules. */
 export type Resolution =
@@ -29,6 +30,7 @@ export function isSameResolution(before: Resolution, now: Resolution): boolean {
 interface CallerDeps {
   readonly access: Access | undefined;
   readonly signal: AbortSignal | undefined;
+  readonly job: Job;
   readonly scope: Scope;
   readonly sequence?: UpdateSequence | undefined;
 }
@@ -41,6 +43,7 @@ function secretOfRequest(request: unknown): string {
 export class TokenCaller implements Caller {
   readonly secret: string;
   readonly signal: AbortSignal | undefined;
+  readonly job: Job;
   readonly scope: Scope;
   readonly sequence: UpdateSequence | undefined;
   /** The request counted against a rate, so its reply must not be served again. */
@@ -52,9 +55,10 @@ export class TokenCaller implements Caller {
   /** The permissions that the endpoint has checked. */
   #firstAuthorizer: Authorizer | undefined;
 
-  constructor(request: unknown, { access, signal, scope, sequence }: CallerDeps) {
+  constructor(request: unknown, { access, signal, job, scope, sequence }: CallerDeps) {
     this.secret = secretOfRequest(request);
     this.signal = signal;
+    this.job = job;
     this.scope = scope;
     this.sequence = sequence;
     this.#access = access;

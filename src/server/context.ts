@@ -27,6 +27,7 @@ import type { Checks } from "../wire/acl/access.ts";
 import { enforce } from "../acl/declared-checks.ts";
 import type { OpenMirrorSource } from "../ports/mirror-source.ts";
 import { requireRoom } from "./space/admission.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -189,6 +190,8 @@ export interface Caller {
   readonly secret?: string;
   /** Ends a blocking query early; it then returns its current result. */
   readonly signal: AbortSignal | undefined;
+  /** Runs the request's long work in its caller's turns. */
+  readonly job: Job;
   /** The state that the request addresses. It records the dependencies of a reply that will be retained. */
   readonly scope: Scope;
   /** Present if the request is an agent's own catalog update. */

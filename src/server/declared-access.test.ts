@@ -9,6 +9,7 @@ import { endpoint, type AnyEndpoint, type ServerContext } from "./context.ts";
 import { gossipEndpoints } from "./endpoints/gossip.ts";
 import { leaseEndpoints } from "./leases/endpoints.ts";
 import { serverEndpoints } from "./server-endpoints.ts";
+import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 
 const methods = [serverEndpoints, loginEndpoints, gossipEndpoints, leaseEndpoints, aclRecordEndpoints]
   .flatMap((create) => create({} as never))
@@ -16,7 +17,12 @@ const methods = [serverEndpoints, loginEndpoints, gossipEndpoints, leaseEndpoint
 
 /** Calls an endpoint without any permission, and returns its error's message or "served". */
 function outcomeOf(called: AnyEndpoint, fields: object): Promise<string> {
-  const caller = { authorizer: mayOnly(() => false), signal: undefined, scope: new StateStore() };
+  const caller = {
+    authorizer: mayOnly(() => false),
+    signal: undefined,
+    job: untimedSlicer(),
+    scope: new StateStore(),
+  };
   const request = { ...(called.method.request.zero as object), ...fields };
   return called.handle({} as ServerContext, request as never, caller).then(
     () => "served",

@@ -51,6 +51,7 @@ async function handleBlocking(server: ServerContext, call: EndpointCall): Promis
         authorizer: error.before.in(caller.scope.namespace),
         secret: caller.secret ?? "",
         signal: caller.signal,
+        job: caller.job,
         scope: caller.scope,
       };
       const before = await endpoint.handle(server, immediate, former).catch(ignoreRefusal);

@@ -36,6 +36,8 @@ import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 const retryFraction = 16;
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
+/** A write up to this size needs no room. */
+const smallProposalBytesMax = 8 * 1024;
 
 interface CommonRequest {
   readonly Datacenter?: string;
@@ -242,6 +244,7 @@ export class Server implements RpcService {
     const { request } = call;
     if (caller.resolve().kind === "pending" && endpoint.ignoresToken?.(request) !== true)
       await caller.learn();
+    caller.job.principal = caller.knownAccessor;
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
         return await this.#handle(endpoint, call, caller);
@@ -257,6 +260,19 @@ export class Server implements RpcService {
   }
 
   #handle(
+    endpoint: Endpoint<unknown, unknown>,
+    call: ForwardedCall<unknown, unknown>,
+    caller: TokenCaller,
+  ): Promise<unknown> {
+    const bytes = endpoint.method.proposalBytes?.(call.request as never) ?? 0;
+    if (bytes <= smallProposalBytesMax) return this.#dispatch(endpoint, call, caller);
+    return withProposalRoom(caller, bytes, () => {
+      if (!this.#isReady) throw new NoLeaderError();
+      return this.#dispatch(endpoint, call, caller);
+    });
+  }
+
+  #dispatch(
     endpoint: Endpoint<unknown, unknown>,
     { method, request }: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
@@ -274,14 +290,23 @@ export class Server implements RpcService {
   }
 
   #callerOf(
-    { name, sequence }: Pick<RpcMethod<unknown, unknown>, "name" | "sequence">,
+    {
+      name,
+      sequence,
+      job,
+      isPrioritized,
+    }: Pick<RpcMethod<unknown, unknown>, "name" | "sequence" | "job" | "isPrioritized">,
     request: unknown,
     { signal, watch }: { readonly signal?: AbortSignal | undefined; readonly watch?: WatchSet },
   ): TokenCaller {
-    const { access, store } = this.#context;
+    const { access, store, clock } = this.#context;
     const readsPeers = this.#endpoints.get(name)?.readsPeers === true;
     const scope = store.peer(readsPeers ? ((request as CommonRequest).PeerName ?? "") : "");
+    // The agent's own calls, such as cache refreshes, need no room and are never abandoned.
+    const ownJob = job === undefined || isPrioritized === true ? clock.slicer.startJob("") : job;
+    if (isPrioritized === true) ownJob.prioritize();
     return new TokenCaller(request, {
+      job: ownJob,
       access,
       signal,
       sequence,
@@ -398,6 +423,22 @@ export class Server implements RpcService {
   #wakeAll(): void {
     for (const wake of this.#waiting) wake();
   }
+}
+
+/** Waits before the endpoint, whose checks must see the current state. Only a leader holds this room. */
+async function withProposalRoom(
+  caller: TokenCaller,
+  bytes: number,
+  handle: () => Promise<unknown>,
+): Promise<unknown> {
+  using claim = caller.job.claimProposal();
+  const admission = claim.acquire(bytes, caller.signal);
+  if (admission !== undefined) {
+    await admission;
+    await caller.job.checkpoint("transactions");
+    await caller.refresh();
+  }
+  return await handle();
 }
 
 /** Matches the error of a leadership transfer in progress. */

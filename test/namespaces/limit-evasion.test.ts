@@ -7,6 +7,7 @@ import { DirEntry } from "../../src/wire/kv/structs.ts";
 import { names } from "./costly-inputs.ts";
 import { requestOf, Tenant } from "./tenant.ts";
 import type { Write } from "./writes.ts";
+import { untimedSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 setDefaultTimeout(180_000);
 const root = { token: rootSecret, namespace: "default" };
@@ -122,7 +123,10 @@ test("a request in flight leaves changed rules to the sliced compilation", async
       .join("\n");
   const { id, token: Token } = await grant(world, rules("read"), world.sender);
   const { access, store } = world.context;
-  const caller = new TokenCaller({ Token }, { access, signal: undefined, scope: store });
+  const caller = new TokenCaller(
+    { Token },
+    { access, signal: undefined, job: untimedSlicer(), scope: store },
+  );
   await caller.learn();
   const before = caller.authorizer;
   await world.apply([`PUT acl/policy/${id}`, { Name: "p", Rules: rules("deny") }]);

@@ -33,6 +33,7 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
 import { MirrorCommand, MirrorDefinition, MirrorDeletion } from "../../src/wire/mirrors/structs.ts";
 import { proposeRaw } from "../../src/fsm/testing/propose-raw.ts";
+import { untimedSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 const world = new World();
 const { clock } = world.context;
@@ -213,7 +214,7 @@ async function outcomeOf(called: AnyEndpoint, more: object, withheld?: Check<nev
   const uuid = (): string => "cccccccc-0000-4000-8000-000000000001";
   const server = { ...world.context, store, consensus, uuid, access: testAccess(() => authorizer) };
   return called
-    .handle(server, request, { authorizer, scope: store, signal: undefined })
+    .handle(server, request, { authorizer, scope: store, signal: undefined, job: untimedSlicer() })
     .catch((error: unknown) => ({ error: messageOf(error) }));
 }
 

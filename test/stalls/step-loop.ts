@@ -1,7 +1,7 @@
 /** An event loop whose time is the number of steps that its work has taken. It records the longest turn. */
 import { drainMicrotasks } from "bun:jsc";
-import { withSlicer } from "../../src/lib/async/time-slicer.ts";
 import { monotonicMs, wallMs, type Clock } from "../../src/lib/clock.ts";
+import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 /** Makes a slice some hundred rows long, so that small tables need many. */
 const stepsPerMs = 200;

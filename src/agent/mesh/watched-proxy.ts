@@ -68,10 +68,13 @@ export class WatchedProxy implements Disposable {
     // No delay for the first state: each step reveals more sources to fetch.
     const delayMs = this.#state === undefined ? 0 : coalesceMs;
     this.#coalesceTimer ??= this.#clock.after(delayMs, () => {
-      void this.#clock.slicer.checkpoint("proxies").then(() => {
-        this.#coalesceTimer = undefined;
-        if (!this.#isOver) this.#evaluate();
-      });
+      void this.#clock.slicer
+        .startJob("", "proxies")
+        .checkpoint("queries")
+        .then(() => {
+          this.#coalesceTimer = undefined;
+          if (!this.#isOver) this.#evaluate();
+        });
     });
   }
 

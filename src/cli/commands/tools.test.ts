@@ -7,7 +7,7 @@ import { monotonicMs, wallMs } from "../../lib/clock.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { readTar } from "../../wire/snapshot/read-tar.ts";
 import { runFake, type FakeReply, type FakeWorld } from "../testing/fake-host.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 describe("exec", () => {
   test.each([

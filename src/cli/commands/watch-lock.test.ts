@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { runFake, type FakeReply, type FakeWorld, type SentRequest } from "../testing/fake-host.ts";
 import type { ChildEnd, ChildSpec } from "../host.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const index = { "x-consul-index": "7" };
 const pair = `[{"LockIndex":0,"Key":"a","Flags":0,"Value":"PHY+","CreateIndex":5,"ModifyIndex":7}]`;

@@ -3,7 +3,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { runFake, type FakeWorld } from "../testing/fake-host.ts";
 import { announced } from "./progress.ts";
 import { monotonicMs, wallMs } from "../../lib/clock.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const entries = JSON.stringify(Array.from({ length: 300 }, (_, at) => ({ key: `k${at}`, value: "" })));
 

@@ -28,7 +28,7 @@ import { httpRequest } from "../http-request.ts";
 import { splitCommandLine } from "../command-line.ts";
 import { findEntry } from "../registry.ts";
 import { noNetwork } from "../../config/testing/no-network.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 /** A request as it would have gone onto the wire; the body as text. */
 export interface SentRequest {

@@ -19,7 +19,7 @@ import { Recursors } from "../recursor.ts";
 import { DnsResolver } from "../resolver.ts";
 import type { DnsSettings } from "../settings.ts";
 import { testSettings } from "./kit.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const unreachable = (): Promise<never> =>
   Promise.reject(new NetworkError("no network", { errno: "", address: undefined, cause: undefined }));

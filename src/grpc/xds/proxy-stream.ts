@@ -113,7 +113,7 @@ export class ProxyStream {
       this.#resize(bytes);
       this.#session.update(resources);
     };
-    return this.#deps.clock.slicer.run(afterWork(outcome, apply));
+    return this.#deps.clock.slicer.startJob("", "proxies").run(afterWork(outcome, apply));
   }
 
   /**

@@ -4,7 +4,7 @@ import { Retention } from "../../lib/retention/retention.ts";
 import { Renderings } from "../rendering.ts";
 import { kvRoutes } from "./kv-routes.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const entries: readonly DirEntry[] = Array.from({ length: 20_500 }, (_, at) =>
   DirEntry.make({ Key: `a/${"long-".repeat(12)}${at}` as never }),
@@ -21,6 +21,7 @@ test.each(["recurse", "keys"])("a long list is streamed in chunks and is complet
     query: { has, get: () => "" },
     header: () => undefined,
     agentToken: "",
+    job: untimedSlicer().startJob(""),
   };
   const context = {
     slicer: untimedSlicer(),

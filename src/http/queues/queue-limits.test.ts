@@ -12,10 +12,10 @@ import { QueueSettings } from "../../wire/queues/structs.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
-import { withSlicer } from "../../lib/async/time-slicer.ts";
 import { Server } from "../../server/server.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { clientOf } from "../testing/in-process.ts";
+import { withSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const json = async (world: World, line: string, body: unknown = "") =>
   JSON.parse(await world.text(line, body));

@@ -2,16 +2,16 @@ import { expect, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { kvSet } from "../../state/kv/kv.ts";
-import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { HttpWorld } from "../testing/world.ts";
+import { Scheduler } from "../../lib/scheduling/scheduler.ts";
 
 const writes = (count: number): readonly object[] =>
   Array.from({ length: count }, (_, at) => ({ KV: { Verb: "set", Key: `k${at}`, Value: btoa("value") } }));
 
 test("a large transaction waits for the next time slice, and a small one overtakes it", async () => {
   const world = new HttpWorld();
-  const slicer = new TimeSlicer(world.clock);
+  const slicer = new Scheduler(world.clock);
   Object.assign(world.clock, { slicer });
   await slicer.checkpoint("queries");
   world.clock.spend(10);
@@ -72,7 +72,7 @@ test("many reads of a long tree take turns, and a read of a short one overtakes 
   for (let at = 0; at < 5_000; at += 1)
     kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
   world.store.commit();
-  const slicer = new TimeSlicer(world.clock);
+  const slicer = new Scheduler(world.clock);
   Object.assign(world.clock, { slicer });
   await slicer.checkpoint("queries");
   world.clock.spend(10);

@@ -26,6 +26,7 @@ import { txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts"
 import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import type { SlicerQueue } from "../../lib/scheduling/slicer.ts";
+import { startRead } from "../scheduling/request-job.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 /** A larger body has more than a few operations. It is parsed, proposed and answered in steps of the slicer. */
@@ -45,6 +46,7 @@ async function handle(received: RoutedRequest): Promise<HttpResponse> {
   const { Ops, Branches } = value;
   const isExtended = isExtendedTxn({ Ops, Branches });
   if (Ops?.some(isWrite) !== true) {
+    startRead(request.job, request);
     const params = readParams(request, context);
     const reply = await callTxn(request, {
       within: isExtended ? txnReadExtended : txnRead,

@@ -4,6 +4,7 @@ import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { createMetricsProxyRoutes, type MetricsProxySettings } from "./metrics-proxy.ts";
 import { HttpError, QueryParams, type HttpContext, type HttpResponse, type RoutedRequest } from "../types.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 interface Received {
   readonly url: string;
@@ -52,6 +53,7 @@ async function send(
     search,
     rest,
     query: new QueryParams(search),
+    job: untimedSlicer(),
     warnOnce: () => undefined,
     isPretty: false,
     namespace: "",

@@ -61,3 +61,19 @@ test("a slice that ends with the work is renewed before the next call", () => {
   add(4);
   expect(steps.done).toBe(8);
 });
+
+test.each([
+  { gapsMs: [20, 20, 20, 0], slices: [4, 20, 20, 4] },
+  { gapsMs: [0, 900, 0], slices: [4, 4, 4] },
+  { gapsMs: [900, 900], slices: [4, 50] },
+])("other work of $gapsMs ms leads to slices of $slices ms", ({ gapsMs, slices }) => {
+  const { clock, steps, add, poll } = task();
+  add(1_000);
+  const lengths = gapsMs.map((gapMs) => {
+    const before = steps.done;
+    clock.spend(gapMs);
+    poll();
+    return steps.done - before;
+  });
+  expect(lengths).toEqual([...slices]);
+});

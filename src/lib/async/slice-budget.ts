@@ -2,7 +2,8 @@
  * Time slices for a task that normally runs synchronously, such as applying the log.
  *
  * The time adds up across calls. Several short calls in one turn of the event loop therefore hold it no longer than one
- * long call does.
+ * long call does. While the task has a backlog, a slice is as long as the other work between two slices, which gives
+ * the task half of the time.
  */
 import type { BaseClock } from "../clock.ts";
 
@@ -13,10 +14,15 @@ export interface SliceBudgetDeps {
   readonly sliceMs: number;
 }
 
+/** Keeps the heartbeats going, whatever else holds the thread. */
+const stretchedMsMax = 50;
+
 export class SliceBudget {
   readonly #deps: SliceBudgetDeps;
   readonly #renewed: () => void;
   #spentMs = 0;
+  #lastGapMs = 0;
+  #stretchedMs = 0;
   #isExhausted = false;
 
   /** `renewed` is called when a new slice begins after an exhausted one. */
@@ -33,10 +39,15 @@ export class SliceBudget {
     for (let hasMore = true; hasMore && !this.#isExhausted;) {
       hasMore = step();
       this.#spentMs = clock.monotonicMs() - startMs;
-      this.#isExhausted = this.#spentMs >= sliceMs;
+      this.#isExhausted = this.#spentMs >= Math.max(sliceMs, this.#stretchedMs);
     }
     if (!this.#isExhausted) return;
+    const endMs = startMs + this.#spentMs;
     defer(() => {
+      const gapMs = clock.monotonicMs() - endMs;
+      // One long gap is a pause, such as for garbage collection, and a long slice would double it.
+      this.#stretchedMs = Math.min(gapMs, this.#lastGapMs, stretchedMsMax);
+      this.#lastGapMs = gapMs;
       this.#spentMs = 0;
       this.#isExhausted = false;
       this.#renewed();

@@ -1,8 +1,8 @@
-/** The one way to run long work. */
+/** The one way to run long work. See docs/internals/scheduler.md. */
 import type { MaybeSliced } from "../async/sliced-work.ts";
 
-/** A kind of long work with a queue of its own, so that its backlog does not delay the other kinds. */
-export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings" | "proxies";
+/** A kind of long work with a queue of its own, so that its backlog does not delay the same caller's other kinds. */
+export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings";
 
 /** Runs long work in time slices, with I/O in between. The default queue is `computations`. */
 export interface Slicer {
@@ -10,4 +10,45 @@ export interface Slicer {
   run<T>(work: MaybeSliced<T>, queue?: SlicerQueue): T | Promise<T>;
   /** Resolves when a loop that awaits may take its next step, of about a millisecond. One queue's steps run in order. */
   checkpoint(queue?: SlicerQueue): Promise<void>;
+  /** Returns the slicer of a new request. `address` is "" for this host. */
+  startJob(address: string, principal?: string): Job;
+}
+
+/** One request in one process. It runs in the turns of its caller: `principal` together with `address`. */
+export interface Job extends Slicer, Disposable {
+  readonly address: string;
+  /** The token's accessor ID, or a stand-in until that is known. Never used to authorize. */
+  principal: string;
+  /** Moves the job to the agent's own share, where it needs no room. */
+  prioritize(): void;
+  /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */
+  startRead(caller: ReadCaller): void;
+  /**
+   * Returns a promise if a read must wait for room for its reply. Without `bytes`, the reply is large and not yet built.
+   * A job that has room never waits, and only reports its size.
+   */
+  reserve(bytes?: number): Promise<void> | undefined;
+  /** Gives the room back, before a wait of unknown length. Disposing does that for good. */
+  release(): void;
+  readonly hasRoom: boolean;
+  /** Lasts for an RPC to another process. The job waits for that without room, which rules out deadlocks. */
+  callRemote(): Disposable;
+  /** Opens a claim for a request body. Each `route` has a share of its own. */
+  claimUpload(route: string): Claim;
+  /** Opens a claim for a command on its way through the log. */
+  claimProposal(): Claim;
+}
+
+export interface ReadCaller {
+  readonly signal: AbortSignal | undefined;
+  /** The signal may mean only a half-closed connection. It then ends a wait for room, but no running work. */
+  readonly mayStillRead?: boolean;
+}
+
+/** Bytes of the memory budget. Disposing releases them, and ends a wait for them. */
+export interface Claim extends Disposable {
+  /** Returns a promise if it must wait. That rejects with `AbandonedError` if `signal` aborts first. Call it once. */
+  acquire(bytes: number, signal?: AbortSignal): Promise<void> | undefined;
+  /** Sets the bytes without waiting. */
+  resize(bytes: number): void;
 }

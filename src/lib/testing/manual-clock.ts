@@ -1,6 +1,6 @@
 /** A fake clock for tests. */
 import { monotonicMs, wallMs, type Clock, type MonotonicMs, type WallMs } from "../clock.ts";
-import { TimeSlicer } from "../async/time-slicer.ts";
+import { Scheduler } from "../scheduling/scheduler.ts";
 
 interface Timer {
   readonly atMs: number;
@@ -10,7 +10,7 @@ interface Timer {
 /** A manually advanced clock. Monotonic time starts at 1,000 ms, and wall time in November 2023 by default. */
 export class ManualClock implements Clock {
   /** Only time ends a slice, so work that spends none never waits for a timer. */
-  readonly slicer: TimeSlicer = new TimeSlicer(this, { stepsMax: Infinity });
+  readonly slicer: Scheduler = new Scheduler(this, { stepsMax: Infinity });
   #wallStartMs: number;
   #nowMs = 1_000;
   #timers: readonly Timer[] = [];

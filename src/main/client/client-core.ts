@@ -29,6 +29,7 @@ import { archiveBytesMax, callLimit, ConfiguredTimeouts, snapshotSilenceMs } fro
 import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
+import { originSupport } from "../../rpc/origins.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
@@ -46,7 +47,10 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const lan = await openLanPool(deps);
   const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
-  const pool = new RpcPool({ net, clock, defer, retention: deps.retention }, clientPoolOptions);
+  const pool = new RpcPool(
+    { net, clock, defer, acceptsOrigin: originSupport(lan, config.datacenter), retention: deps.retention },
+    clientPoolOptions,
+  );
   const grpc = lazyGrpcCaller(net);
   const following = trackServerFailures({ pool, grpc }, lan);
   const router = new Router({

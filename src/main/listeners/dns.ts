@@ -16,6 +16,7 @@ import type { Retention } from "../../lib/retention/retention.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
 import { fullName } from "../../wire/dns/name.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
+import { withOwnTurn } from "../../lib/scheduling/scheduler.ts";
 
 export interface DnsDeps {
   readonly config: Config;
@@ -53,7 +54,7 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
       settings: () => settings,
       rpc,
       recursors,
-      clock: deps.clock,
+      clock: withOwnTurn(deps.clock, "dns"),
       log,
       metrics: deps.metrics,
       timerLabels: [{ name: "node", value: deps.config.nodeName }],

@@ -57,6 +57,7 @@ import { checkRejoin } from "./rejoin.ts";
 import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
 import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
+import { originSupport } from "../../rpc/origins.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -108,7 +109,17 @@ async function assemble(
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
   const defer = deps.host?.defer ?? afterIo;
-  const pool = new RpcPool({ net, clock, defer, byName: federation?.byName, retention }, serverPoolOptions);
+  const pool = new RpcPool(
+    {
+      net,
+      clock,
+      defer,
+      acceptsOrigin: originSupport(lan, config.datacenter),
+      byName: federation?.byName,
+      retention,
+    },
+    serverPoolOptions,
+  );
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
     pool.close();

@@ -1,5 +1,4 @@
 /** Builds load assignments (EDS): endpoint addresses, health and weights. */
-import { chunkRows } from "../../lib/async/time-slicer.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -8,6 +7,7 @@ import { isPort } from "../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { socketAddress, type Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
+import { chunkRows } from "../../lib/async/time-slicer.ts";
 
 const weightMax = 128;
 

@@ -7,7 +7,6 @@
  * Two things are stepped earlier: a completed write, because clients are waiting for it, and a lone server's proposals
  * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest.
  */
-import { sliceMs } from "../../lib/async/time-slicer.ts";
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
@@ -36,6 +35,7 @@ import { Scrubber } from "./scrubber.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
 import type { Transport } from "./transport/transport.ts";
+import { sliceMs } from "../../lib/scheduling/time-slices.ts";
 
 /** Backpressure limit: above this apply backlog, the driver schedules no step just to fetch committed entries. */
 const applyBacklogMax = 8_192;

@@ -12,6 +12,8 @@ export interface RequestConnection {
   readonly remoteAddress: string;
   readonly remotePort: number | undefined;
   readonly signal: AbortSignal;
+  /** True if the connection calls `ConnectionRequest.sent`. */
+  readonly reportsSent?: boolean;
   sendContinue(): void;
   /** Resumes the socket so that the handler can read the body. */
   resume(): void;
@@ -47,6 +49,7 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
   readonly content: RequestBody;
   /** `sentMs` is the start of the lease. */
   repeat: (RepeatRequest & { readonly sentMs: number }) | undefined;
+  sent: (() => void) | undefined;
   #awaitsContinue: boolean;
 
   constructor(connection: RequestConnection, head: RequestHead, text: string) {
@@ -101,6 +104,11 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
 
   body(bytesMax: number, onProgress?: (bytes: number) => void): Promise<Uint8Array> {
     return this.content.read(bytesMax, onProgress);
+  }
+
+  onSent(sent: () => void): boolean {
+    this.sent = sent;
+    return this.#connection.reportsSent === true;
   }
 
   #wanted(): void {

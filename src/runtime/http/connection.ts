@@ -50,6 +50,7 @@ export interface ConnectionOptions {
 }
 
 export class HttpConnection {
+  readonly reportsSent = true;
   readonly #socket: Socket;
   readonly #options: ConnectionOptions;
   readonly #channel: Channel;
@@ -245,7 +246,8 @@ export class HttpConnection {
     );
   }
 
-  #completeRequest({ content }: ConnectionRequest, keeps: boolean): void {
+  #completeRequest({ content, sent }: ConnectionRequest, keeps: boolean): void {
+    sent?.();
     content.release();
     if (!keeps) return this.#finish();
     if (content.isComplete) this.#current = undefined;

@@ -6,7 +6,7 @@ import { wallMs, type Clock } from "../../lib/clock.ts";
 import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { overdueError, recordLastSeen, type BootTime } from "./rejoin-age.ts";
-import { TimeSlicer } from "../../lib/async/time-slicer.ts";
+import { Scheduler } from "../../lib/scheduling/scheduler.ts";
 
 const hourMs = 3_600_000;
 const maxMs = 6 * hourMs;
@@ -21,7 +21,7 @@ function temporary(): { readonly path: string; readonly file: string } & Disposa
 
 /** Fake host with a settable wall clock. */
 class Machine implements Clock {
-  readonly slicer: TimeSlicer = new TimeSlicer(this);
+  readonly slicer: Scheduler = new Scheduler(this);
   readonly #clock = new ManualClock();
   #setMs = 0;
   bootId = "first";

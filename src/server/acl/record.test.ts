@@ -10,6 +10,7 @@ import { AclRecordRequest, type AclRecordResponse } from "../../wire/structs/acl
 import type { Caller, Endpoint, RootContext } from "../context.ts";
 import { aclRecordEndpoints, type RecordDeps } from "./record.ts";
 import { StateStore } from "../../state/store/store.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 type Handler = Endpoint<AclRecordRequest, AclRecordResponse>;
 
@@ -35,7 +36,12 @@ function endpointOf(deps: RecordDeps): Handler {
   return only as unknown as Handler;
 }
 
-const caller: Caller = { authorizer: allowAll, signal: undefined, scope: new StateStore() };
+const caller: Caller = {
+  authorizer: allowAll,
+  signal: undefined,
+  job: untimedSlicer(),
+  scope: new StateStore(),
+};
 const order = (Order: string): AclRecordRequest =>
   AclRecordRequest.make({ AccessorID: "a1", Order, DurationMs: 1000 });
 

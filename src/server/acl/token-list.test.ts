@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { completeWork } from "../../lib/async/sliced-work.ts";
-import { TimeSlicer } from "../../lib/async/time-slicer.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
 import { replaceState } from "../../state/testing/replace-state.ts";
@@ -14,6 +13,7 @@ import { stoppedClock } from "../testing/kit.ts";
 import { aclTokenList } from "../../wire/rpc/acl-methods.ts";
 import { AclWorld } from "./testing/kit.ts";
 import { listedTokens } from "./token-list.ts";
+import { Scheduler } from "../../lib/scheduling/scheduler.ts";
 
 const encoded = <T>(codec: StructCodec<T>, row: T): Encoded<T> =>
   new Encoded(codec, encodeMsgpack(codec, row));
@@ -50,7 +50,7 @@ async function slowWorld() {
   const { clock } = world;
   const now = clock.monotonicMs.bind(clock);
   clock.monotonicMs = () => (clock.spend(5), now());
-  Object.assign(clock, { slicer: new TimeSlicer(clock) });
+  Object.assign(clock, { slicer: new Scheduler(clock) });
   return {
     world,
     Index,

@@ -1,7 +1,6 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
 import { inSlices, withStableRows, withValue } from "../sliced-read.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
@@ -53,6 +52,7 @@ import {
   type ServiceLookup,
 } from "../../state/catalog/service-rows.ts";
 import { startOnInstances } from "./service-health.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,

@@ -21,7 +21,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { must } from "../../lib/assert.ts";
 import { monotonicMs, type Clock } from "../../lib/clock.ts";
 import { WatchSet } from "../../state/store/watch.ts";
-import { withSlicer } from "../../lib/async/time-slicer.ts";
+import { withSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
 

@@ -18,6 +18,7 @@ import { serverTokenKey } from "../acl/local-access.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
 import { DataVerifier } from "./data-verifier.ts";
 import { StateCheckpoints } from "./state-checkpoints.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const names = ["a", "b", "c"];
 const entry = (Key: string, text: string) =>
@@ -53,7 +54,7 @@ function cluster({ releaseOfC = "1", levelOfC = "11", hasAcls = false } = {}) {
   const handle = (name: string, method: string, request: unknown): Promise<never> => {
     const { verifier, context } = servers[names.indexOf(name)]!;
     const found = verifier.endpoints.find((one) => one.method.name === method)!;
-    const caller = { authorizer: allowAll, signal: undefined, scope: context.store };
+    const caller = { authorizer: allowAll, signal: undefined, job: untimedSlicer(), scope: context.store };
     return frozen.has(name)
       ? new Promise(() => {})
       : (found.handle(context, request as never, caller) as Promise<never>);

@@ -20,6 +20,7 @@ import { gossipEndpoints, type GossipDependencies } from "./gossip.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const utf8 = new TextEncoder();
 const well: KeyringResult = {
@@ -73,6 +74,7 @@ describe("Internal.EventFire", () => {
       fire?.handle(server, EventFireRequest.make({ Name }) as never, {
         authorizer: mayOnly((right) => right !== "operator:write"),
         signal: undefined,
+        job: untimedSlicer(),
         scope: server.store,
       }) ?? Promise.resolve();
     await firing("deploy");

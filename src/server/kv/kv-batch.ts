@@ -3,7 +3,6 @@ import * as codes from "../../domain/errors/codes.ts";
 import { batchErrorsMax, batchesAtOnceMax, batchSizeProblem } from "../../domain/kv-limits.ts";
 import { txnCommand } from "../../fsm/txn/commands.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { quoteGo, quoteGoBytes } from "../../lib/go/quote.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { quotaProblem, usageOf } from "../../state/namespaces/usage.ts";
@@ -28,6 +27,7 @@ import { proposeKeyWrite } from "./key-write.ts";
 import { type SlicedWork, forEachSliced, stepsPerYield } from "../../lib/async/sliced-work.ts";
 import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.

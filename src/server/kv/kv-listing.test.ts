@@ -10,13 +10,13 @@ import { kvEndpoints } from "./kv.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { TimeSlicer } from "../../lib/async/time-slicer.ts";
+import { Scheduler } from "../../lib/scheduling/scheduler.ts";
 
 const keyCount = 9_000;
 
 /** Every reading advances past a time slice. Timers fire only when the test runs them. */
 class SlowClock implements Clock {
-  readonly slicer: TimeSlicer = new TimeSlicer(this);
+  readonly slicer: Scheduler = new Scheduler(this);
   readonly timers: (() => void)[] = [];
   #nowMs = 0;
   monotonicMs = (): ReturnType<Clock["monotonicMs"]> => monotonicMs((this.#nowMs += 1_000));

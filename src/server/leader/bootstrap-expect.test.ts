@@ -6,7 +6,7 @@ import { silentLog, type Log } from "../../lib/log.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
 import { BootstrapExpect, bootstrapConfiguration, decideBootstrap } from "./bootstrap-expect.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 function member(name: string, tags: Readonly<Record<string, string>> = {}): Member {
   return {

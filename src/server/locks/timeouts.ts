@@ -6,7 +6,6 @@
  */
 import { coordinationCommand } from "../../fsm/locks/command.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { activeContenders, contenders, isWaiting } from "../../state/locks/contenders.ts";
@@ -17,6 +16,7 @@ import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { revokedWaiters } from "./revoked.ts";
 import { leaderAuthor, proposeKeyWrite } from "../kv/key-write.ts";
+import { mapChunks } from "../../lib/async/time-slicer.ts";
 
 /** Waiters change with every handover, so they are polled while there are any. */
 const pollMs = 1000;

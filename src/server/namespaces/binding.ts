@@ -84,6 +84,10 @@ export class BoundCaller implements Caller {
     return this.#caller.authorizer.in(this.#scope.namespace);
   }
 
+  get job(): Caller["job"] {
+    return this.#caller.job;
+  }
+
   get sequence(): Caller["sequence"] {
     return this.#caller.sequence;
   }

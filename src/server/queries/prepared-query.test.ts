@@ -25,6 +25,7 @@ import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 interface World {
   readonly store: StateStore;
@@ -455,6 +456,7 @@ describe("a token with limited permissions", () => {
     return handler.handle(one.context, request, {
       authorizer: local,
       signal: undefined,
+      job: untimedSlicer(),
       scope: one.context.store,
     });
   }

@@ -212,7 +212,10 @@ async function callerOf(
   caller: Caller,
 ): Promise<Caller> {
   if (Token === "" || access === undefined) return caller;
-  const localDatacenter = new TokenCaller({ Token }, { access, signal: caller.signal, scope: caller.scope });
+  const localDatacenter = new TokenCaller(
+    { Token },
+    { access, job: caller.job, signal: caller.signal, scope: caller.scope },
+  );
   if (localDatacenter.resolve().kind === "pending") await localDatacenter.learn();
   return localDatacenter;
 }

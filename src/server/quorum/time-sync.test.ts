@@ -22,7 +22,7 @@ import { Server } from "../server.ts";
 import { InstantConsensus, testContext, testPool } from "../testing/kit.ts";
 import { clockSkewFindings, isOutvoted } from "./clock-skew.ts";
 import { clusterTimeEndpoint, TimeSync } from "./time-sync.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const hourMs = 3_600_000;
 const servers = ["a", "b", "c"].map((id) => ({ id, address: `${id}:8300`, voter: true }));

@@ -14,7 +14,7 @@ import { StreamRequest, type StreamReply } from "../../wire/structs/stream.ts";
 import { Server } from "../server.ts";
 import { streamEndpoints } from "./stream.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { withSlicer } from "../../lib/async/time-slicer.ts";
+import { withSlicer } from "../../lib/scheduling/scheduler.ts";
 
 /** Ends each slice after one step, and calls `onPause` between two slices. Long timers never fire. */
 function pausingClock(onPause: () => void): Clock {

@@ -21,6 +21,7 @@ import { streamEndpoints } from "./stream.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 /** A small change log, so that tests overflow it quickly. */
 const changesMax = 100;
@@ -201,6 +202,7 @@ describe("a stream", () => {
       const response = await streamed?.handle(context, request as never, {
         authorizer,
         signal: undefined,
+        job: untimedSlicer(),
         scope: context.store,
       });
       return ((response as StreamReply).Events ?? []).map(({ Op, Data }) => {
@@ -233,6 +235,7 @@ describe("a stream", () => {
     const response = (await read?.handle(context, request as never, {
       authorizer,
       signal: undefined,
+      job: untimedSlicer(),
       scope: context.store,
     })) as StreamReply;
     expect(response.Events).toEqual([]);

@@ -26,7 +26,7 @@ import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
 import { withFeatureGate } from "../mixed-cluster.ts";
-import { untimedSlicer } from "../../lib/async/time-slicer.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 /** The one server of a `testContext`. */
 export const testServer: ConsensusServer = {

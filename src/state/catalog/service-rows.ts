@@ -1,6 +1,5 @@
 /** Looks up the rows of one service in two steps: its dependencies at once, then its rows in slices. */
 import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { chunkRows } from "../../lib/async/time-slicer.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { gatewaysFor } from "../mesh/gateway-links.ts";
 import { locate } from "../mesh/qualified-reads.ts";
@@ -8,6 +7,7 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator } from "../store/table.ts";
 import { catalogTopics, services, type ServiceRow } from "./tables.ts";
+import { chunkRows } from "../../lib/async/time-slicer.ts";
 
 /** Selects instances of a service. */
 export interface InstanceQuery {

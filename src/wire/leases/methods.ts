@@ -23,6 +23,7 @@ export const leaseRegister = write("Lease.Register", {
   tenancy: "namespace",
 });
 export const leaseRenew = write("Lease.Renew", {
+  isPrioritized: true,
   request: LeaseRequest,
   reply: Lease,
   access: {

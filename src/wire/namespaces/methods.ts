@@ -13,6 +13,7 @@ import {
 } from "./structs.ts";
 import { TxnReadRequest, TxnReadResponse, TxnRequest, TxnResponse } from "../txn/structs.ts";
 import { serviceRead, txnAccess } from "../acl/row-checks.ts";
+import { txnBytes } from "../txn/proposal-bytes.ts";
 
 export const namespaceWrite = write("Namespace.Write", {
   addsData: "endpoint decides",
@@ -61,6 +62,7 @@ export const namespaceAdmit = read("Namespace.Admit", {
 
 /** The operations name their namespaces. An older server would skip the names, but refuses the methods. */
 export const txnApplyAcross = write("Txn.ApplyAcrossNamespaces", {
+  proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: TxnRequest,
   reply: TxnResponse,

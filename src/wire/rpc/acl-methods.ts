@@ -15,6 +15,7 @@ export const aclBootstrap = write("ACL.BootstrapTokens", {
   rateClass: "read",
 });
 export const aclTokenRead = read("ACL.TokenRead", {
+  isPrioritized: true,
   request: acl.AclTokenGetRequest,
   reply: acl.AclTokenResponse,
   access: { requires: [{ permission: "acl:read", when: ({ TokenIDType }) => TokenIDType === "accessor" }] },
@@ -69,6 +70,7 @@ export const aclPolicyBatchRead = read("ACL.PolicyBatchRead", {
 });
 /** Returns the caller's own policies; requires no permission. */
 export const aclPolicyResolve = read("ACL.PolicyResolve", {
+  isPrioritized: true,
   request: acl.AclPolicyBatchGetRequest,
   reply: acl.AclPolicyBatchResponse,
   access: { open: "It concerns only the caller's own token." },
@@ -109,6 +111,7 @@ export const aclRoleBatchRead = read("ACL.RoleBatchRead", {
 });
 /** Returns the caller's own roles; requires no permission. */
 export const aclRoleResolve = read("ACL.RoleResolve", {
+  isPrioritized: true,
   request: acl.AclRoleBatchGetRequest,
   reply: acl.AclRoleBatchResponse,
   access: { open: "It concerns only the caller's own token." },

@@ -229,6 +229,7 @@ describe("traffic captured from Consul", () => {
       Tenants: "",
       FollowUp: false,
       Update: null,
+      Origin: "",
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

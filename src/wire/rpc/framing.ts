@@ -32,6 +32,8 @@ export const RequestHeader = struct("RequestHeader", {
   FollowUp: field(bool, { omitEmptyWire: true }),
   /** Proconsul's addition; see `UpdateSequence`. */
   Update: field(ptr(Sequence), { omitEmptyWire: true }),
+  /** Proconsul's addition: the address that the request came from, if that is not the sender's host. */
+  Origin: field(str, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -57,6 +59,7 @@ const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
 const featureLevelKey = wireText("FeatureLevel");
 const followUpKey = wireText("FollowUp");
+const originKey = wireText("Origin");
 const retainKey = wireText("Retain");
 const tenantsKey = wireText("Tenants");
 const ticketKey = wireText("Ticket");
@@ -74,13 +77,18 @@ export function writeRequest<Q, R>(
     method,
     request,
     retains = false,
-  }: Exchange<Q, R> & { readonly request: Q; readonly retains?: boolean },
+    origin = "",
+  }: Exchange<Q, R> & {
+    readonly request: Q;
+    readonly retains?: boolean;
+    readonly origin?: string | undefined;
+  },
 ): void {
   const selector = selectorOf(method);
   const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
   const isFollowUp = method.isFollowUp === true;
   const { sequence } = method;
-  const optionCount = Number(isFollowUp) + Number(retains) + Number(namesLevel);
+  const optionCount = Number(isFollowUp) + Number(retains) + Number(namesLevel) + Number(origin !== "");
   writer.mapHeader(2 + optionCount + Number(selector !== undefined) + Number(sequence !== undefined));
   if (namesLevel) {
     writer.raw(featureLevelKey);
@@ -89,6 +97,10 @@ export function writeRequest<Q, R>(
   if (isFollowUp) {
     writer.raw(followUpKey);
     bool.encode(writer, true);
+  }
+  if (origin !== "") {
+    writer.raw(originKey);
+    writer.text(origin);
   }
   if (retains) {
     writer.raw(retainKey);

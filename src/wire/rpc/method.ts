@@ -6,6 +6,7 @@ import type { Codec } from "../schema/codec.ts";
 import { normalizeAccess, type Access, type DeclaredAccess } from "../acl/access.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Feature } from "../gossip/features.ts";
+import type { Job } from "../../lib/scheduling/slicer.ts";
 
 /**
  * A `write` runs on the leader. So does a `read`, unless it allows stale results, and a `leader-read`, whose data only
@@ -36,6 +37,8 @@ interface Traits<Q, R> {
    * reads through its caller's scope. `Rpc.retain` then returns a dependency for it, and its routes retain responses.
    */
   readonly isRetainable?: true;
+  /** Runs in the agent's own share of the thread, and needs no room: renewals, check updates and token resolution. */
+  readonly isPrioritized?: true;
   /** Servers refuse the method, after its permission check, while one of them lacks this. */
   readonly feature?: Feature;
   /** Marks a write that stores no field of its request, so an older server may drop newer ones. */
@@ -50,6 +53,8 @@ interface Traits<Q, R> {
 interface Declaration<Q, R> extends Traits<Q, R> {
   /** Bounds the encoded size of a request that may have many megabytes. Both ends then work in time slices. */
   readonly encodedBytesMax?: (request: NoInfer<Q>) => number;
+  /** Estimates the memory of a write that may be large. The leader makes it wait for room. */
+  readonly proposalBytes?: (request: NoInfer<Q>) => number;
   readonly access: DeclaredAccess<NoInfer<Q>>;
   /**
    * Overrides the kind's class where Consul's differs (agent/consul/rate). `exempt` lets operators reach an overloaded
@@ -66,12 +71,15 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   /** The request's type is erased, so that registries can hold any method. */
   readonly access: Access<never>;
   readonly encodedBytesMax?: (request: never) => number;
+  readonly proposalBytes?: (request: never) => number;
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
   readonly isFollowUp?: true;
   /** Set for an agent's own catalog updates. */
   readonly sequence?: UpdateSequence;
+  /** Set for the calls of a request that this process has received. */
+  readonly job?: Job;
 }
 
 /** Orders the catalog updates of one agent: by `Run`, then by `Number`. It never enters the log. */
@@ -99,6 +107,11 @@ export const local = declare("local");
 /** Tests whether a call may be sent again although it may have arrived. By default, only a write may not. */
 export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | "isIdempotent">): boolean {
   return method.isIdempotent ?? method.kind !== "write";
+}
+
+/** Tests whether a call only reads the replicated state, and so may end when its caller has gone. */
+export function isRead({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">): boolean {
+  return kind === "read" || kind === "leader-read";
 }
 
 /** Tests whether only the leader may handle a call. */

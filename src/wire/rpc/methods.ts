@@ -22,11 +22,13 @@ import {
   checkRead,
   txnAccess,
 } from "../acl/row-checks.ts";
+import { keyWriteBytes, txnBytes } from "../txn/proposal-bytes.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", {
+  proposalBytes: ({ DirEnt }) => keyWriteBytes(DirEnt),
   addsData: "endpoint decides",
   request: kv.KVSRequest,
   reply: kv.KVSReply,
@@ -55,6 +57,7 @@ export const kvsListKeys = read("KVS.ListKeys", {
   isRetainable: true,
 });
 export const txnApply = write("Txn.Apply", {
+  proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: txn.TxnRequest,
   reply: txn.TxnResponse,
@@ -93,6 +96,7 @@ export const sessionNode = read("Session.NodeSessions", {
   tenancy: "namespace",
 });
 export const sessionRenew = write("Session.Renew", {
+  isPrioritized: true,
   request: session.SessionSpecificRequest,
   reply: session.IndexedSessions,
   access: { checks: sessionWrite },
@@ -101,6 +105,7 @@ export const sessionRenew = write("Session.Renew", {
 });
 
 export const catalogRegister = write("Catalog.Register", {
+  isPrioritized: true,
   addsData: "endpoint decides",
   request: catalog.RegisterRequest,
   reply: Empty,

@@ -18,7 +18,7 @@ export function inNamespace<Q, R>(method: RpcMethod<Q, R>, namespace: string | u
   return (namespace ?? "") === (method.namespace ?? "") ? method : { ...method, namespace: namespace ?? "" };
 }
 
-type Addressing = Pick<RpcMethod<unknown, unknown>, "namespace" | "isFollowUp" | "sequence">;
+type Addressing = Pick<RpcMethod<unknown, unknown>, "namespace" | "isFollowUp" | "sequence" | "job">;
 
 export function asFollowUp<Q, R>(method: RpcMethod<Q, R>, isFollowUp: boolean | undefined): RpcMethod<Q, R> {
   return isFollowUp === true ? { ...method, isFollowUp } : method;
@@ -27,9 +27,12 @@ export function asFollowUp<Q, R>(method: RpcMethod<Q, R>, isFollowUp: boolean | 
 /** Returns an endpoint's own method with the addressing of the called one. */
 export function addressedLike<Q, R>(
   method: RpcMethod<Q, R>,
-  { namespace, isFollowUp, sequence }: Addressing,
+  { namespace, isFollowUp, sequence, job }: Addressing,
 ): RpcMethod<Q, R> {
-  const addressed = asFollowUp(inNamespace(method, namespace), isFollowUp);
+  const addressed = asFollowUp(
+    inNamespace(job === undefined ? method : { ...method, job }, namespace),
+    isFollowUp,
+  );
   return sequence === undefined ? addressed : { ...addressed, sequence };
 }
 

@@ -11,8 +11,10 @@ import {
   TxnResponse,
   type KVBatchOp,
 } from "./structs.ts";
+import { txnBytes } from "./proposal-bytes.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
+  proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: TxnRequest,
   reply: TxnResponse,

@@ -2,9 +2,8 @@ import { expect, test } from "bun:test";
 import { setImmediate } from "node:timers/promises";
 import { monotonicMs, type Clock } from "../clock.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
-import type { SlicedWork } from "./sliced-work.ts";
-import { SlicedResult } from "./sliced-result.ts";
-import { TimeSlicer, withSlicer } from "./time-slicer.ts";
+import type { SlicedWork } from "../async/sliced-work.ts";
+import { Scheduler, withSlicer } from "./scheduler.ts";
 
 /** Returns the sizes of the groups in which queries of the given cost pass. */
 async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
@@ -14,7 +13,7 @@ async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
     monotonicMs: () => monotonicMs(passed.length * costMs),
     after: (_delayMs: number, run: () => void) => timers.after(1, run),
   });
-  const slicer = new TimeSlicer(clock);
+  const slicer = new Scheduler(clock);
   const all = Array.from({ length: queryCount }, (_, at) => at);
   for (const one of all) void slicer.checkpoint("queries").then(() => passed.push(one));
   const sizes: number[] = [];
@@ -61,21 +60,21 @@ function eventLoop() {
 
 test("long computations share one slice", async () => {
   const { clock, work, runSlices } = eventLoop();
-  for (let count = 0; count < 20; count += 1) void new SlicedResult(clock, work()).done();
+  for (let count = 0; count < 20; count += 1) void clock.slicer.run(work());
   await runSlices(1);
   const beforeMs = clock.monotonicMs();
   await runSlices(1);
   expect(clock.monotonicMs() - beforeMs).toBe(4);
 });
 
-test.each(["queries", "renderings", "proxies"] as const)(
+test.each(["queries", "renderings"] as const)(
   "a backlog of %s and a computation alternate",
   async (queue) => {
     const { clock, work, runSlices } = eventLoop();
     let passed = 0;
     for (let count = 0; count < 5_000; count += 1)
       void clock.slicer.checkpoint(queue).then(() => (passed += 1));
-    const passedMeanwhile = new SlicedResult(clock, work(20)).done().then(() => passed);
+    const passedMeanwhile = Promise.resolve(clock.slicer.run(work(20))).then(() => passed);
     await runSlices(40);
     expect(await passedMeanwhile).toBeWithin(1_000, 2_000);
     expect(passed).toBe(5_000);
@@ -88,9 +87,7 @@ test("a step that throws fails only its own computation", async () => {
     yield* work(5);
     throw new Error("failed");
   }
-  const outcomes = Promise.allSettled(
-    [failing(), work(20)].map((one) => new SlicedResult(clock, one).done()),
-  );
+  const outcomes = Promise.allSettled([failing(), work(20)].map(async (one) => clock.slicer.run(one)));
   await runSlices(10);
   expect(await outcomes).toMatchObject([{ status: "rejected" }, { status: "fulfilled" }]);
 });

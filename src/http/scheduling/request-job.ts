@@ -1,0 +1,94 @@
+/** Ties an HTTP request to its job: names its caller, counts its upload, and keeps its room until it is answered. */
+import { hashText } from "../../lib/retention/recurrence.ts";
+import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
+import type { HttpRequest, HttpResponse, Route } from "../types.ts";
+
+/** The connection buffers this much unasked. */
+const smallBodyBytesMax = 64 * 1024;
+/** Other uploads only count: they may be parked, or have limits and evictions of their own. */
+const pacedRoutes: ReadonlySet<string> = new Set(["/v1/kv/", "/v1/txn"]);
+const ownHost: ReadonlySet<string> = new Set(["127.0.0.1", "::1"]);
+
+type OnProgress = ((bytes: number) => void) | undefined;
+
+export class RequestJob {
+  readonly job: Job;
+  readonly #request: HttpRequest;
+  #upload: Claim | undefined;
+
+  constructor(slicer: Slicer, request: HttpRequest) {
+    const { remoteAddress } = request;
+    this.#request = request;
+    this.job = slicer.startJob(ownHost.has(remoteAddress) ? "" : remoteAddress);
+    if (request.method === "GET") startRead(this.job, request);
+  }
+
+  /** A client agent need not know a token's accessor ID, so a hash of the secret stands in for it. */
+  identify(secret: string): void {
+    if (secret !== "") this.job.principal ||= `#${hashText(secret)}`;
+  }
+
+  readBody({ pattern }: Route, bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
+    const request = this.#request;
+    const isSmall =
+      Number(request.header("content-length") ?? 0) <= smallBodyBytesMax &&
+      request.header("transfer-encoding") === undefined;
+    if (isSmall || this.#upload !== undefined) return request.body(bytesMax, onProgress);
+    const upload = (this.#upload = this.job.claimUpload(pattern));
+    const read = (): Promise<Uint8Array> =>
+      request.body(bytesMax, (bytes) => {
+        upload.resize(bytes);
+        onProgress?.(bytes);
+      });
+    return (pacedRoutes.has(pattern) ? upload.acquire(smallBodyBytesMax)?.then(read) : undefined) ?? read();
+  }
+
+  /** Returns the response to send. The job ends when that is written, or the client has gone. */
+  finish(response: HttpResponse): HttpResponse {
+    const { job } = this;
+    const { body } = response;
+    const isWhole = typeof body === "string" || body instanceof Uint8Array;
+    this.#upload?.[Symbol.dispose]();
+    if ((isWhole && !job.hasRoom) || this.#request.signal.aborted) {
+      job[Symbol.dispose]();
+      return response;
+    }
+    const { signal } = this.#request;
+    const end = (): void => {
+      signal.removeEventListener("abort", end);
+      job[Symbol.dispose]();
+    };
+    signal.addEventListener("abort", end);
+    if (!isWhole) return { ...response, body: withEnd(body, end) };
+    void job.reserve(body.length);
+    if (this.#request.onSent?.(end) !== true) end();
+    return response;
+  }
+}
+
+/** Marks the request as a read. A client that has shut down its sending side may still read. */
+export function startRead(job: Job, request: HttpRequest): void {
+  job.startRead(new HttpReader(request));
+}
+
+/** Reads the signal on demand, since the connection creates it for the first use. */
+class HttpReader {
+  readonly mayStillRead = true;
+  readonly #request: HttpRequest;
+
+  constructor(request: HttpRequest) {
+    this.#request = request;
+  }
+
+  get signal(): AbortSignal {
+    return this.#request.signal;
+  }
+}
+
+async function* withEnd<T>(parts: AsyncIterable<T>, end: () => void): AsyncGenerator<T> {
+  try {
+    yield* parts;
+  } finally {
+    end();
+  }
+}

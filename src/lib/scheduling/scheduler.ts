@@ -1,0 +1,60 @@
+/** Shares the thread and the memory of one process among its callers. See docs/internals/scheduler.md. */
+import { monotonicMs, wallMs, type BaseClock, type Clock } from "../clock.ts";
+import { ScheduledJob, type Resources } from "./job.ts";
+import { Room } from "./room.ts";
+import { TimeSlices } from "./time-slices.ts";
+
+const budgetBytesMax = 128 * 1024 * 1024;
+/** Every write waits for the proposals before it, so their part of the budget is small. */
+const proposalPart = 1 / 32;
+
+export interface SchedulerOptions {
+  readonly memoryLimitBytes?: number;
+  /** Steps of one slice. */
+  readonly stepsMax?: number;
+}
+
+/** As a slicer, it runs the agent's own work. */
+export class Scheduler extends ScheduledJob {
+  readonly #resources: Resources;
+
+  constructor(clock: BaseClock, { memoryLimitBytes = Infinity, stepsMax = 256 }: SchedulerOptions = {}) {
+    const budgetBytes = Math.min(budgetBytesMax, memoryLimitBytes / 16);
+    const resources = {
+      slices: new TimeSlices(clock, stepsMax),
+      transfers: new Room(clock, budgetBytes * (1 - proposalPart)),
+      proposals: new Room(clock, budgetBytes * proposalPart),
+    };
+    super(resources, "", "");
+    this.#resources = resources;
+    this.prioritize();
+  }
+
+  /** The claims that hold room or wait for it. */
+  get claimCount(): number {
+    return this.#resources.transfers.claimCount + this.#resources.proposals.claimCount;
+  }
+}
+
+/** Returns the clock with the scheduler of its event loop. */
+export function withSlicer(clock: BaseClock, options?: SchedulerOptions): Clock {
+  return { ...clock, slicer: new Scheduler(clock, options) };
+}
+
+/** Returns the clock of a component whose long work takes turns like one caller's. */
+export function withOwnTurn(clock: Clock, name: string): Clock {
+  return {
+    ...clock,
+    monotonicMs: () => clock.monotonicMs(),
+    wallMs: () => clock.wallMs(),
+    after: (delayMs, run) => clock.after(delayMs, run),
+    slicer: clock.slicer.startJob("", name),
+  };
+}
+
+/** Returns a slicer for which no time passes, so that work never pauses. */
+export function untimedSlicer(): Scheduler {
+  const never = { [Symbol.dispose]: () => undefined };
+  const clock = { monotonicMs: () => monotonicMs(0), wallMs: () => wallMs(0), after: () => never };
+  return new Scheduler(clock, { stepsMax: Infinity });
+}
