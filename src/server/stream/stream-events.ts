@@ -1,7 +1,6 @@
 /** Computes the events of stream topics. Identical requests at the same index share the work. */
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import {
@@ -16,7 +15,6 @@ import {
   stepsPerYield,
   type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
-import { SlicedResult, runSliced } from "../../lib/async/sliced-result.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import type { Commit } from "../../state/store/change-log.ts";
 import {
@@ -29,7 +27,6 @@ import {
 } from "../../state/events/change-events.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
 import { activitySnapshot } from "../activity/stream-snapshot.ts";
-import type { ScopedContext } from "../context.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -37,11 +34,6 @@ import { isReplaced } from "../../state/kv/history.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { kvHistoryIndex } from "../../state/kv/history.ts";
 
-/** Rows filtered and characters rendered before yielding to the event loop. */
-const rowsInOneGo = 500;
-const unitsInOneGo = 1024 * 1024;
-/** Also bounds the time, because a summary's cost does not show in its size. */
-const msInOneGo = 4;
 /** Snapshots with more rows or characters than this are shared by concurrent requests, then released. */
 const cachedRowsMax = 4096;
 const cachedUnitsMax = 1024 * 1024;
@@ -152,37 +144,31 @@ export interface Subscription {
   readonly cache: EventCache;
 }
 
-/** Returns the readable rows. Captures them synchronously and renders them asynchronously. */
-export async function snapshotEvents(
-  { scope, server: { clock } }: ScopedContext,
+/** Returns the readable rows. Captures them before its first yield. */
+export function* snapshotEvents(
+  scope: Scope,
   { topics, authorizer, cache }: Subscription,
-): Promise<readonly StreamEvent[]> {
+): SlicedWork<readonly StreamEvent[]> {
   const activityTopic = topics.find(({ topic }) => topic.kind === "activity");
-  const activity =
-    activityTopic && new SlicedResult(clock, activitySnapshot(scope, authorizer, activityTopic));
+  const activity = activityTopic && startWork(activitySnapshot(scope, authorizer, activityTopic));
   const key = `all ${keyOf(scope, topics)}`;
   const shared = cache.current(scope);
   const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> =>
     sharedEvents(topicRows(scope, topic), text);
   const found = shared.get(key) ?? shared.add(key, concatSliced(topics.map(eventsOf)));
-  const { all } = isSliced(found) ? await runSliced(clock, found) : found;
+  const { all } = isSliced(found) ? yield* found : found;
   const events: StreamEvent[] = [];
   let units = 0;
-  let pauseAtUnits = unitsInOneGo;
-  let pauseAtMs = clock.monotonicMs() + msInOneGo;
-  for (const [at, one] of all.entries()) {
+  for (const one of all) {
     const seen = one.seenBy(authorizer);
-    const event = isSliced(seen) ? await runSliced(clock, seen) : seen;
+    const event = isSliced(seen) ? yield* seen : seen;
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
-    if ((at + 1) % rowsInOneGo !== 0 && units < pauseAtUnits && clock.monotonicMs() < pauseAtMs) continue;
-    pauseAtUnits = units + unitsInOneGo;
-    await pause(clock, 0);
-    pauseAtMs = clock.monotonicMs() + msInOneGo;
+    yield;
   }
   if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
   else shared.recordRendered(key, units);
-  return activity === undefined ? events : events.concat(await activity.done());
+  return activity === undefined ? events : events.concat(yield* asSliced(activity));
 }
 
 function* sharedEvents(rows: SlicedWork<TopicRow[]>, text: NamedTopic["text"]): SlicedWork<SharedEvent[]> {

@@ -6,7 +6,6 @@
  * one cluster's history, seen with one set of permissions.
  */
 import type { Authorizer } from "../../acl/authorizer.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { isSliced } from "../../lib/async/sliced-work.ts";
 import { fnv64, hexOf64 } from "../../lib/bytes/fnv64.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -45,6 +44,7 @@ interface Streams {
 
 interface StreamContext extends ScopedContext {
   readonly streams: Streams;
+  readonly job: Caller["job"];
 }
 
 async function read(context: StreamContext, request: StreamRequest, caller: Caller): Promise<StreamReply> {
@@ -72,7 +72,7 @@ async function read(context: StreamContext, request: StreamRequest, caller: Call
     const changes = mayResume ? changeEvents(scope, resumption) : undefined;
     if (changes === undefined) return { ...(await snapshot(context, request, subscription)), IsLate: true };
     const { lastIndex } = scope.changes;
-    const Events = isSliced(changes) ? await runSliced(clock, changes) : changes;
+    const Events = isSliced(changes) ? await caller.job.run(changes) : changes;
     const leftMs = deadlineMs - clock.monotonicMs();
     if (Events.length > 0 || leftMs <= 0 || caller.signal?.aborted === true) {
       // A caller whose index is ahead receives this server's index.
@@ -122,7 +122,7 @@ async function snapshot(
   const { server, scope } = context;
   const index = Math.max(1, scope.changes.lastIndex);
   const Epoch = epochOf(context, subscription.authorizer);
-  const Events = request.ChangesOnly ? [] : await snapshotEvents(context, subscription);
+  const Events = request.ChangesOnly ? [] : await context.job.run(snapshotEvents(scope, subscription));
   return { Events, Snapshot: true, IsLate: false, Epoch, ...readMeta(server, request, index) };
 }
 
@@ -153,7 +153,8 @@ export function streamEndpoints(): readonly AnyEndpoint[] {
       method: streamRead,
       // It follows no topic that the token cannot read, and keeps its scope while the permissions change.
       servesStrangers: true,
-      handle: (server, request, caller) => read({ server, scope: caller.scope, streams }, request, caller),
+      handle: (server, request, caller) =>
+        read({ server, scope: caller.scope, streams, job: caller.job }, request, caller),
     }),
   ];
 }
