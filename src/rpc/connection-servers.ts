@@ -121,7 +121,7 @@ export class ConnectionServers {
     return {
       service,
       tickets,
-      slicer: clock.slicer,
+      clock,
       senderHost: remote.host,
       retention,
       log,

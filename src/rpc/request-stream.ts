@@ -33,18 +33,25 @@ import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
 import { splitQualifiedMethod } from "../domain/qualified-name.ts";
 import { features } from "../wire/gossip/features.ts";
-import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
+import type { Clock } from "../lib/clock.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
 
 /** A request is decoded before its token is known. The largest HTTP body stays below these. */
 const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
+
+/**
+ * An unread reply then counts only against its connection. Around an election, two servers may forward to each other,
+ * and each would wait for the other to read.
+ */
+const unreadRoomMsMax = 15_000;
 
 /** A request whose header is read. `reader` is at its argument. */
 interface Received {
@@ -76,7 +83,7 @@ export interface RequestStreamDeps {
   readonly budget: ConnectionBudget;
   /** Absent if the connection issues none. */
   readonly tickets: IssuedTickets | undefined;
-  readonly slicer: Slicer;
+  readonly clock: Clock;
   readonly senderHost: string;
   /** Shares the encoding of long lists. Absent if replies are encoded at once. */
   readonly retention: Retention | undefined;
@@ -106,6 +113,7 @@ export class RequestStream {
   #isClosed = false;
   /** The last request. It keeps its room until the peer has read the reply. */
   #job: Job | undefined;
+  #unreadTimer: Disposable | undefined;
 
   constructor(deps: RequestStreamDeps, output: RequestStreamOutput) {
     this.#deps = deps;
@@ -128,7 +136,7 @@ export class RequestStream {
   drained(): void {
     if (!this.#isStalled) return;
     this.#isStalled = false;
-    this.#job?.[Symbol.dispose]();
+    this.#endJob();
     this.#deps.budget.unsent.release(this);
     this.#next();
   }
@@ -174,7 +182,9 @@ export class RequestStream {
     metrics.count("rpc.request");
     const method = this.#methodOf(header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
-    const job = (this.#job = this.#deps.slicer.startJob(originOf(header.Origin, this.#deps.senderHost)));
+    const job = (this.#job = this.#deps.clock.slicer.startJob(
+      originOf(header.Origin, this.#deps.senderHost),
+    ));
     if (method.isPrioritized === true) job.prioritize();
     if (isRead(method)) job.startRead(this.#gone);
     const received = { pair, reader, header, method: { ...method, job }, job, run };
@@ -334,7 +344,7 @@ export class RequestStream {
       return this.#done();
     }
     budget.end();
-    this.#job?.[Symbol.dispose]();
+    this.#endJob();
     budget.unsent.wait(this, message.length, () => this.#repeat(pair));
   }
 
@@ -380,8 +390,14 @@ export class RequestStream {
       return this.#close();
     }
     this.#isStalled = !this.#output.send(bytes);
-    if (this.#isStalled) return;
-    budget.unsent.release(this);
+    if (!this.#isStalled) budget.unsent.release(this);
+    if (this.#isStalled && this.#job?.hasRoom === true)
+      this.#unreadTimer = this.#deps.clock.after(unreadRoomMsMax, () => this.#endJob());
+    else this.#endJob();
+  }
+
+  #endJob(): void {
+    this.#unreadTimer?.[Symbol.dispose]();
     this.#job?.[Symbol.dispose]();
   }
 
@@ -401,7 +417,7 @@ export class RequestStream {
     this.#deps.budget.hold(-this.#reader.heldBytes);
     if (!this.#isStalled) this.#deps.budget.unsent.release(this);
     this.#gone.abort();
-    this.#job?.[Symbol.dispose]();
+    this.#endJob();
   }
 }
 

@@ -56,7 +56,7 @@ describe("calls", () => {
   test("keep their own namespace and follow-up mark on a reused stream", async () => {
     const seen: unknown[] = [];
     const get = testMethod(kvsGet, (_request, _signal, called) => {
-      seen.push(called);
+      seen.push({ ...called, job: undefined });
       return Promise.resolve(IndexedDirEntries.zero);
     });
     const { pool, server } = await startTestRpcServer({ methods: [get] });
@@ -70,7 +70,9 @@ describe("calls", () => {
   test("do not block again when their reply was postponed", async () => {
     const waits: number[] = [];
     const timedOut = Promise.withResolvers<IndexedDirEntries>();
-    const get = testMethod(kvsGet, ({ MaxQueryTime }) => {
+    const get = testMethod(kvsGet, ({ MaxQueryTime }, _signal, { job }) => {
+      // One caller's share of the memory is less than the budget of a connection.
+      job!.principal = String(waits.length);
       if (waits.push(MaxQueryTime) === 5)
         timedOut.resolve(
           IndexedDirEntries.make({ Entries: [DirEntry.make({ Value: new Uint8Array(14_000_000) })] }),

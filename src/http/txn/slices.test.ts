@@ -4,16 +4,14 @@ import { DirEntry } from "../../wire/kv/structs.ts";
 import { kvSet } from "../../state/kv/kv.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { HttpWorld } from "../testing/world.ts";
-import { Scheduler } from "../../lib/scheduling/scheduler.ts";
+import { untimedSlicer } from "../../lib/scheduling/scheduler.ts";
 
 const writes = (count: number): readonly object[] =>
   Array.from({ length: count }, (_, at) => ({ KV: { Verb: "set", Key: `k${at}`, Value: btoa("value") } }));
 
 test("a large transaction waits for the next time slice, and a small one overtakes it", async () => {
   const world = new HttpWorld();
-  const slicer = new Scheduler(world.clock);
-  Object.assign(world.clock, { slicer });
-  await slicer.checkpoint("queries");
+  await world.clock.slicer.checkpoint("queries");
   world.clock.spend(10);
 
   const large = world.send("PUT txn", writes(64));
@@ -28,10 +26,10 @@ test("a large transaction waits for the next time slice, and a small one overtak
 test("a large transaction is parsed, proposed and rendered in three steps, and a small one in none", async () => {
   const world = new HttpWorld();
   const steps: string[] = [];
-  const next = async (queue: string): Promise<void> => {
+  const checkpoint = async (queue = ""): Promise<void> => {
     steps.push(`${queue}: ${(await world.send("GET kv/k63")).status}`);
   };
-  Object.assign(world.clock, { slicer: { next } });
+  world.clock.slicer.startJob = () => Object.assign(untimedSlicer(), { checkpoint });
   await world.send("PUT txn", writes(2));
   expect(steps).toEqual([]);
   await world.send("PUT txn", writes(64));
@@ -72,9 +70,7 @@ test("many reads of a long tree take turns, and a read of a short one overtakes 
   for (let at = 0; at < 5_000; at += 1)
     kvSet(world.store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
   world.store.commit();
-  const slicer = new Scheduler(world.clock);
-  Object.assign(world.clock, { slicer });
-  await slicer.checkpoint("queries");
+  await world.clock.slicer.checkpoint("queries");
   world.clock.spend(10);
   const rules = 'key_prefix "" { policy = "write" } key_prefix "t/" { policy = "deny" }';
   const countKeys = async (Key: string): Promise<number> => {

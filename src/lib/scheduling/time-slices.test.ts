@@ -4,6 +4,7 @@ import { monotonicMs, type Clock } from "../clock.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
 import type { SlicedWork } from "../async/sliced-work.ts";
 import { Scheduler, withSlicer } from "./scheduler.ts";
+import { SharedWork } from "../async/shared-work.ts";
 
 /** Returns the sizes of the groups in which queries of the given cost pass. */
 async function groupsOf(queryCount: number, costMs: number): Promise<number[]> {
@@ -99,4 +100,53 @@ test("a step that arrives while a later queue is served runs in the same slice",
     .then(() => slicer.checkpoint("renderings"))
     .then(() => slicer.checkpoint("queries"));
   expect(await Promise.race([steps, setImmediate("delayed")])).toBeUndefined();
+});
+
+test("a caller's time does not depend on the number of its requests, and the agent keeps half", async () => {
+  const { clock, work, runSlices } = eventLoop();
+  const spentMs = { noisy: 0, quiet: 0, own: 0 };
+  function* counted(name: keyof typeof spentMs): SlicedWork<void> {
+    yield;
+    for (const _ of work()) yield void (spentMs[name] += 1);
+  }
+  for (let count = 0; count < 100; count += 1) void clock.slicer.startJob("", "noisy").run(counted("noisy"));
+  void clock.slicer.startJob("", "quiet").run(counted("quiet"));
+  void clock.slicer.run(counted("own"));
+  expect(spentMs).toEqual({ noisy: 4, quiet: 0, own: 0 });
+  await runSlices(21);
+  expect(spentMs).toEqual({ noisy: 26, quiet: 20, own: 40 });
+});
+
+test("shared work goes on for the remaining reader, and stops with the last", async () => {
+  const { clock, work, runSlices } = eventLoop();
+  const shared = new SharedWork(work());
+  const readers = [new AbortController(), new AbortController()];
+  const outcomes = Promise.allSettled(
+    readers.map(async (reader) => {
+      using job = clock.slicer.startJob("");
+      job.startRead(reader);
+      await job.run(shared.join());
+    }),
+  );
+  const hasAdvanced: boolean[] = [];
+  for (const reader of readers) {
+    reader.abort();
+    const beforeMs = clock.monotonicMs();
+    await runSlices(5);
+    hasAdvanced.push(clock.monotonicMs() > beforeMs);
+  }
+  expect(hasAdvanced).toEqual([true, false]);
+  expect(await outcomes).toMatchObject(readers.map(() => ({ reason: { code: "abandoned" } })));
+});
+
+test("only a few long reads of one caller are built at a time", async () => {
+  const { clock, work, runSlices } = eventLoop();
+  const jobs = [...Array<string>(10).fill("noisy"), "quiet"].map((name) => clock.slicer.startJob("", name));
+  const built: string[] = [];
+  for (const job of jobs) {
+    job.startRead({ signal: undefined });
+    void Promise.resolve(job.run(work(20))).then(() => built.push(job.principal));
+  }
+  await runSlices(100);
+  expect(built).toEqual(["quiet", "noisy", "noisy", "noisy", "noisy"]);
 });

@@ -1,0 +1,73 @@
+import { expect, test } from "bun:test";
+import { ManualClock, settled } from "../testing/manual-clock.ts";
+import { Room } from "./room.ts";
+
+/** A share is 100 bytes, and a claim counts as at most 50. A claim's first letter names its caller. */
+function setUp({ isBusy = true } = {}) {
+  const clock = new ManualClock();
+  const room = new Room(clock, 400);
+  const admitted: string[] = [];
+  const claim = (name: string, bytes = 50, signal?: AbortSignal) => {
+    const opened = room.open(name.charAt(0), () => isBusy);
+    Promise.resolve(opened.acquire(bytes, signal)).then(
+      () => admitted.push(name),
+      () => admitted.push(`${name} left`),
+    );
+    return opened;
+  };
+  const news = () => settled().then(() => admitted.splice(0));
+  const fill = async () => {
+    const claims = "aabbccdd".split("").map((name) => claim(name));
+    await news();
+    return claims;
+  };
+  return { clock, room, claim, news, fill };
+}
+
+test("claims beyond the whole budget run, and hold only their caller's share", async () => {
+  const { claim, news } = setUp();
+  const [first] = ["a1", "a2", "a3", "b1"].map((name) => claim(name, 1e9));
+  expect(await news()).toEqual(["a1", "a2", "b1"]);
+  first![Symbol.dispose]();
+  expect(await news()).toEqual(["a3"]);
+});
+
+test("callers take turns for a full budget, and no timer outlasts the wait", async () => {
+  const { clock, claim, news, fill } = setUp();
+  const held = await fill();
+  for (const name of ["e1", "e2", "f1"]) claim(name);
+  await clock.pass(60_000);
+  expect(await news()).toEqual([]);
+  for (const one of held) one[Symbol.dispose]();
+  expect(await news()).toEqual(["e1", "f1", "e2"]);
+  expect(clock.timerCount).toBe(0);
+});
+
+test("claims that grow take no other caller's room", async () => {
+  const { claim, news } = setUp();
+  for (const one of Array.from({ length: 20 }, () => claim("a", 1))) one.resize(50);
+  await news();
+  claim("a", 1);
+  claim("b");
+  expect(await news()).toEqual(["b"]);
+});
+
+test("stalled holders block only their own callers", async () => {
+  const { clock, claim, news, fill } = setUp({ isBusy: false });
+  await fill();
+  claim("a");
+  claim("e");
+  await clock.pass(5_000);
+  expect(await news()).toEqual(["e"]);
+});
+
+test("a claim whose caller has gone stops waiting", async () => {
+  const { room, claim, news, fill } = setUp();
+  await fill();
+  const leaving = new AbortController();
+  claim("e", 50, leaving.signal);
+  leaving.abort();
+  claim("f", 50, leaving.signal);
+  expect(await news()).toEqual(["e left", "f left"]);
+  expect(room.claimCount).toBe(8);
+});
