@@ -1,5 +1,5 @@
-import { expect, spyOn, test } from "bun:test";
-import { allowAll } from "../acl/authorizer.ts";
+import { expect, test } from "bun:test";
+import { allowAll, type Authorizer } from "../acl/authorizer.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { AclFilter } from "./acl-filter.ts";
 import { NodeService } from "../wire/definitions/service.ts";
@@ -8,7 +8,8 @@ import type { RpcMethod } from "../wire/rpc/method.ts";
 import * as methods from "../wire/rpc/methods.ts";
 import { HealthCheck } from "../wire/structs/catalog.ts";
 import { RulesWorld } from "./testing/rules.ts";
-import { chunkRows } from "../lib/async/time-slicer.ts";
+import { asSliced, completeWork, isSliced, startWork } from "../lib/async/sliced-work.ts";
+import { compileSinglePassFilter } from "../wire/filter/request-filter.ts";
 
 const Token = 'node "open" { policy = "read" } service "web" { policy = "read" }';
 
@@ -90,27 +91,59 @@ test("the service list can be filtered by tag without node permissions", async (
   });
 });
 
+const stepRows = 512;
+const limited = { ...allowAll, isUnlimited: false };
+
+test.each([-1, 700])("readers with one authorizer share the check of a list; hidden row: %d", (hidden) => {
+  const all = Array.from({ length: 3 * stepRows }, (_, at) => at);
+  let checkCount = 0;
+  const may = (authorizer: Authorizer, row: number): boolean =>
+    (checkCount += 1) > 0 && authorizer === limited && row !== hidden;
+  const filters = [limited, limited, { ...limited }].map((authorizer) => new AclFilter({ authorizer }));
+  const [first, second, other] = filters
+    .map((one) => startWork(one.rows(all, { may })))
+    .map((work) => completeWork(work));
+  expect(first).toEqual(all.filter((row) => row !== hidden));
+  expect(second).toBe(first);
+  expect(other).toEqual([]);
+  expect(checkCount).toBe(2 * all.length);
+  expect(filters.map((one) => one.markFiltered(methods.kvsGet.reply.zero).ResultsFilteredByACLs)).toEqual([
+    hidden >= 0,
+    hidden >= 0,
+    true,
+  ]);
+});
+
+test.each([
+  ["Notes == a", 0],
+  ['Notes matches "a+"', 3],
+])("the filter %s pauses %d times in three rows", (text, pauses) => {
+  const filter = compileSinglePassFilter(text, HealthCheck, { clock: new ManualClock(), tokenNamespace: "" });
+  const rows = Array.from({ length: 3 }, () => HealthCheck.zero);
+  const work = new AclFilter({ authorizer: allowAll }).rows(rows, { may: () => true, filter });
+  expect([...asSliced(work)]).toHaveLength(pauses);
+});
+
 test.each([
   { hidden: -1, isFiltered: false },
-  { hidden: 2 * chunkRows, isFiltered: true },
+  { hidden: 2 * stepRows, isFiltered: true },
   // Only the list without selectors has this row.
-  { hidden: 3 * chunkRows, isFiltered: true },
-])("a long list is checked in slices; hidden row: $hidden", async ({ hidden, isFiltered }) => {
-  const clock = Object.assign(new ManualClock(), { slicer: { next: () => Promise.resolve() } });
-  const enter = spyOn(clock.slicer, "next");
-  const wider = Array.from({ length: 3 * chunkRows + 1 }, (_, at) => at);
-  const all = wider.slice(0, 2 * chunkRows + 1);
+  { hidden: 3 * stepRows, isFiltered: true },
+])("a long list is checked in slices; hidden row: $hidden", ({ hidden, isFiltered }) => {
+  const wider = Array.from({ length: 3 * stepRows + 1 }, (_, at) => at);
+  const all = wider.slice(0, 2 * stepRows + 1);
   const aclFilter = new AclFilter({ authorizer: { ...allowAll, isUnlimited: false }, secret: "s" });
   const may = (_: unknown, row: number): boolean => row !== hidden;
   const filtered: number[] = [];
   const filter = (row: number): boolean => filtered.push(row) > 0 && row % 2 === 0;
-  const rows = await aclFilter.slicedRows({ clock }, all, { may, filter, unselected: () => wider });
+  const work = startWork(aclFilter.rows(all, { may, filter, unselected: () => wider }));
+  const rows = completeWork(work);
   expect(filtered).toEqual(all.filter((row) => row !== hidden));
   expect(rows).toEqual(filtered.filter((row) => row % 2 === 0));
-  expect(enter.mock.calls.length).toBeGreaterThanOrEqual(3);
+  expect(isSliced(work)).toBe(true);
   expect(aclFilter.markFiltered(methods.kvsGet.reply.zero).ResultsFilteredByACLs).toBe(isFiltered);
   // Readers of the same list share its rendering.
-  expect((await aclFilter.slicedRows({ clock }, all, { may })) === all).toBe(!all.includes(hidden));
+  expect(completeWork(aclFilter.rows(all, { may })) === all).toBe(!all.includes(hidden));
 });
 
 test("pinned permissions outlast a change of the caller's", () => {
@@ -118,5 +151,5 @@ test("pinned permissions outlast a change of the caller's", () => {
   const [pinned, following] = [new AclFilter(caller), new AclFilter(caller)];
   pinned.pinPermissions();
   caller.authorizer = { ...allowAll, isUnlimited: false };
-  expect([pinned, following].map((one) => one.rows([1], () => false))).toEqual([[1], []]);
+  expect([pinned, following].map((one) => one.keeps(1, () => false))).toEqual([true, false]);
 });

@@ -12,8 +12,7 @@ import { isSkippedIndex } from "../state/cluster/skipped-indexes.ts";
 import { WatchSet } from "../state/store/watch.ts";
 import type { Caller, ServerContext, ScopedContext } from "./context.ts";
 import type { Scope } from "../state/store/scope.ts";
-import type { SlicedWork } from "../lib/async/sliced-work.ts";
-import { SlicedResult } from "../lib/async/sliced-result.ts";
+import { afterWork, type MaybeSliced } from "../lib/async/sliced-work.ts";
 
 const afterRestoreMs = 2000;
 /** Wait for an index that a restore has discarded or skipped. With 0, a client that keeps its index would spin. */
@@ -33,16 +32,19 @@ export interface ReadResult<T> {
   readonly value: T;
 }
 
-/** One run of a read. A long read returns a promise, and must have used `scope` for all that it reads by then. */
-export type Read<T> = (scope: Scope) => ReadResult<T> | Promise<ReadResult<T>>;
+/** One run of a read. It records all its dependencies before its first yield. */
+export type SlicedRead<T> = (scope: Scope) => MaybeSliced<ReadResult<T>>;
+
+/** A read that returns a promise must have used `scope` for all that it reads by then. */
+export type Read<T> = (scope: Scope) => MaybeSliced<ReadResult<T>> | Promise<ReadResult<T>>;
 
 /** Returns the result of a read whose work has taken its rows already, as from `OrderedMap.walk`. */
-export function slicedRead<T>(
-  { clock }: Pick<ServerContext, "clock">,
-  index: number,
-  work: SlicedWork<T>,
-): ReturnType<Read<T>> {
-  return new SlicedResult(clock, work).with((value) => ({ index, value }));
+export function withIndex<T>(index: number, work: MaybeSliced<T>): MaybeSliced<ReadResult<T>> {
+  return afterWork(work, (value: T) => ({ index, value }));
+}
+
+function runRead<T>(caller: Caller, found: ReturnType<Read<T>>): ReadResult<T> | Promise<ReadResult<T>> {
+  return "index" in found || found instanceof Promise ? found : caller.job.run(found);
 }
 
 /** The QueryMeta of a reply. */
@@ -74,7 +76,7 @@ export async function blockingRead<T>(
   }
   if (options.MinQueryIndex > 0) return waitAndRead({ server, caller, interrupt }, options, read);
   // Not repeated after a restore: the endpoint has checked the permissions in the state that this run reads.
-  const found = read(caller.scope);
+  const found = runRead(caller, read(caller.scope));
   const { index, value } = found instanceof Promise ? await found : found;
   return { value, meta: readMeta(server, options, Math.max(1, index)) };
 }
@@ -90,7 +92,7 @@ async function waitAndRead<T>(
   let awaitedIndex = options.MinQueryIndex;
   for (;;) {
     const watch = new WatchSet();
-    const found = read(caller.scope.recording(watch));
+    const found = runRead(caller, read(caller.scope.recording(watch)));
     let isOvertaken = false;
     const overtake = (): void => void (isOvertaken = true);
     const earlyWatch = found instanceof Promise ? caller.scope.watches.watch(watch, overtake) : undefined;
@@ -98,7 +100,11 @@ async function waitAndRead<T>(
     let result: ReadResult<T>;
     try {
       result = found instanceof Promise ? await found : found;
-      if (found instanceof Promise) await caller.refresh?.();
+      const refreshing = found instanceof Promise ? caller.refresh?.() : undefined;
+      if (refreshing !== undefined) {
+        caller.job.release();
+        await refreshing;
+      }
     } finally {
       earlyWatch?.[Symbol.dispose]();
     }
@@ -118,6 +124,7 @@ async function waitAndRead<T>(
     }
     // The next run sees a later state, which the token may have lost the right to read.
     caller.assertToken?.();
+    caller.job.release();
     if (isOvertaken) continue;
     const { isReleased } = await waitForChange({ server, caller }, watch, { leftMs, interrupt });
     if (isReleased) deadlineMs = 0;

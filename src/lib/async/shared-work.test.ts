@@ -2,9 +2,6 @@ import { expect, test } from "bun:test";
 import { SharedWork } from "./shared-work.ts";
 import { startWork } from "./sliced-work.ts";
 import { completeWork, type SlicedWork } from "./sliced-work.ts";
-import { SlicedResult } from "./sliced-result.ts";
-import { ManualClock } from "../testing/manual-clock.ts";
-import { monotonicMs } from "../clock.ts";
 
 test("one consumer completes shared work for another that has paused", () => {
   let steps = 0;
@@ -25,17 +22,4 @@ test("each consumer of shared work gets its error", () => {
   }
   const shared = new SharedWork(fail());
   for (const work of [shared.join(), shared.join()]) expect(() => completeWork(work)).toThrow("broken");
-});
-
-test("each consumer of a sliced result gets its error", () => {
-  function* failing(): SlicedWork<number> {
-    for (let step = 0; step < 3; step += 1) yield;
-    throw new Error("broken");
-  }
-  let nowMs = 0;
-  // The first slice ends after one step.
-  const clock = Object.assign(new ManualClock(), { monotonicMs: () => monotonicMs((nowMs += 5)) });
-  const result = new SlicedResult(clock, failing());
-  expect(() => completeWork(result.remaining())).toThrow("broken");
-  expect(() => completeWork(result.remaining())).toThrow("broken");
 });

@@ -35,7 +35,7 @@ export class SharedWork<T> {
   /** Returns work that advances this work to its end. */
   *remaining(): SlicedWork<T> {
     for (;;) {
-      const now = this.step();
+      const now = this.#step();
       if (now !== undefined) return now.value;
       yield;
     }
@@ -48,7 +48,7 @@ export class SharedWork<T> {
   }
 
   /** Runs the work up to its next yield, unless it is done. Returns `now`. */
-  protected step(): { readonly value: T } | undefined {
+  #step(): { readonly value: T } | undefined {
     if (this.#failure !== undefined) throw this.#failure.error;
     if (this.now !== undefined) return this.now;
     try {

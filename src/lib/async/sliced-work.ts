@@ -1,4 +1,4 @@
-/** Computations that can pause, and their combinators. `sliced-result.ts` runs them in time slices. */
+/** Computations that can pause, and their combinators. A `Slicer` runs them in time slices. */
 
 /** A computation that yields between small steps and returns its result. Its input must not change meanwhile. */
 export type SlicedWork<T> = Generator<undefined, T, undefined>;

@@ -7,7 +7,6 @@ import { isPort } from "../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { socketAddress, type Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
-import { chunkRows } from "../../lib/async/time-slicer.ts";
 
 const weightMax = 128;
 
@@ -61,9 +60,12 @@ export class LongAssignment {
   }
 }
 
+/** Endpoints that take about a millisecond to build. */
+const unslicedEndpointsMax = 512;
+
 function assignmentOf(cluster: string, instances: Instances, from: Viewer): Message {
   const work = collectSliced(instances.nodes, (node) => lbEndpointOf(node, { cluster, instances, from }));
-  return instances.nodes.length > chunkRows
+  return instances.nodes.length > unslicedEndpointsMax
     ? new LongAssignment(cluster, work)
     : { clusterName: cluster, endpoints: [{ lbEndpoints: completeWork(work) }] };
 }

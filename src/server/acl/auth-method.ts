@@ -14,7 +14,7 @@ import { getNamespace } from "../../state/namespaces/table.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -46,8 +46,7 @@ const list = endpoint({
   validate: requireLogins,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(
-        server,
+      withIndex(
         aclAuthMethods.index(scope),
         aclAuthMethods.collect(scope, (method) => scope.own(stubOf(method))),
       ),

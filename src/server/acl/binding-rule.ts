@@ -6,7 +6,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclBindingRule } from "../../wire/structs/acl.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -55,7 +55,7 @@ const list = endpoint({
   validate: requireLogins,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(server, aclBindingRules.index(scope), listRules(scope, request.AuthMethod)),
+      withIndex(aclBindingRules.index(scope), listRules(scope, request.AuthMethod)),
     );
     return { BindingRules: value, ...meta };
   },

@@ -38,7 +38,6 @@ import type { Scope } from "../../state/store/scope.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { parseStoredRulesSliced } from "../../acl/rules/parse.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
 
 export interface LocalAccessDeps {
@@ -153,8 +152,8 @@ export class LocalAccess implements Access {
     // One token at a time, since a changed policy can outdate many.
     const compiling = this.#lastCompilation
       .then(async () => {
-        await new Promise<void>((resolve) => void clock.after(0, resolve));
-        const authorizer = await new SlicedResult(clock, work).done();
+        await clock.slicer.checkpoint();
+        const authorizer = await clock.slicer.run(work);
         if (!isOutdated && this.#known.get(secret) === undefined) this.#cache(source, authorizer);
       })
       .finally(() => {

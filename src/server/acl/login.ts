@@ -20,7 +20,7 @@ import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { AclToken, type AclAuthMethod } from "../../wire/structs/acl.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import {
   type AnyEndpoint,
   endpoint,
@@ -163,7 +163,7 @@ const browserMethods = endpoint({
       const listing = aclAuthMethods.collect(scope, ({ Type, Name, DisplayName, Config }) =>
         Type === "oidc" ? { Name, DisplayName, Kind: providerKind(Config) } : undefined,
       );
-      return slicedRead(server, aclAuthMethods.index(scope), listing);
+      return withIndex(aclAuthMethods.index(scope), listing);
     });
     return { Methods: value, ...meta };
   },

@@ -10,7 +10,7 @@ import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclPolicyListStub, type AclPolicy } from "../../wire/structs/acl.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -26,10 +26,10 @@ import {
 } from "./common.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkPolicySize, unslicedBytesMax } from "../../acl/rules-limit.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import type { RuleSet } from "../../acl/rules/rule-set.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { aclRead } from "../../wire/acl/row-checks.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 /** Throws `RpcError` for a malformed ID. */
 function byId(scope: Scope, id: string): AclPolicy | undefined {
@@ -61,8 +61,7 @@ const list = endpoint({
   handle: async (server, request, caller) => {
     requireAcls(server);
     const { value: Policies, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(
-        server,
+      withIndex(
         aclPolicies.index(scope),
         aclPolicies.collect(scope, (policy) => AclPolicyListStub.make(policy)),
       ),
@@ -90,7 +89,7 @@ const set = endpoint({
   handle: async (server, request, caller) => {
     const { scope } = caller;
     const parsed = isLong(scope, request.Policy)
-      ? await parseSliced({ server, scope }, request.Policy)
+      ? await caller.job.run(parseSliced(scope, request.Policy))
       : undefined;
     const policy = checked({ server, scope }, request.Policy, parsed);
     const hashed = { ...policy, Hash: policyHash(policy) };
@@ -108,9 +107,9 @@ function isLong(scope: Scope, { ID, Rules }: AclPolicy): boolean {
   );
 }
 
-function parseSliced({ server, scope }: ScopedContext, policy: AclPolicy): Promise<RuleSet> {
+function parseSliced(scope: Scope, policy: AclPolicy): SlicedWork<RuleSet> {
   checkPolicySize(scope.namespace, policy);
-  return new SlicedResult(server.clock, parseRulesSliced(policy.Rules, scope.namespace)).done();
+  return parseRulesSliced(policy.Rules, scope.namespace);
 }
 
 /** Validates a policy and assigns its ID. Throws `RpcError`, or `RulesError` for invalid rules. */

@@ -8,7 +8,7 @@ import { uuidProblem } from "../../state/store/uuid-index.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclRole } from "../../wire/structs/acl.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -66,7 +66,7 @@ const list = endpoint({
       const listing = aclRoles.collect(scope, (role) =>
         Policy === "" || hasLink(role.Policies, Policy) ? withRoleLinkNames(linked, role) : undefined,
       );
-      return slicedRead(server, indexWithLinks(scope, "roles"), listing);
+      return withIndex(indexWithLinks(scope, "roles"), listing);
     });
     return { Roles, ...meta };
   },

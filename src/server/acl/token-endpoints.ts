@@ -1,6 +1,5 @@
 /** The `ACL.Token*` endpoints and their authorization. Source: Consul's acl_endpoint.go. */
 import { mapSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { anonymousId, type Authorizer } from "../../acl/authorizer.ts";
 import { defaultNamespacePolicy, withOnlyPolicy, withStandInLinks } from "../../acl/stand-in-policies.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
@@ -12,7 +11,7 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
 import { ExpandedTokenInfo, type AclTokenResponse } from "../../wire/structs/acl-requests.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadResult, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -112,7 +111,7 @@ const list = endpoint({
       const index = indexWithLinks(scope, "tokens");
       const { authorizer } = caller;
       const work = mapSliced(listedTokens(server, request, scope), (token) => redacted(token, authorizer));
-      return new SlicedResult(server.clock, work).with((value) => ({ index, value }));
+      return withIndex(index, work);
     });
     return { Tokens, ...meta };
   },

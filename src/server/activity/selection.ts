@@ -2,7 +2,6 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { forEachSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { activityIndex, activityOf, watchActivity, type Activity } from "../../state/activity/events.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ActivityRequest } from "../../wire/structs/activity/reads.ts";
@@ -27,7 +26,7 @@ export async function selectActivity(
   const wanted = parseKinds(request.Kinds ?? []);
   const matches = parseSearch(request.Search);
   const aclFilter = new AclFilter(caller);
-  const kinds = aclFilter.rows(wanted, mayReadKind);
+  const kinds = wanted.filter((kind) => aclFilter.keeps(kind, mayReadKind));
   const { meta } = await blockingRead({ server, caller }, request, (scope) => {
     watchActivity(scope, kinds);
     return { index: activityIndex(scope), value: undefined };
@@ -38,7 +37,7 @@ export async function selectActivity(
   const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (event) => {
     if (event.Time >= sinceMs && (untilMs === 0 || event.Time < untilMs) && matches(event)) visit(event);
   });
-  await new SlicedResult(server.clock, work).done();
+  await caller.job.run(work);
   return aclFilter.markFiltered(meta);
 }
 

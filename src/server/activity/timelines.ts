@@ -1,6 +1,5 @@
 /** Summarizes an hour of health for each service or node. A Proconsul extension. */
 import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { severityLetters, visitTimelines, type CheckTimeline } from "../../state/activity/timelines.ts";
 import { healthHistoryLog, isRecordingHealth, transitionsIndex } from "../../state/catalog/health-history.ts";
 import { catalogTopics, checks, nodes, services, servicesOfNode } from "../../state/catalog/tables.ts";
@@ -25,7 +24,7 @@ async function read(
   caller: Caller,
 ): Promise<HealthTimelines> {
   const aclFilter = new AclFilter(caller);
-  const mayReadSome = aclFilter.row("health", mayReadKind) !== undefined;
+  const mayReadSome = aclFilter.keeps("health", mayReadKind);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     healthHistoryLog.read(scope);
     scope.dependOn(checks.topic);
@@ -42,9 +41,7 @@ async function read(
       value: isRecordingHealth(scope),
     };
   });
-  const Timelines = mayReadSome
-    ? await new SlicedResult(server.clock, summarize(caller, request)).done()
-    : [];
+  const Timelines = mayReadSome ? await caller.job.run(summarize(caller, request)) : [];
   if (!mayReadWholeKind(caller.authorizer, "health")) aclFilter.recordHidden();
   return { Timelines, IsRecording: value, ...aclFilter.markFiltered(meta) };
 }

@@ -1,12 +1,10 @@
 /** The `Catalog.*` endpoints. Source: Consul's Catalog service; protocol reference, RPC section 8. */
-import { inSlices, withStableRows, withValue } from "../sliced-read.ts";
 import { joinName, qualify } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { ServiceNode, toServiceNode } from "../../wire/definitions/service-node.ts";
 import { peerAuthorizer } from "../../acl/authorizer.ts";
 import {
   joinNodes,
-  countAtAddress,
   instancesAtAddress,
   instancesIndex,
   deferInstances,
@@ -16,21 +14,23 @@ import {
   type MetaFilters,
   metaMatcher,
 } from "../../state/catalog/reads.ts";
-import { filterSliced, mapSliced, type SlicedWork, forEachSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult, runSliced } from "../../lib/async/sliced-result.ts";
 import {
-  extinctionIndex,
-  nodes as nodeTable,
-  nodesIndex,
-  services as serviceTable,
-  servicesIndex,
-} from "../../state/catalog/tables.ts";
+  filterSliced,
+  mapSliced,
+  type SlicedWork,
+  forEachSliced,
+  afterWork,
+  asSliced,
+  stepsPerYield,
+  type MaybeSliced,
+} from "../../lib/async/sliced-work.ts";
+import { extinctionIndex, nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { catalogGatewayServices } from "../../wire/rpc/operator-methods.ts";
 import { Node, type ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, type Read, type ReadResult } from "../blocking.ts";
+import { blockingRead, type Read, type ReadResult, withIndex, type SlicedRead } from "../blocking.ts";
 import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { rowFilter } from "../endpoints/filter.ts";
@@ -42,17 +42,14 @@ import { failCheckEndpoint } from "./fail-check.ts";
 import { nodeServiceEndpoints } from "./node-services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
-import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
+import { serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
 import { lowerName } from "../../domain/lower-name.ts";
-import type { Clock } from "../../lib/clock.ts";
-import {
-  isLargeService,
-  lookUpService,
-  pausable,
-  type ServiceLookup,
-} from "../../state/catalog/service-rows.ts";
-import { startOnInstances } from "./service-health.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
+import { lookUpService, type ServiceLookup, readService } from "../../state/catalog/service-rows.ts";
+import { shareWork, joinWork } from "../../lib/async/shared-work.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
+import { withStableIndex } from "../steady-read.ts";
+import { filterRows, derivedFilter, type RowFilter } from "../../acl/visible.ts";
+import { mayReadNode } from "./visible-rows.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
@@ -67,24 +64,22 @@ const nodes = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, Node);
-    const read = (scope: Scope, wanted: MetaFilters): SlicedResult<Node[]> =>
-      scope.partition.cached(
-        "nodes",
-        wanted,
-        (scope, wanted) => new SlicedResult(server.clock, collectNodes(scope, wanted)),
-      );
+    const read = (scope: Scope, wanted: MetaFilters): MaybeSliced<Node[]> =>
+      cachedWork(scope.partition, ["nodes", wanted], (recording) => collectNodes(recording, wanted));
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    const visible = await aclFilter.slicedRows(server, value.result(), {
-      may: (authorizer, { Node: node }) => permits(authorizer, nodeRead, node),
-      filter,
-      unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null).result(),
-    });
+    const visible = await caller.job.run(
+      aclFilter.rows(value, {
+        may: mayReadNode,
+        filter,
+        unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
+      }),
+    );
     const order = { source: sourceOf(request), nodeOf: (node: Node) => node.Node };
-    const Nodes = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
+    const Nodes = await sortByDistance({ server, caller }, visible, order);
     return { Nodes, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -108,36 +103,32 @@ const services = endpoint({
       }));
       const matches = metaMatcher(wanted);
       const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
-      const tags = new Map<string, Set<string>>();
-      aclFilter.pinPermissions();
-      await mapChunks(server.clock, await runSliced(server.clock, value.rows), (slice) =>
-        addTags(tags, visibleInstances(aclFilter, value.join(slice)).filter(passes)),
-      );
-      return { Services: await runSliced(server.clock, tagsByName(tags)), ...aclFilter.markFiltered(meta) };
+      const Services = await caller.job.run(tagsByName(value, aclFilter, derivedFilter(filter, passes)));
+      return { Services, ...aclFilter.markFiltered(meta) };
     }
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const at = index(scope);
-      return scope
-        .cached(
-          "services",
-          wanted,
-          (scope, wanted) => new SlicedResult(server.clock, collectServices(scope, wanted)),
-        )
-        .with((found) => ({ index: at, value: found }));
-    });
-    const Services = await aclFilter.slicedMap(server, value, {
-      may: (authorizer, [name]) => permits(authorizer, serviceRead, name),
-    });
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      withIndex(
+        index(scope),
+        cachedWork(scope, ["services", wanted], (recording) => collectServices(recording, wanted)),
+      ),
+    );
+    const Services = await caller.job.run(
+      aclFilter.map(value, {
+        may: (authorizer, name) => permits(authorizer, serviceRead, name),
+      }),
+    );
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });
 
 /** Reduces an instance on an unreadable node to its name and tags, which the list of services shows anyway. */
 function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]): readonly ServiceNode[] {
-  return aclFilter
-    .rows(instances, (authorizer, { row }) => permits(authorizer, serviceRead, row.Service))
+  return instances
+    .filter(({ row }) =>
+      aclFilter.keeps(row.Service, (authorizer, name) => permits(authorizer, serviceRead, name)),
+    )
     .map(({ node, row }) =>
-      aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined
+      !aclFilter.keeps(node, mayReadNode)
         ? ServiceNode.make({ ServiceName: row.Service, ServiceTags: row.Tags })
         : toServiceNode({ node, row }),
     );
@@ -151,8 +142,18 @@ function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]):
 }
 
 function* tagsByName(
-  found: ReadonlyMap<string, ReadonlySet<string>>,
+  instances: ReturnType<typeof deferInstances>,
+  aclFilter: AclFilter,
+  filter: RowFilter<ServiceNode>,
 ): SlicedWork<Readonly<Record<string, readonly string[]>>> {
+  aclFilter.pinPermissions();
+  const found = new Map<string, Set<string>>();
+  const rows = yield* instances.rows;
+  for (let at = 0; at < rows.length; at += stepsPerYield) {
+    if (at > 0) yield;
+    const visible = visibleInstances(aclFilter, instances.join(rows.slice(at, at + stepsPerYield)));
+    addTags(found, yield* filterRows(visible, filter));
+  }
   const services = Object.create(null) as Record<string, readonly string[]>;
   yield* forEachSliced(found, ([name, tags]) => (services[name] = [...tags]));
   return services;
@@ -165,16 +166,14 @@ const serviceNodes = endpoint({
     if (request.ServiceName === "" && request.ServiceAddress === "")
       throw new RpcError("Must provide service name");
     const filter = rowFilter({ server, caller }, request, ServiceNode);
-    const { clock } = server;
     const found = (scope: Scope): ReadResult<PendingNodes> =>
-      request.ServiceName === ""
-        ? nodesAtAddress(clock, scope, request)
-        : nodesOfService(clock, scope, request);
+      request.ServiceName === "" ? nodesAtAddress(scope, request) : nodesOfService(scope, request);
+    const joined: SlicedRead<FoundNodes> = (scope) => {
+      const { index, value } = found(scope);
+      return withIndex(index, value);
+    };
     const read: Read<PendingNodes> = request.MergeCentralConfig
-      ? withCentralConfig(server, (scope) => withValue(found(scope)), {
-          put: mergedNodes,
-          statesOf: ({ instances }) => instances,
-        })
+      ? withCentralConfig(joined, { put: mergedNodes, statesOf: ({ instances }) => instances })
       : found;
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
@@ -183,13 +182,15 @@ const serviceNodes = endpoint({
       return { ServiceNodes: [], ...meta };
     const aclFilter = new AclFilter(caller, request.PeerName);
     const unfiltered = withoutSelectors(request);
-    const visible = await aclFilter.slicedRows(server, rowsOf(value), {
-      may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
-      filter,
-      unselected: unfiltered && (() => rowsOf(nodesOfService(clock, caller.scope, unfiltered).value)),
-    });
+    const visible = await caller.job.run(
+      aclFilter.rows(rowsOf(value), {
+        may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
+        filter,
+        unselected: unfiltered && (() => rowsOf(nodesOfService(caller.scope, unfiltered).value)),
+      }),
+    );
     const order = { source: sourceOf(request), nodeOf: (row: ServiceNode) => row.Node };
-    const ServiceNodes = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
+    const ServiceNodes = await sortByDistance({ server, caller }, visible, order);
     return { ServiceNodes, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -199,13 +200,15 @@ interface FoundNodes {
   readonly instances: readonly Instance[];
 }
 
-type PendingNodes = FoundNodes | SlicedResult<FoundNodes>;
+/** Work that is still pending continues only if the blocking query replies with it. */
+type PendingNodes = MaybeSliced<FoundNodes>;
 
-function rowsOf(found: PendingNodes): FoundNodes["rows"] | Promise<FoundNodes["rows"]> {
-  return found instanceof SlicedResult ? found.with(({ rows }) => rows) : found.rows;
+function rowsOf(found: PendingNodes): MaybeSliced<FoundNodes["rows"]> {
+  return afterWork(found, ({ rows }: FoundNodes) => rows);
 }
 
-function* foundNodes(instances: readonly Instance[]): SlicedWork<FoundNodes> {
+function* foundNodes(found: MaybeSliced<readonly Instance[]>): SlicedWork<FoundNodes> {
+  const instances = yield* asSliced(found);
   return { instances, rows: yield* mapSliced(instances, toServiceNode) };
 }
 
@@ -213,22 +216,18 @@ function* mergedNodes({ instances }: FoundNodes, merge: MergeService): SlicedWor
   return yield* foundNodes(yield* mapSliced(instances, ({ node, row }) => ({ node, row: merge(row) })));
 }
 
-function nodesOfService(
-  clock: Clock,
-  scope: Scope,
-  request: ServiceSpecificRequest,
-): ReadResult<PendingNodes> {
+function nodesOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<PendingNodes> {
   const query = instanceQuery(request);
   const { samples, result } = scope.cached("service nodes", query, (scope, query) => {
-    const lookup = pausable(lookUpService(scope, { ...query, health: false }));
+    const lookup = lookUpService(scope, { ...query, health: false });
     return {
       samples: lookup.samples,
-      result: startOnInstances(clock, lookup.count, selectNodes(lookup, query.meta)),
+      result: shareWork<FoundNodes>(readService(lookup, (rows) => selectNodes(rows, query.meta))),
     };
   });
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
   const index = instancesIndex(scope, samples, { ...query, health: false });
-  return { index, value: result.now?.value ?? result };
+  return { index, value: joinWork<FoundNodes>(result) };
 }
 
 function* selectNodes(lookup: ServiceLookup, meta: MetaFilters): SlicedWork<FoundNodes> {
@@ -244,21 +243,13 @@ export function withoutSelectors(request: ServiceSpecificRequest): ServiceSpecif
 }
 
 function nodesAtAddress(
-  clock: Clock,
   scope: Scope,
   { ServiceAddress: address }: ServiceSpecificRequest,
 ): ReadResult<PendingNodes> {
-  const count = countAtAddress(scope, address);
-  const view = isLargeService(count) ? scope.coveredBy(nodeTable.topic, serviceTable.topic).frozen() : scope;
-  const result = startOnInstances(clock, count, selectAtAddress(view, address));
   return {
     index: scope.maxIndex(servicesIndex, nodesIndex, extinctionIndex),
-    value: result.now?.value ?? result,
+    value: foundNodes(instancesAtAddress(scope, address)),
   };
-}
-
-function* selectAtAddress(scope: Scope, address: string): SlicedWork<FoundNodes> {
-  return yield* foundNodes(yield* instancesAtAddress(scope, address));
 }
 
 /** Builds the instance query of a request. Agents before 1.3 send a single tag in `ServiceTag`. */
@@ -284,15 +275,17 @@ export function instanceQuery(request: ServiceSpecificRequest): {
 const gatewayServices = endpoint({
   method: catalogGatewayServices,
   handle: async (server, request, caller) => {
-    const read = withStableRows(
+    const read = withStableIndex(
       (scope) => servicesOfAnyGateway(scope, qualify(scope.namespace, request.ServiceName)),
       { statesOf: (rows) => rows },
     );
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
-    const visible = await aclFilter.slicedRows(server, value, {
-      may: (authorizer, { Service }) => mayReadNamed(authorizer, joinName(Service)),
-    });
+    const visible = await caller.job.run(
+      aclFilter.rows(value, {
+        may: (authorizer, { Service }) => mayReadNamed(authorizer, joinName(Service)),
+      }),
+    );
     return { Services: visible, ...aclFilter.markFiltered(meta) };
   },
 });

@@ -9,15 +9,16 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { coordinateDatacenters, coordinateUpdate } from "../../wire/rpc/operator-methods.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
-import { blockingRead, slicedRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { proposeCoordinates } from "./coordinate-batch.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
 import { serverMembers } from "../known-servers.ts";
-import { enforce, permits } from "../../acl/declared-checks.ts";
+import { enforce } from "../../acl/declared-checks.ts";
 import { nodeRead, nodeWrite } from "../../wire/acl/row-checks.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
+import { mayReadNode } from "./visible-rows.ts";
 
 /** The initial coordinate of a node. Source: Serf's defaults. */
 const originError = 1.5;
@@ -27,16 +28,13 @@ const nodes = endpoint({
   method: methods.coordinateNodes,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(
-        server,
+      withIndex(
         scope.maxIndex(coordinates.index),
         collectSliced(coordinates.walk(scope), (row) => row),
       ),
     );
     const aclFilter = new AclFilter(caller);
-    const Coordinates = await aclFilter.slicedRows(server, value, {
-      may: (authorizer, row) => permits(authorizer, nodeRead, row.Node),
-    });
+    const Coordinates = await caller.job.run(aclFilter.rows(value, { may: mayReadNode }));
     return { Coordinates, ...aclFilter.markFiltered(meta) };
   },
 });

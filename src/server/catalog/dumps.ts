@@ -1,11 +1,9 @@
 /** Catalog dump endpoints for the web UI. Source: Consul's Internal service. */
-import { inSlices } from "../sliced-read.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { asSliced, concatSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinName } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { catalogOverview } from "../../state/catalog/overview.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { dumpNodes, dumpServices, dumpNode } from "../../state/catalog/dumps.ts";
 import { listPeerings } from "../../state/peering/peerings.ts";
 import {
@@ -18,7 +16,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { NodeInfo, type ServiceDumpRequest } from "../../wire/structs/dump.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
-import { blockingRead, type ReadResult, slicedRead } from "../blocking.ts";
+import { blockingRead, type ReadResult, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { ownGatewayServices } from "../mesh/gateway-services.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
@@ -37,12 +35,12 @@ const infoOfNode = endpoint({
   handle: async (server, request, caller) => {
     if (request.Node === "") throw new RpcError("Must provide node");
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(server, scope.maxIndex(...catalogIndexes), dumpNode(scope, request.Node)),
+      withIndex(scope.maxIndex(...catalogIndexes), dumpNode(scope, request.Node)),
     );
     const aclFilter = new AclFilter(caller, request.PeerName);
     return {
       ImportedDump: null,
-      Dump: await visibleNodes(server, value, { aclFilter }),
+      Dump: await caller.job.run(visibleNodes(value, { aclFilter })),
       ...aclFilter.markFiltered(meta),
     };
   },
@@ -54,13 +52,16 @@ const allNodes = endpoint({
   merge: mergeDumps,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, NodeInfo);
-    const read = inSlices(server, (scope) => nodesRead(scope, request.PeerName));
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      nodesRead(scope, request.PeerName),
+    );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
     for (const one of [local, others]) one.pinPermissions();
-    const Dump = await visibleNodes(server, value.local, { aclFilter: local, filter });
-    const ImportedDump = orNull(await visibleNodes(server, value.imported, { aclFilter: others, filter }));
+    const Dump = await caller.job.run(visibleNodes(value.local, { aclFilter: local, filter }));
+    const ImportedDump = orNull(
+      await caller.job.run(visibleNodes(value.imported, { aclFilter: others, filter })),
+    );
     return { ImportedDump, Dump, ...others.markFiltered(local.markFiltered(meta)) };
   },
 });
@@ -95,17 +96,20 @@ const allServices = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
-    const read = inSlices(server, (scope) => servicesRead(scope, request));
-    const { value, meta } = await blockingRead({ server, caller }, request, read);
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      servicesRead(scope, request),
+    );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
     for (const one of [local, others]) one.pinPermissions();
-    const Nodes = await local.slicedRows(server, value.instances, { may: mayReadInstance, filter });
+    const Nodes = await caller.job.run(local.rows(value.instances, { may: mayReadInstance, filter }));
     const ImportedNodes = orNull(
-      await others.slicedRows(server, value.imported, { may: mayReadInstance, filter }),
+      await caller.job.run(others.rows(value.imported, { may: mayReadInstance, filter })),
     );
-    const Gateways = local.rows(value.gateways, (authorizer, { Service }) =>
-      mayReadNamed(authorizer, joinName(Service)),
+    const Gateways = await caller.job.run(
+      local.rows(value.gateways, {
+        may: (authorizer, { Service }) => mayReadNamed(authorizer, joinName(Service)),
+      }),
     );
     return { ImportedNodes, Nodes, Gateways, ...others.markFiltered(local.markFiltered(meta)) };
   },
@@ -173,7 +177,7 @@ function orNull<T>(rows: readonly T[]): readonly T[] | null {
 
 const overview = endpoint({
   method: internalCatalogOverview,
-  handle: ({ clock }, _request, { scope }) => new SlicedResult(clock, catalogOverview(scope)).done(),
+  handle: async (_server, _request, { scope, job }) => job.run(catalogOverview(scope)),
 });
 
 export const dumpEndpoints: readonly AnyEndpoint[] = [infoOfNode, allNodes, allServices, overview];

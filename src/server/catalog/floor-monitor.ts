@@ -11,7 +11,7 @@ import { flooredService } from "./health-floor.ts";
 import { leaderController } from "../leader/controller.ts";
 import type { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
+import { allSliced } from "../../lib/async/sliced-work.ts";
 
 /** Gauges expire unless they are set again. */
 const refreshMs = 10_000;
@@ -54,12 +54,12 @@ export class FloorMonitor {
   /** Records its dependencies before the first pause. */
   async #evaluate(scope: Scope): Promise<Map<string, HealthFloor>> {
     const { clock } = this.#context;
-    const found = servicesWithFloor(scope).flatMap((service) => flooredService(clock, scope, service) ?? []);
+    const found = servicesWithFloor(scope).flatMap((service) => flooredService(scope, service) ?? []);
     const floors = new Map<string, HealthFloor>();
-    for (const { instances, rule } of await Promise.all(found))
+    for (const { instances, rule } of await clock.slicer.run(allSliced(found)))
       floors.set(
         scope.namespace === "" ? rule.Service : `${scope.namespace}/${rule.Service}`,
-        await runSliced(clock, applyFloor(instances, rule)),
+        await clock.slicer.run(applyFloor(instances, rule)),
       );
     return floors;
   }

@@ -7,8 +7,9 @@ import type { FloorRule } from "../../wire/summaries/healthy.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { must } from "../../lib/assert.ts";
-import type { Clock } from "../../lib/clock.ts";
 import { serviceHealth } from "./service-health.ts";
+import { afterWork, asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { joinWork } from "../../lib/async/shared-work.ts";
 
 interface Floored {
   readonly instances: readonly CheckServiceNode[];
@@ -24,21 +25,24 @@ export function floorRuleIndex(scope: Scope, service: string): number {
 }
 
 /** Returns all instances of a service with its rule; `undefined` if it has no share. */
-export function flooredService(clock: Clock, scope: Scope, name: string): Promise<Floored> | undefined {
+export function flooredService(scope: Scope, name: string): SlicedWork<Floored> | undefined {
   const MinHealthyPercent = floorPercent(scope, name);
   if (MinHealthyPercent === 0) return undefined;
-  const health = serviceHealth(clock, scope, {
+  const health = serviceHealth(scope, {
     service: lowerName(name),
     connect: false,
     tags: undefined,
     meta: null,
   });
   if (health === undefined)
-    return Promise.resolve({
+    return asSliced<Floored>({
       instances: [],
       rule: { Service: foldName(name), MinHealthyPercent, drained: new Set() },
     });
-  return health.result
-    .done()
-    .then(({ nodes, rule }) => ({ instances: nodes, rule: must(rule, "the service has a share") }));
+  return asSliced(
+    afterWork(joinWork(health.result), ({ nodes, rule }) => ({
+      instances: nodes,
+      rule: must(rule, "the service has a share"),
+    })),
+  );
 }

@@ -28,8 +28,7 @@ import { mayReadInstance } from "./visible-rows.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { serviceRead, serviceWrite } from "../../wire/acl/row-checks.ts";
-import { forEachSliced } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
+import { forEachSliced, allSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 const nameLengthMax = 512;
@@ -43,23 +42,26 @@ const list = endpoint({
       const names = request.Service === "" ? servicesWithFloor(scope) : [request.Service];
       return {
         index: Math.max(floorsIndex(scope), scope.maxIndex(...catalogIndexes)),
-        value: names.flatMap((name) => flooredService(server.clock, scope, name) ?? []),
+        value: names.flatMap((name) => flooredService(scope, name) ?? []),
       };
     });
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     // Rules match the registered spelling of a name, and shares are stored in lower case.
-    const readable = aclFilter.rows(await Promise.all(value), (authorizer, { instances, rule }) =>
-      permits(
-        authorizer,
-        serviceRead,
-        instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
-      ),
+    const readable = await caller.job.run(
+      aclFilter.rows(allSliced(value), {
+        may: (authorizer, { instances, rule }) =>
+          permits(
+            authorizer,
+            serviceRead,
+            instances[0]?.Service?.Service ?? floorOwner(caller.scope, rule.Service) ?? rule.Service,
+          ),
+      }),
     );
     const Floors: HealthFloor[] = [];
     for (const { instances, rule } of readable) {
-      const visible = await aclFilter.slicedRows(server, instances, { may: mayReadInstance });
-      Floors.push(await runSliced(server.clock, applyFloor(visible, rule)));
+      const visible = await caller.job.run(aclFilter.rows(instances, { may: mayReadInstance }));
+      Floors.push(await caller.job.run(applyFloor(visible, rule)));
     }
     return { Floors, ...aclFilter.markFiltered(meta) };
   },
@@ -68,10 +70,10 @@ const list = endpoint({
 async function setFloor(
   server: ServerContext,
   { Service, MinHealthyPercent }: HealthFloorRequest,
-  { authorizer, scope }: Caller,
+  { authorizer, scope, job }: Caller,
 ): Promise<boolean> {
   // The share covers every spelling of the name.
-  const registered = await spellingsOf(server, { authorizer, scope }, Service);
+  const registered = await job.run(spellingsOf({ authorizer, scope }, Service));
   const storedOwner = floorOwner(scope, Service);
   for (const name of new Set([storedOwner ?? registered[0] ?? foldName(Service), ...registered]))
     enforce(authorizer, serviceWrite, name);
@@ -96,21 +98,17 @@ async function setFloor(
 }
 
 /** Lists the registered spellings of a name. A caller who may write them all needs only the first. */
-async function spellingsOf(
-  { clock }: ServerContext,
+function* spellingsOf(
   { authorizer, scope }: Pick<Caller, "authorizer" | "scope">,
   service: string,
-): Promise<readonly string[]> {
+): SlicedWork<readonly string[]> {
   if (authorizer.isUnlimited) {
     const first = services.first(scope, ["byName", foldName(service)]);
     return first === undefined ? [] : [first.row.Service];
   }
   const spellings = new Set<string>();
   const rows = services.walkGroup(scope, "byName", foldName(service));
-  await runSliced(
-    clock,
-    forEachSliced(rows, ({ row }) => spellings.add(row.Service)),
-  );
+  yield* forEachSliced(rows, ({ row }) => spellings.add(row.Service));
   return [...spellings];
 }
 

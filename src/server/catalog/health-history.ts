@@ -14,6 +14,7 @@ import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../
 import { rowFilter } from "../endpoints/filter.ts";
 import { mayReadTransition } from "./visible-rows.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { derivedFilter } from "../../acl/visible.ts";
 
 async function read(
   server: ServerContext,
@@ -35,7 +36,11 @@ async function read(
     isSelected(request, one) && (passesFilter?.(one) ?? true);
   // An older leader that has restored a snapshot leaves recording on, and each follower holds another part.
   const IsRecording = value.IsRecording && server.consensus.gate.has(features.healthHistory);
-  const visible = IsRecording ? aclFilter.rows(value.newestFirst, mayRead, { filter }) : [];
+  const visible = IsRecording
+    ? await caller.job.run(
+        aclFilter.rows(value.newestFirst, { may: mayRead, filter: derivedFilter(passesFilter, filter) }),
+      )
+    : [];
   return {
     Transitions: visible.slice(0, request.Limit),
     Total: visible.length,

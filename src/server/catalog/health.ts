@@ -10,10 +10,16 @@ import {
   type IndexedHealthChecks,
   type ServiceSpecificRequest,
 } from "../../wire/structs/catalog.ts";
-import { blockingRead, type Read, type ReadOptions, type ReadResult } from "../blocking.ts";
+import {
+  blockingRead,
+  type Read,
+  type ReadOptions,
+  type ReadResult,
+  withIndex,
+  type SlicedRead,
+} from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
-import { withValue } from "../sliced-read.ts";
-import { stableAcrossNamespaces } from "../steady-read.ts";
+import { withStableIndex } from "../steady-read.ts";
 import { instanceQuery, withoutSelectors } from "./catalog.ts";
 import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
@@ -30,10 +36,16 @@ import { collectNodeChecks, nodesIndex, checksIndex } from "../../state/catalog/
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
-import { serviceHealth, startOnInstances, type Joined, type Selection } from "./service-health.ts";
-import type { Clock } from "../../lib/clock.ts";
-import { mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { serviceHealth, type Joined, type Selection } from "./service-health.ts";
+import {
+  mapSliced,
+  type SlicedWork,
+  afterWork,
+  completeWork,
+  type MaybeSliced,
+} from "../../lib/async/sliced-work.ts";
+import { SharedWork } from "../../lib/async/shared-work.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -43,10 +55,8 @@ const checksOfState = endpoint({
   handle: async (server, request, caller) => {
     const state = request.State;
     return readChecks(server, { request, caller }, (scope, meta) =>
-      scope.cached(
-        "checks in state",
-        { state, meta },
-        (scope, args) => new SlicedResult(server.clock, checksInState(scope, args)),
+      cachedWork(scope, ["checks in state", { state, meta }], (recording) =>
+        checksInState(recording, { state, meta }),
       ),
     );
   },
@@ -61,14 +71,12 @@ const checksOfNode = endpoint({
     const filter = rowFilter({ server, caller }, request, HealthCheck);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(checksIndex),
-      value: scope.cached(
-        "node checks",
-        request.Node,
-        (scope, node) => new SlicedResult(server.clock, collectNodeChecks(scope, node)),
+      value: cachedWork(scope, ["node checks", request.Node], (recording) =>
+        collectNodeChecks(recording, request.Node),
       ),
     }));
     const aclFilter = new AclFilter(caller, request.PeerName);
-    const HealthChecks = await aclFilter.slicedRows(server, value.result(), { may: mayReadCheck, filter });
+    const HealthChecks = await caller.job.run(aclFilter.rows(value, { may: mayReadCheck, filter }));
     return { HealthChecks, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -81,10 +89,8 @@ const checksOfService = endpoint({
     if (request.TagFilter) throw new RpcError("Tag filtering is not supported");
     const service = request.ServiceName;
     return readChecks(server, { request, caller }, (scope, meta) =>
-      scope.cached(
-        "service checks",
-        { service, meta },
-        (scope, args) => new SlicedResult(server.clock, serviceChecks(scope, args)),
+      cachedWork(scope, ["service checks", { service, meta }], (recording) =>
+        serviceChecks(recording, { service, meta }),
       ),
     );
   },
@@ -94,51 +100,64 @@ const serviceNodes = endpoint({
   method: methods.healthServiceNodes,
   readsPeers: true,
   handle: async (server, request, caller) => {
-    const read = instancesRead(server.clock, request, caller);
+    const read = instancesRead(request, caller);
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
-    const unselected = widest && (() => nodesOf(healthOfService(server.clock, caller.scope, widest).value));
-    const visible = await aclFilter.slicedRows(server, nodesOf(value), {
-      may: mayReadInstance,
-      filter,
-      unselected,
-    });
+    const unselected = widest && (() => nodesOf(healthOfService(caller.scope, widest).value));
+    const visible = await caller.job.run(
+      aclFilter.rows(nodesOf(value), {
+        may: mayReadInstance,
+        filter,
+        unselected,
+      }),
+    );
     const order = { source: sourceOf(request), nodeOf: (one: CheckServiceNode) => one.Node?.Node ?? "" };
-    const { rule } = value instanceof SlicedResult ? await value.done() : value;
+    // The rows above have completed the join.
+    const { rule } = completeWork(selectionOf(value));
     const floor =
       rule === undefined || visible.length === 0
-        ? undefined
-        : caller.scope.retention.derive(visible, rule, () =>
-            startOnInstances(server.clock, visible.length, applyFloor(visible, rule)),
-          );
+        ? null
+        : caller.scope.retention.deriveWork(visible, rule, () => applyFloor(visible, rule));
     return {
-      Nodes: await sortByDistance({ server, scope: caller.scope.cluster }, visible, order),
-      HealthFloor: floor === undefined ? null : (floor.now?.value ?? (await floor.done())),
+      Nodes: await sortByDistance({ server, caller }, visible, order),
+      HealthFloor: floor && (await caller.job.run(floor)),
       ...aclFilter.markFiltered(meta),
     };
   },
 });
 
 /** A join that is still pending continues only if the blocking query replies with it. */
-type Found = Selection | SlicedResult<Joined>;
+type Found = Selection | SharedWork<Joined>;
 
-function nodesOf(found: Found): Selection["nodes"] | Promise<Selection["nodes"]> {
-  return found instanceof SlicedResult ? found.with(({ nodes }) => nodes) : found.nodes;
+function selectionOf(found: Found): MaybeSliced<Selection> {
+  return found instanceof SharedWork ? found.join() : found;
 }
 
-function instancesRead(clock: Clock, request: ServiceSpecificRequest, { authorizer }: Caller): Read<Found> {
+function nodesOf(found: Found): MaybeSliced<Selection["nodes"]> {
+  return afterWork(selectionOf(found), ({ nodes }: Selection) => nodes);
+}
+
+function instancesRead(request: ServiceSpecificRequest, { authorizer }: Caller): Read<Found> {
   if (request.ServiceName === "") throw new RpcError("Must provide service name");
   // Proxies have their own names, so check the requested service explicitly.
   const scopedAuthorizer = peerAuthorizer(authorizer, request.PeerName);
   if ((request.Connect || request.Ingress) && !permits(scopedAuthorizer, serviceRead, request.ServiceName))
     throw new PermissionDeniedError();
-  const read = request.Ingress
-    ? stableAcrossNamespaces((scope) => ingressGateways(scope, request))
-    : (scope: Scope): ReadResult<Found> => healthOfService(clock, scope, request);
-  if (!request.MergeCentralConfig) return read;
-  return withCentralConfig({ clock }, (scope) => withValue<Selection, Joined>(read(scope)), {
+  const gateways = request.Ingress
+    ? withStableIndex((scope) => ingressGateways(scope, request), {
+        statesOf: ({ nodes }) => nodes,
+        // The mesh has one index for all namespaces, but they must not wake each other.
+        applies: (scope) => scope.hasNamespaces,
+      })
+    : undefined;
+  if (!request.MergeCentralConfig) return gateways ?? ((scope) => healthOfService(scope, request));
+  const joined: SlicedRead<Selection> = (scope) => {
+    const { index, value } = healthOfService(scope, request);
+    return withIndex(index, selectionOf(value));
+  };
+  return withCentralConfig(gateways ?? joined, {
     put: mergedNodes,
     statesOf: ({ nodes, rule }) => [rule, ...nodes],
   });
@@ -162,16 +181,16 @@ function peerOfInstances({ Ingress, PeerName }: ServiceSpecificRequest): string 
 
 const noNodes: Selection = { nodes: [] };
 
-function healthOfService(clock: Clock, scope: Scope, request: ServiceSpecificRequest): ReadResult<Found> {
+function healthOfService(scope: Scope, request: ServiceSpecificRequest): ReadResult<Found> {
   const query = instanceQuery(request);
   const isLocal = request.PeerName === "";
-  const found = serviceHealth(clock, scope, query);
+  const found = serviceHealth(scope, query);
   // The index ignores node metadata filters; otherwise it would reveal whether hidden instances match.
   const index = instancesIndex(scope, found?.samples ?? [], { ...query, health: true });
   if (found === undefined) return { index, value: noNodes };
   return {
     index: isLocal ? Math.max(index, floorRuleIndex(scope, query.service)) : index,
-    value: found.result.now?.value ?? found.result,
+    value: found.result,
   };
 }
 
@@ -186,7 +205,7 @@ interface ChecksRequest extends ReadOptions {
 async function readChecks(
   server: ServerContext,
   { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
-  read: (scope: Scope, meta: MetaFilters) => SlicedResult<HealthCheck[]>,
+  read: (scope: Scope, meta: MetaFilters) => MaybeSliced<HealthCheck[]>,
 ): Promise<IndexedHealthChecks> {
   const filter = rowFilter({ server, caller }, request, HealthCheck);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
@@ -197,14 +216,16 @@ async function readChecks(
     value: read(scope, request.NodeMetaFilters),
   }));
   const aclFilter = new AclFilter(caller, request.PeerName);
-  const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null).result();
-  const visible = await aclFilter.slicedRows(server, value.result(), {
-    may: mayReadCheck,
-    filter,
-    unselected,
-  });
+  const unselected = request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null);
+  const visible = await caller.job.run(
+    aclFilter.rows(value, {
+      may: mayReadCheck,
+      filter,
+      unselected,
+    }),
+  );
   const order = { source: sourceOf(request), nodeOf: (check: HealthCheck) => check.Node };
-  const HealthChecks = await sortByDistance({ server, scope: caller.scope.cluster }, visible, order);
+  const HealthChecks = await sortByDistance({ server, caller }, visible, order);
   return { HealthChecks, ...aclFilter.markFiltered(meta) };
 }
 

@@ -1,13 +1,12 @@
 /** Sorts results by network distance. Source: Consul's RTT sort. */
 import { distanceSeconds } from "../../domain/round-trip.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import { flatMapSliced, forEachSliced, isSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { flatMapSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 import { coordinates, nodeCoordinates } from "../../state/catalog/coordinates.ts";
 import { freezingRead } from "../../state/store/freezing-read.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
-import type { ScopedContext } from "../context.ts";
+import type { Tenant } from "../context.ts";
 
 /** The node that distances are measured from. An empty node disables sorting. */
 export interface NearSource {
@@ -33,12 +32,13 @@ const noSource: NearSource = { Datacenter: "", Node: "" };
  * unknown.
  */
 export function sortByDistance<T>(
-  { server, scope }: ScopedContext,
+  { server, caller }: Tenant,
   rows: readonly T[],
   { source, nodeOf }: { readonly source: NearSource; readonly nodeOf: (row: T) => string },
 ): readonly T[] | Promise<readonly T[]> {
   const { Node, Datacenter } = source;
   if (Node === "" || (Datacenter !== "" && Datacenter !== server.settings.datacenter)) return rows;
+  const scope = caller.scope.cluster;
   const from = nodeCoordinates(scope, Node);
   if (from.length === 0) return rows;
   // Rows outnumber their nodes, so each node is measured once and only the distances are sorted.
@@ -49,7 +49,7 @@ export function sortByDistance<T>(
       return getOrCreate(distances, node, () => distanceBetween(from, nodeCoordinates(view(), node)));
     }),
   );
-  return isSliced(sorted) ? new SlicedResult(server.clock, sorted).result() : sorted;
+  return caller.job.run(sorted);
 }
 
 function* sortedBy<T>(rows: readonly T[], distanceOf: (row: T) => number): SlicedWork<readonly T[]> {

@@ -10,17 +10,16 @@ import * as methods from "../../wire/rpc/methods.ts";
 import type { NodeServices } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, type ReadMeta, type ReadResult, slicedRead, type Read } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type Read, withIndex, type SlicedRead } from "../blocking.ts";
 import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "../endpoints/filter.ts";
-import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
-import { nodeRead, serviceRead } from "../../wire/acl/row-checks.ts";
+import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { collectSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
+import { mayReadNode } from "./visible-rows.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
@@ -45,7 +44,7 @@ const serviceListOfNode = endpoint({
     const list =
       value === null
         ? { Node: null, Services: null }
-        : { Node: value.Node, Services: await runSliced(server.clock, servicesIn(value)) };
+        : { Node: value.Node, Services: await caller.job.run(servicesIn(value)) };
     return { NodeServices: list, ...meta };
   },
 });
@@ -62,10 +61,10 @@ async function readNode(
   request: NodeRequest,
   caller: Caller,
 ): ReturnType<typeof blockingRead<NodeServices | null>> {
-  const read = servicesRead(server, request);
+  const read = servicesRead(request);
   const filter = rowFilter({ server, caller }, request, NodeService);
   return visibleServices(
-    { server, caller },
+    caller,
     { PeerName: request.PeerName, filter },
     await blockingRead({ server, caller }, request, read),
   );
@@ -78,35 +77,33 @@ interface FoundServices {
 
 /** Applies ACL filtering to the node and its services. */
 async function visibleServices(
-  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
+  caller: Caller,
   { PeerName, filter }: { readonly PeerName: string; readonly filter: RowFilter<NodeService> },
   { value, meta }: FoundServices,
 ): Promise<FoundServices> {
   const aclFilter = new AclFilter(caller, PeerName);
   const node = value?.Node ?? null;
   if (value === null || node === null) return { value, meta };
-  if (aclFilter.row(node.Node, (authorizer, name) => permits(authorizer, nodeRead, name)) === undefined)
-    return { value: null, meta: aclFilter.markFiltered(meta) };
+  if (!aclFilter.keeps(node, mayReadNode)) return { value: null, meta: aclFilter.markFiltered(meta) };
   const services = value.Services ?? {};
-  const Services = await aclFilter.slicedMap(server, services, {
-    may: (authorizer, [, row]) => permits(authorizer, serviceRead, row.Service),
-    filter,
-  });
+  const Services = await caller.job.run(
+    aclFilter.map(services, {
+      may: (authorizer, id) => permits(authorizer, serviceRead, (services[id] as NodeService).Service),
+      filter,
+    }),
+  );
   return {
     value: Services === services ? value : { Node: node, Services },
     meta: aclFilter.markFiltered(meta),
   };
 }
 
-function servicesRead(server: ServerContext, request: NodeRequest): Read<NodeServices | null> {
+function servicesRead(request: NodeRequest): Read<NodeServices | null> {
   if (request.Node === "") throw new RpcError("Must provide node");
-  const indexOf = (scope: Scope): number => scope.maxIndex(nodesIndex, servicesIndex);
-  if (!request.MergeCentralConfig)
-    return (scope) => slicedRead(server, indexOf(scope), nodeServices(scope, request.Node));
-  function* read(scope: Scope): SlicedWork<ReadResult<NodeServices | null>> {
-    return { index: indexOf(scope), value: yield* nodeServices(scope, request.Node) };
-  }
-  return withCentralConfig(server, read, {
+  const read: SlicedRead<NodeServices | null> = (scope) =>
+    withIndex(scope.maxIndex(nodesIndex, servicesIndex), nodeServices(scope, request.Node));
+  if (!request.MergeCentralConfig) return read;
+  return withCentralConfig(read, {
     put: mergedServices,
     statesOf: (found) => [found?.Node, ...Object.values(found?.Services ?? {})],
   });

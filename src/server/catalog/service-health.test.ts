@@ -17,17 +17,15 @@ import { checkServiceNodes } from "../../state/catalog/health.ts";
 import { ensureService } from "../../state/catalog/services.ts";
 import { serviceHealth } from "./service-health.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
-import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { must } from "../../lib/assert.ts";
-import { monotonicMs, type Clock } from "../../lib/clock.ts";
 import { WatchSet } from "../../state/store/watch.ts";
-import { withSlicer } from "../../lib/scheduling/scheduler.ts";
+import { joinWork, SharedWork } from "../../lib/async/shared-work.ts";
 
 const query = { service: "web", connect: false, tags: undefined };
 
 function readIncrementally(scope: Scope): readonly CheckServiceNode[] {
-  const found = serviceHealth(new ManualClock(), scope, { ...query, meta: null });
-  return found === undefined ? [] : completeWork(found.result.remaining()).nodes;
+  const found = serviceHealth(scope, { ...query, meta: null });
+  return found === undefined ? [] : completeWork(joinWork(found.result)).nodes;
 }
 
 function registerAll(scope: Scope): void {
@@ -116,17 +114,6 @@ test("an outdated join is released with the changes that outdated it", () => {
   expect(isHeld).toEqual([true, true, false]);
 });
 
-/** Ends each slice after one step. */
-function hurriedClock(): Clock {
-  const clock = new ManualClock();
-  let nowMs = 0;
-  return withSlicer({
-    wallMs: () => clock.wallMs(),
-    after: (delayMs, run) => clock.after(delayMs, run),
-    monotonicMs: () => monotonicMs((nowMs += 10)),
-  });
-}
-
 function storeOf(count: number): StateStore {
   const store = new StateStore();
   for (let at = 0; at < count; at += 1) {
@@ -137,23 +124,23 @@ function storeOf(count: number): StateStore {
   return store;
 }
 
-test("a small service is joined at once, however slow the machine is", () => {
-  const found = serviceHealth(hurriedClock(), storeOf(512), { ...query, meta: null });
-  expect(found?.result.now?.value.nodes).toHaveLength(512);
+test("a small service is joined at once", () => {
+  const found = serviceHealth(storeOf(512), { ...query, meta: null });
+  expect(found?.result).toHaveProperty("nodes.length", 512);
 });
 
 test("pending joins of a large service each show the state at their start, and share unchanged instances", () => {
-  const [store, clock] = [storeOf(600), hurriedClock()];
+  const store = storeOf(600);
   const started = ["nodeCheck", "service", "nodeGone", "serviceCheck", "node"].map((write, at) => {
-    const { result } = must(serviceHealth(clock, store, { ...query, meta: null }), "web has instances");
+    const { result } = must(serviceHealth(store, { ...query, meta: null }), "web has instances");
     const expected = checkServiceNodes(store, query);
     writes[write]?.(store, at + 2, { node: `n9${at}`, id: "x" });
     store.commit();
-    expect(result.now).toBeUndefined();
+    expect(result).toBeInstanceOf(SharedWork);
     return { result, expected };
   });
   const firsts = started.toReversed().map(({ result, expected }) => {
-    const { nodes } = completeWork(result.remaining());
+    const { nodes } = completeWork(joinWork(result));
     expect(nodes).toEqual(expected);
     return nodes[0];
   });
@@ -172,12 +159,12 @@ test("a pending Connect join depends on the checks of each proxy name, and on no
   const rows = [0, 1, 2].map((at) => ({ node: `n${at}`, id: "p" }));
   const wakes = [...rows, { node: "n0", id: "y" }].map((row, at) => {
     const watch = new WatchSet();
-    const found = serviceHealth(hurriedClock(), store.recording(watch), {
+    const found = serviceHealth(store.recording(watch), {
       ...query,
       connect: true,
       meta: null,
     });
-    expect(found?.result.now).toBeUndefined();
+    expect(found?.result).toBeInstanceOf(SharedWork);
     let isWoken = false;
     using _watching = store.watches.watch(watch, () => (isWoken = true));
     ensureCheck(store, at + 3, HealthCheck.make({ Node: row.node, CheckID: `c${at}`, ServiceID: row.id }));

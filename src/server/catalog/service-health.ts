@@ -1,22 +1,13 @@
 /** Joins the instances of one service with their checks, once for all readers. A large service is joined in slices. */
-import {
-  asSliced,
-  completeWork,
-  filterSliced,
-  forEachSliced,
-  type SlicedWork,
-} from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import type { Clock } from "../../lib/clock.ts";
+import { asSliced, filterSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { changedNodesSince, joinHealth } from "../../state/catalog/health.ts";
 import { floorPercent, proxiesMaintenance } from "../../state/catalog/health-floors.ts";
 import { metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import {
-  isLargeService,
   lookUpService,
-  pausable,
   type InstanceQuery,
   type ServiceLookup,
+  readService,
 } from "../../state/catalog/service-rows.ts";
 import { catalogTopics, type ServiceRow } from "../../state/catalog/tables.ts";
 import { foldName } from "../../state/store/fold-name.ts";
@@ -24,6 +15,7 @@ import type { Earlier } from "../../state/store/read-cache.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { instanceId, type FloorRule } from "../../wire/summaries/healthy.ts";
+import { shareWork, joinWork, SharedWork, type MaybeShared } from "../../lib/async/shared-work.ts";
 
 /** `service` is in lower case, so that all spellings share one result. */
 export interface HealthQuery extends InstanceQuery {
@@ -43,20 +35,20 @@ export interface Joined extends Selection {
 
 export interface ServiceHealth {
   /** Holds the state at the time of the read, whenever it completes. */
-  readonly result: SlicedResult<Joined>;
+  readonly result: MaybeShared<Joined>;
   /** See `ServiceLookup`. */
   readonly samples: readonly ServiceRow[];
   /** The join that `result` takes its unchanged instances from. Cleared once `result` is complete. */
-  base: Earlier<SlicedResult<Joined>> | undefined;
+  base: Earlier<MaybeShared<Joined>> | undefined;
 }
 
 /** Records all dependencies at once. Returns `undefined` for a service without instances, except in a Connect query. */
-export function serviceHealth(clock: Clock, scope: Scope, query: HealthQuery): ServiceHealth | undefined {
+export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth | undefined {
   return scope.incremental<HealthQuery, ServiceHealth | undefined>(
     "health",
     query,
     (recording, _, earlier) => {
-      const lookup = pausable(lookUpService(recording, { ...query, health: true }));
+      const lookup = lookUpService(recording, { ...query, health: true });
       if (lookup.count === 0 && !query.connect) return undefined;
       const percent = recording.peerName === "" ? floorPercent(recording, query.service) : 0;
       // A proxy depends on the maintenance of the instance behind it.
@@ -64,9 +56,11 @@ export function serviceHealth(clock: Clock, scope: Scope, query: HealthQuery): S
       // Building on a pending rejoin would chain one join for each commit, so this one shares its base.
       const base = earlier?.value && (earlier.value.base ?? { ...earlier, value: earlier.value.result });
       const changed = base && changedNodesSince(base, lookup.count);
-      const reused = base && changed && { instances: base.value.remaining(), changed };
-      const work = select(joinHealth(lookup, reused), lookup, { ...query, percent });
-      const result = startOnInstances(clock, lookup.count, work);
+      const reused = base && changed && { instances: asSliced(joinWork<Joined>(base.value)), changed };
+      const result = shareWork<Joined>(
+        readService(lookup, (rows) => select(joinHealth(rows, reused), rows, { ...query, percent })),
+      );
+      if (!(result instanceof SharedWork)) return { result, samples: lookup.samples, base: undefined };
       const health: ServiceHealth = { result, samples: lookup.samples, base: reused && base };
       result.whenComplete(() => (health.base = undefined));
       return health;
@@ -86,9 +80,4 @@ function* select(
   const drained = new Set<string>();
   yield* forEachSliced(nodes, (one) => proxiesMaintenance(view, one) && drained.add(instanceId(one)));
   return { all, nodes, rule: { Service: foldName(service), MinHealthyPercent: percent, drained } };
-}
-
-/** Starts work on `count` instances. That of a small service completes at once, however busy the machine is. */
-export function startOnInstances<T>(clock: Clock, count: number, work: SlicedWork<T>): SlicedResult<T> {
-  return new SlicedResult(clock, isLargeService(count) ? work : asSliced(completeWork(work)));
 }

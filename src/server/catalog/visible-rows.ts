@@ -1,9 +1,7 @@
 /** ACL filtering of nested rows. Returns the original row or list if nothing is hidden. */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { RowFilter } from "../../acl/visible.ts";
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
-import type { Clock } from "../../lib/clock.ts";
+import { type SlicedWork, asSliced } from "../../lib/async/sliced-work.ts";
 import type { CheckServiceNode, HealthCheck } from "../../wire/structs/catalog.ts";
 import type { NodeInfo } from "../../wire/structs/dump.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
@@ -42,33 +40,31 @@ export function mayReadTransition(
 export function* visibleNode(aclFilter: AclFilter, node: NodeInfo): SlicedWork<NodeInfo> {
   const services = node.Services ?? [];
   const checks = node.Checks ?? [];
-  const Services = yield* aclFilter.readableRows(services, (authorizer, { Service }) =>
-    permits(authorizer, serviceRead, Service),
+  const Services = yield* asSliced(
+    aclFilter.rows(services, { may: (authorizer, { Service }) => permits(authorizer, serviceRead, Service) }),
   );
-  const Checks = yield* aclFilter.readableRows(checks, mayReadOnNode);
+  const Checks = yield* asSliced(aclFilter.rows(checks, { may: mayReadOnNode }));
   return Services === services && Checks === checks ? node : { ...node, Services, Checks };
 }
 
 /** Returns the readable nodes, each with its readable services and checks. The filter sees only those. */
-export function visibleNodes(
-  server: { readonly clock: Clock },
+export function* visibleNodes(
   nodes: readonly NodeInfo[],
   { aclFilter, filter }: { readonly aclFilter: AclFilter; readonly filter?: RowFilter<NodeInfo> },
-): Promise<readonly NodeInfo[]> {
+): SlicedWork<readonly NodeInfo[]> {
   aclFilter.pinPermissions();
-  function* select(): SlicedWork<readonly NodeInfo[]> {
-    const readable = yield* aclFilter.readableRows(nodes, (authorizer, { Node }) =>
-      permits(authorizer, nodeRead, Node),
-    );
-    const shown: NodeInfo[] = [];
-    let isChanged = false;
-    for (const node of readable) {
-      const visible = yield* visibleNode(aclFilter, node);
-      if (filter?.(visible) ?? true) shown.push(visible);
-      isChanged ||= visible !== node;
-      yield;
-    }
-    return isChanged || shown.length < nodes.length ? shown : nodes;
+  const shown: NodeInfo[] = [];
+  let isChanged = false;
+  for (const [at, node] of nodes.entries()) {
+    if (at > 0) yield;
+    if (!aclFilter.keeps(node, mayReadNode)) continue;
+    const visible = yield* visibleNode(aclFilter, node);
+    if (filter?.(visible) ?? true) shown.push(visible);
+    isChanged ||= visible !== node;
   }
-  return runSliced(server.clock, select());
+  return isChanged || shown.length < nodes.length ? shown : nodes;
+}
+
+export function mayReadNode(authorizer: Authorizer, { Node }: { readonly Node: string }): boolean {
+  return permits(authorizer, nodeRead, Node);
 }

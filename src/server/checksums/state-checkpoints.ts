@@ -3,7 +3,6 @@ import type { CheckpointListener } from "../../fsm/checksums/checkpoint.ts";
 import { tableChecksums } from "../../fsm/checksums/table-checksums.ts";
 import type { SnapshotRecord } from "../../fsm/command.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { StateChecksums } from "../../wire/checksums/structs.ts";
@@ -58,7 +57,7 @@ export class StateCheckpoints implements CheckpointListener, Disposable {
 
   async #compute(Index: number, records: Iterable<SnapshotRecord>): Promise<StateChecksums> {
     this.#records = undefined;
-    const result = { Index, Tables: await new SlicedResult(this.#clock, tableChecksums(records)).done() };
+    const result = { Index, Tables: await this.#clock.slicer.run(tableChecksums(records)) };
     if (this.#index === Index) this.latest = result;
     return result;
   }

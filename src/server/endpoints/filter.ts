@@ -20,7 +20,7 @@ export function rowFilter<T>(
     : compileSinglePassFilter(text, codec, { clock, tokenNamespace: caller.authorizer.tokenNamespace });
 }
 
-/** Like `rowFilter`, for a blocking query that filters again at each wake-up, without pauses. */
+/** Like `rowFilter`, for a blocking query that filters again at each wake-up. */
 export function repeatedRowFilter<T>(
   { server: { clock }, caller }: Filtering,
   { Filter: text }: { readonly Filter: string },

@@ -3,7 +3,6 @@ import { assert } from "../../lib/assert.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Access } from "../../acl/access.ts";
 import { requirePermission } from "../../acl/authorizer.ts";
@@ -121,8 +120,8 @@ export class Snapshots {
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
     const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state }) => {
       if (leader === undefined)
-        return runSliced(clock, planRestore(cluster, { state, index: meta.Index }, target));
-      await runSliced(clock, stateMachine(new StateStore()).prepare(state, check));
+        return clock.slicer.run(planRestore(cluster, { state, index: meta.Index }, target));
+      await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));
       return undefined;
     });
     try {

@@ -56,7 +56,7 @@ const gateways = endpoint({
     );
     const aclFilter = new AclFilter(caller);
     const visible = value.flatMap(({ Datacenter, MeshGateways }) => {
-      const shown = aclFilter.rows(MeshGateways ?? [], mayReadInstance);
+      const shown = (MeshGateways ?? []).filter((one) => aclFilter.keeps(one, mayReadInstance));
       return shown.length === 0 ? [] : [[Datacenter, shown] as const];
     });
     return { DatacenterNodes: Object.fromEntries(visible), ...aclFilter.markFiltered(meta) };

@@ -25,9 +25,7 @@ import { kvVerb, listKvVerbs } from "../../domain/kv-verbs.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeKeyWrite } from "./key-write.ts";
 import { type SlicedWork, forEachSliced, stepsPerYield } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
 
 export function kvBatchEndpoints(): readonly AnyEndpoint[] {
   // One at a time: the stalls of two batches could add up to a leader's lease.
@@ -54,10 +52,10 @@ async function apply(tenant: Tenant, { Datacenter, Ops: given }: KVBatchRequest)
   const { server, caller } = tenant;
   const startMs = server.clock.monotonicMs();
   const ops = given ?? [];
-  const largeBytes = await new SlicedResult(server.clock, validate(ops)).done();
-  const { Ops, errors } = await preApply(tenant, ops);
+  const largeBytes = await caller.job.run(validate(ops));
+  const { Ops, errors } = await caller.job.run(preApply(tenant, ops));
   if (errors.length > 0) return { Index: 0, Errors: errors.slice(0, batchErrorsMax) };
-  await new SlicedResult(server.clock, refuseOverQuota(caller.scope, ops)).done();
+  await caller.job.run(refuseOverQuota(caller.scope, ops));
   const { Index, Errors } = await proposeKeyWrite(
     { server, scope: caller.scope },
     {
@@ -97,18 +95,19 @@ function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
 }
 
 /** Runs the checks of a transaction in time slices, and stops after the first slice with an error. */
-async function preApply(
+function* preApply(
   tenant: Tenant,
   ops: readonly KVBatchOp[],
-): Promise<{ readonly Ops: readonly TxnOp[]; readonly errors: readonly TxnError[] }> {
+): SlicedWork<{ readonly Ops: readonly TxnOp[]; readonly errors: readonly TxnError[] }> {
   const Ops: TxnOp[] = [];
   let errors: readonly TxnError[] = [];
-  await mapChunks(tenant.server.clock, ops, (chunk) => {
-    if (errors.length > 0) return;
+  for (let at = 0; at < ops.length && errors.length === 0; at += stepsPerYield) {
+    if (at > 0) yield;
+    const chunk = ops.slice(at, at + stepsPerYield);
     const checked = txnPreApply(bindTxn(tenant, { Ops: chunk.map(toTxnOp), Branches: null }));
     errors = checked.errors.map(({ OpIndex, What }) => ({ OpIndex: Ops.length + OpIndex, What }));
     Ops.push(...checked.ops);
-  });
+  }
   return { Ops, errors };
 }
 

@@ -10,19 +10,23 @@ import type { FoundKeys, KeyFindRequest } from "../../wire/kv/structs.ts";
 import { readMeta } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { defaultSearchLimits, KeySearch } from "./key-search.ts";
+import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 
 export function kvFindEndpoints(): readonly AnyEndpoint[] {
   async function find(server: ServerContext, request: KeyFindRequest, caller: Caller): Promise<FoundKeys> {
-    const { clock, consensus } = server;
+    const { consensus } = server;
     if (request.RequireConsistent) await consensus.verifyLeader();
     // Take the index first, so that a watcher sees changes made during the scan.
     const meta = readMeta(server, request, Math.max(1, kvMaxIndex(caller.scope)));
     const { authorizer } = caller;
     const search = new KeySearch(caller.scope, request, { authorizer, limits: defaultSearchLimits });
-    const slicer = clock.slicer;
-    while (!search.step() && caller.signal?.aborted !== true) await slicer.checkpoint();
+    await caller.job.run(complete(search));
     return { ...search.found(), ...meta };
   }
 
   return [endpoint({ method: kvsFind, handle: find })];
+}
+
+function* complete(search: KeySearch): SlicedWork<void> {
+  while (!search.step()) yield;
 }

@@ -2,7 +2,6 @@
  * Puts the cluster time into the log when the key history needs it: to expire versions, or to date a deletion.
  * Also discards the history once a Raft peer does not keep it.
  */
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { kvHistoryCommand } from "../../fsm/kv/history-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -25,7 +24,7 @@ export function kvHistoryTrim(context: RootContext, log: Log): LeaderRoutine {
       // Without a KV write, an older peer that is upgraded would otherwise be the only one without the history.
       if (announceDiscard(context, store))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "discard" }));
-      else if (await runSliced(clock, needsTrim(kvHistoryLog.read(store), Time)))
+      else if (await clock.slicer.run(needsTrim(kvHistoryLog.read(store), Time)))
         await propose(consensus, kvHistoryCommand, KeyHistoryCommand.make({ Op: "trim", Time }));
     },
     failed: (error) => log.warn("failed to trim the key history", { error: messageOf(error) }),

@@ -1,5 +1,4 @@
 /** Endpoints of the key history. Versions need the same permissions as the key itself. */
-import { runSliced, SlicedResult } from "../../lib/async/sliced-result.ts";
 import { encodeCounter } from "../../domain/counter-value.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { kvsCommand } from "../../fsm/kv/commands.ts";
@@ -65,9 +64,7 @@ async function versions(
   caller: Caller,
 ): Promise<KeyVersions> {
   const { Key, Version, WithValues } = request;
-  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-    return new SlicedResult(server.clock, kvVersions(scope, Key)).with((found) => found);
-  });
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => kvVersions(scope, Key));
   const Versions = value
     .filter((one) => Version === 0 || one.Version === Version)
     .map((one) => withAuthor(caller.scope, WithValues ? one : { ...one, Value: null }));
@@ -92,11 +89,10 @@ async function deleted(
     const isVisible = (key: string): boolean => {
       if (mayReadAll || (mayReadSome && permits(authorizer, keyRead, key))) return true;
       // Reports the first deleted key that is hidden, and looks up no others.
-      isFiltered ||= !rows.has(key) && !aclFilter.keeps(() => false);
+      isFiltered ||= !rows.has(key) && !aclFilter.keeps(key, () => false);
       return false;
     };
-    const work = kvDeletedKeys(scope, { prefix, after, limit, isVisible });
-    return new SlicedResult(server.clock, work).with((found) => found);
+    return kvDeletedKeys(scope, { prefix, after, limit, isVisible });
   });
   const { keys, total: Total, hasMore } = value;
   const Keys = keys.map((one) => withAuthor(caller.scope, one));
@@ -121,14 +117,14 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const leader = { server, scope: caller.scope };
   const write = { command: kvsCommand, author: { kind: "caller", caller }, cause: "revert" } as const;
   admitKeyWrite(leader, { ...write, body: KVSRequest.make({ Op: "set", DirEnt: entry }) });
-  const { value: known } = await runSliced(server.clock, kvVersions(caller.scope, Key));
+  const { value: known } = await caller.job.run(kvVersions(caller.scope, Key));
   const wanted = known.find((one) => one.Version === Version);
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;
   requireRoom(server.consensus, () => !Deleted);
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;
-  const last = isItem ? await runSliced(server.clock, kvDeletedEntry(caller.scope, Key)) : undefined;
+  const last = isItem ? await caller.job.run(kvDeletedEntry(caller.scope, Key)) : undefined;
   if (last?.Item !== undefined && last.Item.State !== "") {
     const DirEnt = DirEntry.make({
       Key,
@@ -145,7 +141,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   const Op: KvOp = Deleted ? (CAS ? "delete-cas" : "delete") : CAS ? "cas" : "set";
   const LockIndex = kvGet(caller.scope, Key).entry?.LockIndex ?? 0;
   const DirEnt = DirEntry.make({ Key, Value, Flags, LockIndex, ModifyIndex });
-  if (!Deleted && (await runSliced(server.clock, kvWasCounter(caller.scope, Key, Version)))) {
+  if (!Deleted && (await caller.job.run(kvWasCounter(caller.scope, Key, Version)))) {
     const mark = TxnKVOp.make({
       Verb: "add",
       DirEnt: DirEntry.make({ Key, Value: encodeCounter(0n), LockIndex }),

@@ -3,7 +3,6 @@ import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { rangeBytesMax, rangeRowsMax } from "../../domain/kv-limits.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { afterPrefix } from "../../lib/collections/ordered-map.ts";
 import { quoteGoBytes } from "../../lib/go/quote.ts";
@@ -35,10 +34,10 @@ async function readRange(
   const index = request.At === 0 ? latestRevision(scope) : request.At;
   checkIndex(server, scope, index);
   const meta = readMeta(server, request, index);
-  const cursor = await runSliced(server.clock, RevisionCursor.open(scope, index, rangeOf(request)));
+  const cursor = await caller.job.run(RevisionCursor.open(scope, index, rangeOf(request)));
   if (request.After !== "") cursor.skip(rowExtent(request, request.After));
   const aclFilter = new AclFilter(caller);
-  const rows = await runSliced(server.clock, pageOf(request, { cursor, aclFilter, index }));
+  const rows = await caller.job.run(pageOf(request, { cursor, aclFilter, index }));
   return { ...rows, ...aclFilter.markFiltered(meta) };
 }
 
@@ -89,7 +88,7 @@ function* pageOf(request: KeyRangeRequest, { cursor, aclFilter, index }: Walk): 
     seen += 1;
     if (seen % batchKeys === 0) yield;
     const { Key, existed, entry, isLive } = key;
-    if (!existed || aclFilter.row(Key, mayRead) === undefined) continue;
+    if (!existed || !aclFilter.keeps(Key, mayRead)) continue;
     if (names.length >= limit || bytes >= rangeBytesMax) break;
     // The name of a deleted key is part of its history, and is gone with it.
     if (entry === undefined && !(isNames && isLive))

@@ -12,8 +12,7 @@ import { blockingRead, type Read } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { kvPreApply } from "./kv-pre-apply.ts";
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
+import { type SlicedWork, afterWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import { unlessRefused } from "../refused.ts";
 import { AclFilter } from "../acl-filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -25,6 +24,7 @@ import { type KeyWrite, admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { kvIdempotency } from "../txn/idempotency-gate.ts";
 import { addsValue } from "../space/new-data.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
 
 /** Returns false for a failed check-and-set, or a lock that is held or delayed. */
 function apply(server: ServerContext, request: KVSRequest, caller: Caller): Promise<boolean | number> {
@@ -71,14 +71,12 @@ interface PrefixResult<T> {
 /** Takes the table index when the read starts: a later one could cover changes that the read missed. */
 function belowRead<T>(
   prefix: ByteString,
-  find: (scope: Scope) => SlicedResult<PrefixResult<T>>,
+  find: (scope: Scope) => MaybeSliced<PrefixResult<T>>,
 ): Read<readonly T[]> {
   return (scope) => {
     const tablesIndex = kvMaxIndex(scope.unwatched("most results do not report this index"));
     const floor = scope.maxIndex(deletionFloor);
-    // The walk may begin after this function has returned.
-    scope.dependOnPrefix(prefix);
-    return find(scope).with(({ index, rows }) => {
+    return afterWork(find(scope), ({ index, rows }: PrefixResult<T>) => {
       // Reading the table's index again records it, for the results that report it.
       return { index: Math.max(index ?? Math.min(tablesIndex, kvMaxIndex(scope)), floor), value: rows };
     });
@@ -109,14 +107,11 @@ const listEntries = endpoint({
   handle: async (server, request, caller) => {
     const { Key } = request;
     const read = belowRead(Key, (scope) =>
-      scope.cached(kvsList.name, Key, (scope, Key) => {
-        scope.dependOnPrefix(Key);
-        return new SlicedResult(server.clock, entriesBelow(scope, Key));
-      }),
+      cachedWork(scope, [kvsList.name, Key], (recording) => entriesBelow(recording, Key)),
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
-    const allowed = await aclFilter.slicedRows(server, value, { may: mayReadEntry });
+    const allowed = await caller.job.run(aclFilter.rows(value, { may: mayReadEntry }));
     return { Entries: allowed.length === 0 ? null : allowed, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -130,17 +125,15 @@ const listKeys = endpoint({
   method: kvsListKeys,
   merge: concatLists,
   handle: async (server, request, caller) => {
-    const { clock } = server;
     const { Prefix: prefix, Seperator: separator } = request;
     // Each run has its own filter, so that a blocking query uses the current permissions.
     let aclFilter = new AclFilter(caller);
     const read = belowRead(prefix, (scope) =>
       caller.authorizer.isUnlimited
-        ? scope.cached(kvsListKeys.name, { Prefix: prefix, Seperator: separator }, (scope, args) => {
-            scope.dependOnPrefix(args.Prefix);
-            return new SlicedResult(clock, keysBelow(scope, args, undefined));
-          })
-        : new SlicedResult(clock, keysBelow(scope, request, (aclFilter = new AclFilter(caller)))),
+        ? cachedWork(scope, [kvsListKeys.name, { prefix, separator }], (recording) =>
+            keysBelow(recording, request, undefined),
+          )
+        : keysBelow(scope, request, (aclFilter = new AclFilter(caller))),
     );
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Keys: value.length === 0 ? null : value, ...aclFilter.markFiltered(meta) };
@@ -156,13 +149,14 @@ function* keysBelow(
   { Prefix: prefix, Seperator: separator }: Pick<KeyListRequest, "Prefix" | "Seperator">,
   aclFilter: AclFilter | undefined,
 ): SlicedWork<PrefixResult<ByteString>> {
+  aclFilter?.pinPermissions();
   const rows: ByteString[] = [];
   let folder: ByteString | undefined;
   let folderKeys = 0;
   // Only the root listing uses the table index; other prefixes need every entry's index.
   const maySkip = prefix === "" && aclFilter === undefined;
   const index = yield* kvWalk(scope, prefix, (entry) => {
-    if (aclFilter !== undefined && aclFilter.row(entry, mayReadEntry) === undefined) return undefined;
+    if (aclFilter?.keeps(entry, mayReadEntry) === false) return undefined;
     const { Key: key } = entry;
     if (folder !== undefined && key.startsWith(folder)) {
       folderKeys += 1;

@@ -9,7 +9,6 @@ import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-co
 import { propose, type GatedConsensus } from "../../fsm/propose.ts";
 import { catalogTxn, catalogTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { serversFormQuorum } from "../../ports/consensus.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -38,12 +37,11 @@ import type { ExpiryClock } from "../expiry-clock.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { requestedCompactionIndex } from "../../state/cluster/log-use.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
 /** Members reconciled concurrently. */
 const parallelMax = 64;
-const sliceMs = 5;
+
 /**
  * Grace period for gossip to discover all nodes after an election or restore. A lone server becomes leader before it
  * learns of the others, whose sessions must survive that. Nodes retry a lost server every 30 s.
@@ -136,7 +134,7 @@ export class Reconciler {
     const listing = collectSliced(nodes.walk(store), (node) =>
       known.has(node.Node.toLowerCase()) ? undefined : node,
     );
-    const unknown = await new SlicedResult(clock, listing).with((found) => found);
+    const unknown = await clock.slicer.run(listing);
     return this.#inBatches(unknown, async ({ Node: name }) => {
       if (changes.has(name.toLowerCase())) return true;
       const [node, gossipCheck] = [getNode(store, name), getCheck(store, name, gossipCheckId)];
@@ -153,12 +151,8 @@ export class Reconciler {
   async #inBatches<T>(items: readonly T[], action: (item: T) => Promise<boolean>): Promise<boolean> {
     const { clock } = this.#deps;
     let succeeded = true;
-    let sliceEndMs = clock.monotonicMs() + sliceMs;
     for (let start = 0; start < items.length; start += parallelMax) {
-      if (clock.monotonicMs() >= sliceEndMs) {
-        await pause(clock, 0);
-        sliceEndMs = clock.monotonicMs() + sliceMs;
-      }
+      if (start > 0) await clock.slicer.checkpoint();
       const done = await Promise.all(items.slice(start, start + parallelMax).map(action));
       succeeded = done.every(Boolean) && succeeded;
     }

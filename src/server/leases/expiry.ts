@@ -15,7 +15,6 @@ import type { LeaseStore } from "./lease-store.ts";
 import { Renewals } from "./renewals.ts";
 import { nodes, checks } from "../../state/catalog/tables.ts";
 import { type SlicedWork, collectSliced, forEachSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 const tickMs = 500;
@@ -62,7 +61,7 @@ export function leaseExpiry(server: RootContext, leases: LeaseStore): LeaderRout
 }
 
 async function scan(server: RootContext, leases: LeaseStore): Promise<void> {
-  const empty = await new SlicedResult(server.clock, sweep(server, leases.renewals)).done();
+  const empty = await server.clock.slicer.run(sweep(server, leases.renewals));
   await Promise.all(empty.slice(0, batchMax).map((node) => leases.removeEmptyNode(node)));
 }
 

@@ -9,7 +9,6 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { mayReadCheck } from "../catalog/visible-rows.ts";
 import type { LeaseStore } from "./lease-store.ts";
 import { type SlicedWork, collectSliced, forEachSliced, mapSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 
 const listedMax = 1000;
 
@@ -26,11 +25,8 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
       const aclFilter = new AclFilter(caller);
       const index = Math.max(1, checks.lastIndex(scope));
       const leased = caller.authorizer.maySome("node:read") ? checks.walkGroup(scope, "leases", "") : [];
-      const all = await new SlicedResult(
-        clock,
-        collectSliced(leased, (lease) => lease),
-      ).done();
-      const found = await aclFilter.slicedRows(server, all, { may: mayReadCheck, filter });
+      const all = collectSliced(leased, (lease) => lease);
+      const found = await caller.job.run(aclFilter.rows(all, { may: mayReadCheck, filter }));
       const renewals = consensus.status().role === "leader" ? leases.renewals : undefined;
       const listing = mapSliced(failingFirst(found), (lease) => {
         const atMs = renewals?.lastRenewalMs(lease);
@@ -38,7 +34,7 @@ export function leaseListEndpoint(leases: LeaseStore): AnyEndpoint {
           atMs === undefined ? 0 : Math.round(clock.wallMs() - (clock.monotonicMs() - atMs));
         return { ...leaseOf(lease), ServiceName: lease.ServiceName, Status: lease.Status, LastRenewal };
       });
-      const Leases = await new SlicedResult(clock, listing).done();
+      const Leases = await caller.job.run(listing);
       const meta = readMeta(server, request, index);
       return { Leases, Total: found.length, ...aclFilter.markFiltered(meta) };
     },

@@ -78,7 +78,10 @@ function readPrefix(
   for (const { Key } of kvs.scanIndex(scope, "bySession").values()) if (Key.startsWith(prefix)) keys.add(Key);
   for (const { Key, State } of contenders.all(scope, escapeKey(prefix)))
     if (State !== "paused") keys.add(Key);
-  const readable = aclFilter.rows([...keys], (authorizer, key) => permits(authorizer, keyRead, key));
+  aclFilter.pinPermissions();
+  const readable = [...keys].filter((key) =>
+    aclFilter.keeps(key, (authorizer) => permits(authorizer, keyRead, key)),
+  );
   const remaining = readable.filter((key) => key > After).sort();
   const locks: Page["locks"][number][] = [];
   const times = new AcquisitionTimes(scope);

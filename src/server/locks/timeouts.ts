@@ -16,7 +16,7 @@ import type { RootContext } from "../context.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { revokedWaiters } from "./revoked.ts";
 import { leaderAuthor, proposeKeyWrite } from "../kv/key-write.ts";
-import { mapChunks } from "../../lib/async/time-slicer.ts";
+import { flatMapSliced } from "../../lib/async/sliced-work.ts";
 
 /** Waiters change with every handover, so they are polled while there are any. */
 const pollMs = 1000;
@@ -65,7 +65,7 @@ function timedRows(scope: Scope): readonly Contender[] {
 export async function pauseWaiters(context: RootContext, keys: readonly string[]): Promise<void> {
   const { store, clock } = context;
   const waitersOf = (key: string): Contender[] => activeContenders(store, key).filter(isWaiting);
-  const waiters = (await mapChunks(clock, keys, (chunk) => chunk.flatMap(waitersOf))).flat();
+  const waiters = await clock.slicer.run(flatMapSliced(keys, waitersOf));
   for (let at = 0; at < waiters.length; at += batchMax)
     await Promise.all(waiters.slice(at, at + batchMax).map((row) => expire(context, store, row)));
 }

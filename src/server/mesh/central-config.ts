@@ -4,10 +4,9 @@ import { mergeServiceConfig, queryFor } from "../../mesh/service-config/merge.ts
 import { resolveServiceConfig } from "../../mesh/service-config/resolve.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import type { Clock } from "../../lib/clock.ts";
 import { freezingRead } from "../../state/store/freezing-read.ts";
-import type { Read } from "../blocking.ts";
-import { inSlices, withStableRows, type SlicedRead, type Stability } from "../sliced-read.ts";
+import type { SlicedRead } from "../blocking.ts";
+import { withStableIndex, type Stability } from "../steady-read.ts";
 
 /** The service kinds that central configuration applies to. */
 const proxyKinds: ReadonlySet<string> = new Set([
@@ -26,11 +25,7 @@ interface Merging<T> extends Pick<Stability<T>, "statesOf"> {
 }
 
 /** Wraps a read so that central configuration is merged into its result. A long one depends on all config entries. */
-export function withCentralConfig<T>(
-  server: { readonly clock: Clock },
-  read: SlicedRead<T>,
-  { put, statesOf }: Merging<T>,
-): Read<T> {
+export function withCentralConfig<T>(read: SlicedRead<T>, { put, statesOf }: Merging<T>): SlicedRead<T> {
   const merged: SlicedRead<T> = (scope) =>
     freezingRead(scope, [configEntries.topic], function* (view) {
       const entriesIndex = configEntriesIndex(scope);
@@ -41,5 +36,5 @@ export function withCentralConfig<T>(
           : service;
       return { index: Math.max(index, entriesIndex), value: yield* put(value, merge) };
     });
-  return inSlices(server, withStableRows(merged, { statesOf }));
+  return withStableIndex(merged, { statesOf });
 }

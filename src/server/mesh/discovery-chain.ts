@@ -53,7 +53,7 @@ const get = endpoint({
         ),
       };
     };
-    const steady = withStableIndex(read, (chain) => CompiledDiscoveryChain.json(chain));
+    const steady = withStableIndex(read, { statesOf: (chain) => [CompiledDiscoveryChain.json(chain)] });
     const { value: Chain, meta } = await blockingRead({ server, caller }, request, steady);
     return { Chain, ...meta };
   },

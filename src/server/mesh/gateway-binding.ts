@@ -1,5 +1,4 @@
 /** Leader controller that binds routes to API gateways and updates their status. */
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import {
   collectSliced,
   completeWork,
@@ -48,7 +47,7 @@ async function bind(
   const isLong =
     bindingKinds.reduce((sum, kind) => sum + countEntries(covered, kind), 0) > unslicedEntriesMax;
   const steps = isLong
-    ? await runSliced(clock, plan(covered.frozen(), nowNs))
+    ? await clock.slicer.run(plan(covered.frozen(), nowNs))
     : completeWork(plan(covered, nowNs));
   for (const step of steps) {
     if (signal.aborted) return;

@@ -3,7 +3,6 @@ import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { services } from "../../state/catalog/tables.ts";
 import { frozenMesh, isLargeMesh } from "./mesh-view.ts";
-import { inSlices, withStableRows } from "../sliced-read.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import {
   asSliced,
@@ -27,6 +26,7 @@ import { collectInstancesNamed, mayReadAnyInstance } from "./instances.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, permits } from "../../acl/declared-checks.ts";
 import { nodeRead } from "../../wire/acl/row-checks.ts";
+import { withStableIndex } from "../steady-read.ts";
 
 const serviceGateways = endpoint({
   method: internalServiceGateways,
@@ -40,7 +40,7 @@ const serviceGateways = endpoint({
     );
     const aclFilter = new AclFilter(caller);
     return {
-      Nodes: aclFilter.rows(value, mayReadAnyInstance),
+      Nodes: await caller.job.run(aclFilter.rows(value, { may: mayReadAnyInstance })),
       HealthFloor: null,
       ...aclFilter.markFiltered(meta),
     };
@@ -54,18 +54,20 @@ const gatewayServiceDump = endpoint({
   },
   handle: async (server, request, caller) => {
     const { ServiceName: gateway } = request;
-    const read = withStableRows((scope) => instancesBehind(scope, qualify(scope.namespace, gateway)), {
+    const read = withStableIndex((scope) => instancesBehind(scope, qualify(scope.namespace, gateway)), {
       statesOf: (rows) => rows,
       applies: isLargeMesh,
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
-    const visible = await aclFilter.slicedRows(server, value, {
-      may: (authorizer, { GatewayService, Node }) =>
-        GatewayService !== null &&
-        mayReadNamed(authorizer, joinName(GatewayService.Service)) &&
-        (Node === null || permits(authorizer, nodeRead, Node.Node)),
-    });
+    const visible = await caller.job.run(
+      aclFilter.rows(value, {
+        may: (authorizer, { GatewayService, Node }) =>
+          GatewayService !== null &&
+          mayReadNamed(authorizer, joinName(GatewayService.Service)) &&
+          (Node === null || permits(authorizer, nodeRead, Node.Node)),
+      }),
+    );
     return { Dump: visible, ...aclFilter.markFiltered(meta) };
   },
 });

@@ -1,4 +1,4 @@
-import { lookUpService, pausable, isLargeService } from "../../state/catalog/service-rows.ts";
+import { lookUpService, readService } from "../../state/catalog/service-rows.ts";
 import { completeWork, type MaybeSliced } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { type QualifiedName, localName } from "../../domain/qualified-name.ts";
@@ -24,8 +24,7 @@ export function collectInstancesNamed(
   { connect = false } = {},
 ): MaybeSliced<readonly CheckServiceNode[]> {
   const query = { service: localName(name), connect, tags: undefined, health: true };
-  const lookup = pausable(lookUpService(scopeOfName(scope, name), query));
-  return isLargeService(lookup.count) ? joinHealth(lookup) : completeWork(joinHealth(lookup));
+  return readService(lookUpService(scopeOfName(scope, name), query), joinHealth);
 }
 
 /** Checks an instance of any namespace. */

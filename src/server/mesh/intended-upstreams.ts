@@ -2,7 +2,6 @@
 import { visibleNames } from "./mesh-lists.ts";
 import { filterSliced, mapSliced } from "../../lib/async/sliced-work.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
-import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../acl/access.ts";
 import { qualify } from "../../domain/qualified-name.ts";
@@ -16,11 +15,12 @@ import {
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import type { IndexedServiceList } from "../../wire/structs/mesh.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, type SlicedRead } from "../blocking.ts";
 import { intendedServices } from "./config/intended-services.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
+import { withStableIndex } from "../steady-read.ts";
 
 interface UpstreamQuery {
   readonly server: ServerContext;
@@ -49,12 +49,12 @@ async function upstreams(
       );
       return { index, value: yield* mapSliced(intendedServices(recording, requested), (one) => one.name) };
     });
-  const stable = withStableRows(read, {
+  const stable = withStableIndex(read, {
     statesOf: (names) => filterSliced(names, (one) => mayReadNamed(caller.authorizer, one)),
   });
-  const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+  const { value, meta } = await blockingRead({ server, caller }, request, stable);
   const aclFilter = new AclFilter(caller);
-  return { Services: await visibleNames(server, value, aclFilter), ...aclFilter.markFiltered(meta) };
+  return { Services: await caller.job.run(visibleNames(value, aclFilter)), ...aclFilter.markFiltered(meta) };
 }
 
 const toServices = endpoint({

@@ -1,8 +1,6 @@
 /** Service name lists for gateways, proxies and the web UI. Source: Consul's internal_endpoint.go. */
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { asSliced, flatMapSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
-import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
 import { sortKeys } from "../../wire/schema/json-sliced.ts";
 import { splitQualified } from "../../domain/qualified-name.ts";
 import { collectServices } from "../../state/catalog/reads.ts";
@@ -16,12 +14,13 @@ import {
   internalExportedToPeer,
   internalPeeredUpstreams,
 } from "../../wire/rpc/mesh-methods.ts";
-import { blockingRead, type ReadResult, slicedRead } from "../blocking.ts";
+import { blockingRead, type ReadResult, withIndex, type SlicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext } from "../context.ts";
 import { exportedServices } from "../peering/exports/exported-services.ts";
 import { AclFilter } from "../acl-filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
+import { withStableIndex } from "../steady-read.ts";
 
 /** Lists the services of all namespaces, for mesh gateways. */
 const allServices = endpoint({
@@ -29,10 +28,13 @@ const allServices = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(server, servicesIndexEverywhere(scope), collectNamesIn(namespaceScopes(scope), sortedNames)),
+      withIndex(servicesIndexEverywhere(scope), collectNamesIn(namespaceScopes(scope), sortedNames)),
     );
     const aclFilter = new AclFilter(caller, request.PeerName);
-    return { Services: await visibleNames(server, value, aclFilter), ...aclFilter.markFiltered(meta) };
+    return {
+      Services: await caller.job.run(visibleNames(value, aclFilter)),
+      ...aclFilter.markFiltered(meta),
+    };
   },
 });
 
@@ -58,14 +60,15 @@ const exportedToAll = endpoint({
       }
       return { index, value };
     }
-    const stable = withStableRows(read, {
+    const stable = withStableIndex(read, {
       statesOf: (lists) => flatMapSliced(lists, ({ peer, names }) => [{ peer }, ...names]),
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+    const { value, meta } = await blockingRead({ server, caller }, request, stable);
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
     const shown: (readonly [string, Names])[] = [];
-    for (const { peer, names } of value) shown.push([peer, await visibleNames(server, names, aclFilter)]);
+    for (const { peer, names } of value)
+      shown.push([peer, await caller.job.run(visibleNames(names, aclFilter))]);
     return {
       Services: Object.fromEntries(shown.filter(([, names]) => names.length > 0)),
       ...aclFilter.markFiltered(meta),
@@ -87,13 +90,13 @@ const exportedToOne = endpoint({
       const { index, value: peering } = getPeering(scope, peer);
       return peering === undefined ? { index, value: null } : exportedNames(server, peer, scope);
     };
-    const stable = withStableRows(read, { statesOf: (names) => names ?? [null] });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+    const stable = withStableIndex(read, { statesOf: (names) => names ?? [null] });
+    const { value, meta } = await blockingRead({ server, caller }, request, stable);
     const aclFilter = new AclFilter(caller);
     // Mesh operators must see all exports.
     const applied = caller.authorizer.may("mesh:write") ? undefined : aclFilter;
     return {
-      Services: value && (await visibleNames(server, value, applied)),
+      Services: value && (await caller.job.run(visibleNames(value, applied))),
       ...aclFilter.markFiltered(meta),
     };
   },
@@ -115,13 +118,8 @@ function exportedNames(
 type Names = readonly ReturnType<typeof splitQualified>[];
 
 /** Splits the qualified names that the filter keeps; all without one. */
-export async function visibleNames(
-  server: ServerContext,
-  names: readonly string[],
-  aclFilter: AclFilter | undefined,
-): Promise<Names> {
-  const visible = (await aclFilter?.slicedRows(server, names, { may: mayReadNamed })) ?? names;
-  return runSliced(server.clock, mapSliced(visible, splitQualified));
+export function visibleNames(names: readonly string[], aclFilter: AclFilter | undefined): SlicedWork<Names> {
+  return mapSliced(aclFilter?.rows(names, { may: mayReadNamed }) ?? names, splitQualified);
 }
 
 /** Intentions do not cross clusters, so any mesh service may have these as upstreams. */
@@ -134,7 +132,7 @@ const peeredUpstreams = endpoint({
         ServiceName: splitQualified(name),
         Peer,
       }));
-      return slicedRead(server, index, rows);
+      return withIndex(index, rows);
     });
     return { Services: value, ...meta };
   },

@@ -19,7 +19,7 @@ const resolve = endpoint({
       requireStoredRead(caller.authorizer, find, { service: joinName(query), kinds: ["service-defaults"] });
       return { value: resolveServiceConfig(find, query), index: configEntriesIndex(scope) };
     };
-    const steady = withStableIndex(read);
+    const steady = withStableIndex(read, { statesOf: (config) => [config] });
     const { value, meta } = await blockingRead({ server, caller }, request, steady);
     return { ...value, ...meta };
   },

@@ -1,10 +1,8 @@
 /** Lists the services that the cluster exports to peers and imports from them. */
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
-import { inSlices, withStableRows, type SlicedRead } from "../sliced-read.ts";
 import {
   asSliced,
   type SlicedWork,
-  filterSliced,
   concatSliced,
   forEachSliced,
   mapSliced,
@@ -20,11 +18,13 @@ import type { Codec } from "../../wire/schema/codec.ts";
 import { byBytes } from "../../wire/schema/json-text.ts";
 import type { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { ImportedService, ResolvedExportedService } from "../../wire/structs/shared-services.ts";
-import { blockingRead, type ReadMeta, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type ReadResult, type SlicedRead } from "../blocking.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { exportsByService } from "../peering/exports/exported-services.ts";
 import { repeatedRowFilter } from "../endpoints/filter.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { withStableIndex } from "../steady-read.ts";
+import { filterRows } from "../../acl/visible.ts";
 
 function listEndpoint<Row>(
   method: RpcMethod<DCSpecificRequest, ReadMeta & { readonly Services: readonly Row[] | null }>,
@@ -34,13 +34,13 @@ function listEndpoint<Row>(
   return endpoint({
     method,
     handle: async (server, request, caller) => {
-      const filter = repeatedRowFilter({ server, caller }, request, row) ?? (() => true);
+      const filter = repeatedRowFilter({ server, caller }, request, row);
       function* read(scope: Scope): SlicedWork<ReadResult<readonly Row[]>> {
         const { index, value } = yield* asSliced(list(scope));
-        return { index, value: yield* filterSliced(value, filter) };
+        return { index, value: yield* filterRows(value, filter) };
       }
-      const stable = withStableRows(read, { statesOf: (rows) => rows });
-      const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+      const stable = withStableIndex(read, { statesOf: (rows) => rows });
+      const { value, meta } = await blockingRead({ server, caller }, request, stable);
       return { Services: value, ...meta };
     },
   });

@@ -3,7 +3,6 @@ import type { ServiceTopology } from "../../wire/structs/mesh.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { frozenMesh, isLargeMesh } from "./mesh-view.ts";
-import { inSlices, withStableRows } from "../sliced-read.ts";
 import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { allowsUnmatched } from "../../acl/access.ts";
 import { qualify, namespacePart } from "../../domain/qualified-name.ts";
@@ -17,6 +16,7 @@ import { mayReadAnyInstance } from "./instances.ts";
 import { serviceTopology, type TopologyQuery } from "./service-topology.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadNamed } from "../../acl/declared-checks.ts";
+import { withStableIndex } from "../steady-read.ts";
 
 const kinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
 
@@ -55,20 +55,24 @@ const topology = endpoint({
       datacenter: settings.datacenter,
       isAllowedByDefault,
     };
-    const read = withStableRows(
+    const read = withStableIndex(
       (scope) =>
         isLargeMesh(scope)
           ? readTopology(frozenMesh(scope), query, caller.authorizer)
           : completeWork(readTopology(scope, query, caller.authorizer)),
       { statesOf, applies: (scope) => scope.hasNamespaces || isLargeMesh(scope) },
     );
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
-    const Upstreams = await aclFilter.slicedRows(server, value.Upstreams ?? [], { may: mayReadAnyInstance });
-    const Downstreams = await aclFilter.slicedRows(server, value.Downstreams ?? [], {
-      may: mayReadAnyInstance,
-    });
+    const Upstreams = await caller.job.run(
+      aclFilter.rows(value.Upstreams ?? [], { may: mayReadAnyInstance }),
+    );
+    const Downstreams = await caller.job.run(
+      aclFilter.rows(value.Downstreams ?? [], {
+        may: mayReadAnyInstance,
+      }),
+    );
     const isComplete =
       Upstreams.length === value.Upstreams?.length && Downstreams.length === value.Downstreams?.length;
     // Services without instances appear only in these maps, so filter them by name.
@@ -76,9 +80,11 @@ const topology = endpoint({
       byName: Readonly<Record<string, T>> | null,
     ): Promise<Readonly<Record<string, T>>> =>
       Object.fromEntries(
-        await aclFilter.slicedRows(server, Object.entries(byName ?? {}), {
-          may: (authorizer, [name]) => mayReadNamed(authorizer, name),
-        }),
+        await caller.job.run(
+          aclFilter.rows(Object.entries(byName ?? {}), {
+            may: (authorizer, [name]) => mayReadNamed(authorizer, name),
+          }),
+        ),
       );
     return {
       ServiceTopology: {

@@ -8,7 +8,6 @@ import { assert } from "../../lib/assert.ts";
 import { backoffMs, equalJitter } from "../../lib/async/backoff.ts";
 import { pause, pauseOrChange } from "../../lib/async/pause.ts";
 import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -330,9 +329,9 @@ export class MirrorRun {
     );
   }
 
-  /** Runs the first slice before it returns, so the work starts from the state that its caller has read. */
-  #sliced<T>(work: SlicedWork<T>): Promise<T> {
-    return runSliced(this.#context.clock, work);
+  /** Runs the first step before it returns, so the work starts from the state that its caller has read. */
+  async #sliced<T>(work: SlicedWork<T>): Promise<T> {
+    return this.#context.clock.slicer.run(work);
   }
 
   /** A source chooses the text, and may repeat the token in it. */

@@ -1,7 +1,6 @@
 /** Binds a server's context and a caller to a namespace, so that code for the default one works there unchanged. */
 import { type Authorizer, isStranger } from "../../acl/authorizer.ts";
 import { NamespaceRefusal, type Envelope } from "../../fsm/namespaces/envelopes.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { namespaceProblem } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { wrapCommand, wrapLargeCommand } from "../../wire/namespaces/envelope.ts";
@@ -50,7 +49,7 @@ export function consensusIn(
       const wrapped =
         command.length < largeCommandBytes
           ? wrapCommand(namespace, command)
-          : await new SlicedResult(clock, wrapLargeCommand(namespace, command)).done();
+          : await clock.slicer.run(wrapLargeCommand(namespace, command));
       const result = await consensus.propose(wrapped, decoded);
       if (result instanceof NamespaceRefusal) throw new RpcError(result.text);
       return result;

@@ -1,6 +1,5 @@
 /** The `Namespace.*` endpoints. Source: Consul's HTTP API documentation of namespaces. */
 import { mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import { metaProblem } from "../../domain/metadata-rules.ts";
@@ -38,7 +37,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { indexWithLinks } from "../acl/links.ts";
 import { managementPolicy, resolveDefaults, withDefaultNames } from "../acl/namespace-acls.ts";
-import { blockingRead, type ReadResult } from "../blocking.ts";
+import { blockingRead, type ReadResult, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type ServerContext, type Caller } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { withStableIndex } from "../steady-read.ts";
@@ -49,6 +48,7 @@ import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { servicesIndex } from "../../state/catalog/tables.ts";
 import { requireRoom } from "../space/admission.ts";
 import { namespaceFeature } from "../../wire/gossip/features.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
 
 const namespacesMax = 10_000;
 const descriptionLengthMax = 1024;
@@ -185,10 +185,9 @@ const list = endpoint({
       !caller.authorizer.in(foldNamespace(validName(request.Name))).mayNamespace("read")
     )
       throw permissionDenied(caller.authorizer, "operator:read");
-    const read = withStableIndex(
-      (scope) => readNamespaces(scope, caller.authorizer, request),
-      (rows) => JSON.stringify(rows),
-    );
+    const read = withStableIndex((scope) => readNamespaces(scope, caller.authorizer, request), {
+      statesOf: (rows) => mapSliced(rows, (row) => JSON.stringify(row)),
+    });
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const listed = new Set(value.map(({ Name }) => Name));
     const IsComplete =
@@ -212,18 +211,16 @@ const services = endpoint({
   method: namespaceServices,
   merge: concatLists,
   handle: async (server, request, caller) => {
-    const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
-      const index = scope.maxIndex(servicesIndex);
-      return scope
-        .cached(
-          "namespaced services",
-          null,
-          (scope) => new SlicedResult(server.clock, namespacedServices(scope)),
-        )
-        .with((value) => ({ index, value }));
-    });
+    const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
+      withIndex(
+        scope.maxIndex(servicesIndex),
+        cachedWork(scope, ["namespaced services"], namespacedServices),
+      ),
+    );
     const aclFilter = new AclFilter(caller);
-    const Services = aclFilter.rows(value, (authorizer, { Name }) => permits(authorizer, serviceRead, Name));
+    const Services = await caller.job.run(
+      aclFilter.rows(value, { may: (authorizer, { Name }) => permits(authorizer, serviceRead, Name) }),
+    );
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });

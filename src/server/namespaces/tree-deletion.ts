@@ -1,5 +1,4 @@
 /** Bounds the keys that one log entry deletes in a namespace with a quota, since all other writes wait for it. */
-import { pause } from "../../lib/async/pause.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { DirEntry, type KVSRequest } from "../../wire/kv/structs.ts";
@@ -41,7 +40,7 @@ export async function shrinkTree({ server, caller }: Tenant, request: KVSRequest
     const body = TxnRequest.make({ Datacenter, Ops });
     await proposeTxn({ server, scope }, { body, author: { kind: "caller", caller } });
     keysLeft -= Ops.length;
-    await pause(server.clock, 0);
+    await caller.job.checkpoint();
     await caller.refresh?.();
   }
   throw new RpcError("the tree is only partly deleted, because keys are still being added to it");

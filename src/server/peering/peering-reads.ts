@@ -11,7 +11,7 @@ import {
 import { StreamStatus, type Peering, type PeeringTrustBundle } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/peering/methods.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, type SlicedRead } from "../blocking.ts";
 import type { AnyEndpoint } from "../context.ts";
 import { withStableIndex } from "../steady-read.ts";
 import type { PeerStreamState } from "./deps.ts";
@@ -99,7 +99,7 @@ const trustBundleListByService = peeringEndpoint({
       (scope) =>
         // A mesh gateway fronts all services.
         Kind === "mesh-gateway" ? listTrustBundles(scope) : trustBundlesFor(scope, chainRequest),
-      (bundles) => JSON.stringify(bundles.map(({ PeerName, ModifyIndex }) => [PeerName, ModifyIndex])),
+      { statesOf: (bundles) => bundles.map(({ PeerName, ModifyIndex }) => [PeerName, ModifyIndex]) },
     );
     const { value, meta } = await blockingRead({ server, caller }, request, find);
     return { Bundles: value, OBSOLETE_Index: meta.Index, ...meta };
@@ -109,8 +109,8 @@ const trustBundleListByService = peeringEndpoint({
 /** Ignores changes to other rows during a blocking query. */
 function steady<T extends { readonly ModifyIndex: number }>(
   find: (scope: Scope) => Found<T | undefined>,
-): (scope: Scope) => Found<T | undefined> {
-  return withStableIndex(find, (value) => String(value?.ModifyIndex));
+): SlicedRead<T | undefined> {
+  return withStableIndex(find, { statesOf: (value) => [value?.ModifyIndex] });
 }
 
 export const peeringReadEndpoints: readonly AnyEndpoint[] = [

@@ -4,7 +4,6 @@
  *
  * Source: Consul's runPeeringDeletions.
  */
-import { runSliced } from "../../lib/async/sliced-result.ts";
 import { peeringDelete, trustBundleDelete } from "../../fsm/peering/peering-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { isPeeringLive, peeringState } from "../../domain/peering-state.ts";
@@ -52,7 +51,7 @@ async function remove(deps: PeeringWorkDeps, peering: Peering, signal: AbortSign
   // Wait for in-flight imports, or their data would be left behind.
   streams.delete(ID);
   await streams.settled(ID);
-  const nodes = await runSliced(clock, collectNodes(store.peer(Name), null));
+  const nodes = await clock.slicer.run(collectNodes(store.peer(Name), null));
   for (let at = 0; at < nodes.length && !isOver(); at += batchMax) {
     const Ops = nodes.slice(at, at + batchMax).map(({ Node: name, PeerName }) => {
       const gone = TxnNodeOp.make({ Verb: "delete", Node: Node.make({ Node: name, PeerName }) });

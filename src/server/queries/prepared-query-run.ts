@@ -10,16 +10,22 @@ import type {
   PreparedQueryExecuteResponse,
   ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
-import type { ScopedContext } from "../context.ts";
+import type { Tenant } from "../context.ts";
 import type { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance } from "../catalog/visible-rows.ts";
 import { sortByDistance, sourceOf, type NearSource } from "../catalog/near.ts";
 import type { HealthFloor } from "../../wire/structs/health-floor.ts";
 import { applyFloor, isHealthy, selectUsable } from "../../wire/summaries/healthy.ts";
-import { serviceHealth, startOnInstances, type Selection } from "../catalog/service-health.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import { collectSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { serviceHealth, type Selection } from "../catalog/service-health.ts";
+import {
+  collectSliced,
+  forEachSliced,
+  type SlicedWork,
+  afterWork,
+  type MaybeSliced,
+} from "../../lib/async/sliced-work.ts";
 import { lowerName } from "../../domain/lower-name.ts";
+import { joinWork } from "../../lib/async/shared-work.ts";
 
 /** A query's instances and response metadata. */
 export type QueryResult = Pick<
@@ -27,7 +33,7 @@ export type QueryResult = Pick<
   "Service" | "Namespace" | "Nodes" | "DNS" | "Datacenter" | "PeerName" | "HealthFloor"
 >;
 
-interface QueryContext extends ScopedContext {
+interface QueryContext extends Tenant {
   /** Uses the query's own token if it has one, otherwise the caller's. */
   readonly aclFilter: AclFilter;
 }
@@ -62,10 +68,9 @@ export async function runNearest(
   query: PreparedQuery,
   request: PreparedQueryExecuteRequest,
 ): Promise<QueryResult> {
-  const { server, scope } = context;
-  const { datacenter } = server.settings;
+  const { datacenter } = context.server.settings;
   const [Source, { Nodes, HealthFloor }] = await Promise.all([
-    nearSource({ server, scope }, query, request),
+    context.caller.job.run(nearSource(context, query, request)),
     instances(context, query, request),
   ]);
   const source = sourceOf({ PeerName: query.Service.Peer, Source });
@@ -86,26 +91,24 @@ function resultOf(
 
 /** Returns the matching instances in random order, with the state and the permissions at the call. */
 async function instances(
-  { server, scope, aclFilter }: QueryContext,
+  { server, caller, aclFilter }: QueryContext,
   { Service: wanted }: PreparedQuery,
   { Connect }: ExecuteOptions,
 ): Promise<Found> {
-  const rows = scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
+  const rows = caller.scope.peer(wanted.Peer).in(foldNamespace(wanted.Namespace));
   const connect = wanted.Connect || Connect;
   const lookup = { service: lowerName(wanted.Service), connect, tags: undefined, meta: null };
-  const joined = serviceHealth(server.clock, rows, lookup)?.result;
+  const joined = serviceHealth(rows, lookup)?.result;
   if (joined === undefined) return { Nodes: [], HealthFloor: null };
-  const selected = await aclFilter.slicedRows(
-    server,
-    joined.with(({ nodes }) => nodes),
-    {
+  aclFilter.pinPermissions();
+  const { nodes, rule } = await caller.job.run(joinWork(joined));
+  const selected = await caller.job.run(
+    aclFilter.rows(nodes, {
       may: (authorizer, one) => mayReadInstance(authorizer.in(rows.namespace), one),
       filter: filterOf(wanted),
-    },
+    }),
   );
-  const { rule } = joined.now?.value ?? (await joined.done());
-  const work = usable({ nodes: selected, rule }, wanted, server.random);
-  return startOnInstances(server.clock, selected.length, work).with((found) => found);
+  return caller.job.run(usable({ nodes: selected, rule }, wanted, server.random));
 }
 
 function* usable(
@@ -148,10 +151,10 @@ function filterOf(wanted: ServiceQuery): (instance: CheckServiceNode) => boolean
 
 /** Returns the sort source. The request overrides the query's `Near`. */
 function nearSource(
-  { server, scope }: ScopedContext,
+  { server, caller }: Tenant,
   query: PreparedQuery,
   { Source, Agent }: PreparedQueryExecuteRequest,
-): NearSource | Promise<NearSource> {
+): MaybeSliced<NearSource> {
   const Datacenter = Source.Datacenter === "" ? Agent.Datacenter : Source.Datacenter;
   const node = Source.Node === "" ? query.Service.Near : Source.Node;
   if (node === "_agent") return { Datacenter, Node: Agent.Node };
@@ -160,10 +163,10 @@ function nearSource(
     server.log.warn("a query that sorts by distance from the source IP was run without a source IP");
     return { Datacenter, Node: "" };
   }
-  const named = collectSliced(nodeTable.walk(scope), ({ Node, Address }) =>
+  const named = collectSliced(nodeTable.walk(caller.scope), ({ Node, Address }) =>
     Address === Source.Ip ? Node : undefined,
   );
-  return new SlicedResult(server.clock, named).with(([Node = ""]) => ({ Datacenter, Node }));
+  return afterWork(named, ([Node = ""]) => ({ Datacenter, Node }));
 }
 
 function nodeNameOf({ Node: node }: CheckServiceNode): string {

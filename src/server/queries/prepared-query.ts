@@ -26,7 +26,7 @@ import {
   type ServiceQuery,
 } from "../../wire/structs/prepared-query.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead, readMeta, type ReadOptions, slicedRead } from "../blocking.ts";
+import { blockingRead, readMeta, type ReadOptions, withIndex } from "../blocking.ts";
 import { TokenCaller } from "../caller.ts";
 import {
   endpoint,
@@ -41,7 +41,6 @@ import { runQuery, runNearest } from "./prepared-query-run.ts";
 import { failOver } from "./query-failover.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { collectSliced, mapSliced } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import { requireRoom } from "../space/admission.ts";
 
 /** The index of replies that do not support blocking. */
@@ -117,17 +116,16 @@ const list = endpoint({
   method: methods.preparedQueryList,
   handle: async (server, request, caller) => {
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
-      slicedRead(
-        server,
+      withIndex(
         preparedQueryMaxIndex(scope),
         collectSliced(preparedQueries.walk(scope), ({ query }) => query),
       ),
     );
     const access = queryAccess(caller.authorizer);
     const aclFilter = new AclFilter(caller);
-    const queries = await aclFilter.slicedRows(server, value, { may: (_, query) => access.mayRead(query) });
+    const queries = await caller.job.run(aclFilter.rows(value, { may: (_, query) => access.mayRead(query) }));
     const redacting = mapSliced(queries, (query) => access.redacted(query));
-    const Queries = queries.length === 0 ? null : await new SlicedResult(server.clock, redacting).done();
+    const Queries = queries.length === 0 ? null : await caller.job.run(redacting);
     return { Queries, ...aclFilter.markFiltered(meta) };
   },
 });
@@ -141,7 +139,7 @@ const explain = endpoint({
     const access = queryAccess(caller.authorizer);
     if (!access.mayRead(query)) throw new PermissionDeniedError();
     const aclFilter = new AclFilter(caller, query.Service.Peer);
-    const { HealthFloor } = await runQuery({ server, scope: caller.scope, aclFilter }, query, {
+    const { HealthFloor } = await runQuery({ server, caller, aclFilter }, query, {
       Connect: false,
       Limit: 0,
     });
@@ -161,10 +159,12 @@ const execute = endpoint({
     await verified(server, request);
     const query = resolved(caller.scope, request);
     const aclFilter = new AclFilter(await callerOf(server, query, caller), query.Service.Peer);
-    const here = await runNearest({ server, scope: caller.scope, aclFilter }, query, request);
+    const here = await runNearest({ server, caller, aclFilter }, query, request);
     const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
     const reply = PreparedQueryExecuteResponse.make({ ...here, ...meta });
     const isFound = (reply.Nodes ?? []).length > 0;
+    // A failover waits for other datacenters.
+    if (!isFound) caller.job.release();
     const final = isFound ? reply : await failOver(failoverDeps(server, caller), { query, request, reply });
     server.metrics.timer("prepared-query.execute", server.clock.monotonicMs() - startMs);
     return final;
@@ -199,7 +199,7 @@ async function executeRemote(
   await verified(server, request);
   const { Query } = request;
   const aclFilter = new AclFilter(await callerOf(server, Query, caller), Query.Service.Peer);
-  const found = await runQuery({ server, scope: caller.scope, aclFilter }, Query, request);
+  const found = await runQuery({ server, caller, aclFilter }, Query, request);
   server.metrics.timer("prepared-query.execute_remote", server.clock.monotonicMs() - startMs);
   const meta = aclFilter.markFiltered(readMeta(server, request, noIndex));
   return PreparedQueryExecuteResponse.make({ ...found, ...meta });

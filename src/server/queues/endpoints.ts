@@ -20,11 +20,10 @@ import type {
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { AclFilter } from "../acl-filter.ts";
-import { blockingRead } from "../blocking.ts";
+import { blockingRead, withIndex } from "../blocking.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
 import type { Checks } from "../../wire/acl/access.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 import { restoreStatusEndpoint } from "./restore-status.ts";
@@ -52,7 +51,7 @@ async function apply(server: ServerContext, request: QueueRequest, caller: Calle
     Count += reply.Count;
     if (reply.Next === "") return { ...reply, Count };
     After = reply.Next;
-    await server.clock.slicer.checkpoint();
+    await caller.job.checkpoint();
     await caller.refresh?.();
     enforce(caller.authorizer, methods.queueWrite, request);
   }
@@ -76,17 +75,17 @@ function* takePage<Source, Row>(
 ): SlicedWork<{ readonly rows: readonly Row[]; readonly next: ByteString }> {
   aclFilter.pinPermissions();
   const rows: Row[] = [];
-  let [last, bytes] = [noKey, 0];
+  let [last, bytes, count] = [noKey, 0, 0];
   for (const source of all) {
+    if ((count += 1) > 1) yield;
     const key = keyOf(source);
-    if (aclFilter.keeps((authorizer) => permits(authorizer, checks, key))) {
+    if (aclFilter.keeps(key, (authorizer) => permits(authorizer, checks, key))) {
       const isFull = rows.length >= Math.min(limit, queueRowsMax) || bytes >= rangeBytesMax;
       if (isFull && rows.length > 0) return { rows, next: last };
       const row = rowOf(source);
       rows.push(row);
       [last, bytes] = [key, bytes + key.length + bytesOf(row)];
     }
-    yield;
   }
   return { rows, next: noKey };
 }
@@ -110,7 +109,7 @@ async function listQueues(
       rowOf: (prefix) => queueStatusOf(IsPrefix ? caller.scope : scope, prefix),
       bytesOf: ({ Settings }) => Settings?.Prefix.length ?? 0,
     });
-    return new SlicedResult(server.clock, page).with((found) => ({ index, value: found }));
+    return withIndex(index, page);
   });
   return { Queues: value.rows, Next: value.next, ...aclFilter.markFiltered(meta) };
 }
@@ -132,7 +131,7 @@ async function listDeadLetters(
       rowOf: toDeadLetter,
       bytesOf: ({ Value }) => Value?.length ?? 0,
     });
-    return new SlicedResult(server.clock, page).with((found) => ({ index, value: found }));
+    return withIndex(index, page);
   });
   return { Letters: value.rows, Next: value.next, ...aclFilter.markFiltered(meta) };
 }

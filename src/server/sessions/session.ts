@@ -21,7 +21,7 @@ import {
   type Session,
   type SessionSpecificRequest,
 } from "../../wire/sessions/structs.ts";
-import { blockingRead, type ReadMeta, type ReadOptions, slicedRead } from "../blocking.ts";
+import { blockingRead, type ReadMeta, type ReadOptions, withIndex } from "../blocking.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
 import {
   endpoint,
@@ -217,14 +217,13 @@ async function listSessions(
   rowsOf: (scope: Scope) => Iterable<Session>,
 ): Promise<IndexedSessions> {
   const { value, meta } = await blockingRead({ server, caller }, options, (scope) =>
-    slicedRead(
-      server,
+    withIndex(
       sessionMaxIndex(scope),
       collectSliced(rowsOf(scope), (session) => session),
     ),
   );
   const aclFilter = new AclFilter(caller);
-  const seen = await aclFilter.slicedRows(server, value, { may: mayReadSession });
+  const seen = await caller.job.run(aclFilter.rows(value, { may: mayReadSession }));
   return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
 }
 
@@ -237,7 +236,7 @@ function readable(
   { value, meta }: { readonly value: readonly Session[]; readonly meta: ReadMeta },
 ): IndexedSessions {
   const aclFilter = new AclFilter(caller);
-  const seen = aclFilter.rows(value, mayReadSession);
+  const seen = value.filter((session) => aclFilter.keeps(session, mayReadSession));
   return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
 }
 

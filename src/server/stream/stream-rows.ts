@@ -196,7 +196,7 @@ function* visibleServiceState(
 ): SlicedWork<TopicRow | undefined> {
   const { row } = changed;
   if (row === undefined) return authorizer.may("service:read", changed.key) ? changed : undefined;
-  const visible = yield* aclFilterOf(authorizer).readableRows(row, mayReadInstance);
+  const visible = yield* asSliced(aclFilterOf(authorizer).rows(row, { may: mayReadInstance }));
   if (visible === row) return changed;
   // Send a delete: the last readable instance may just have been removed.
   if (visible.length === 0)

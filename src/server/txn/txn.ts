@@ -21,13 +21,11 @@ import type { Scope } from "../../state/store/scope.ts";
 import { mirroredKeysResponse } from "../mirrors/local-writes.ts";
 import { proposeTxn } from "./propose-txn.ts";
 import { txnIdempotency } from "./idempotency-gate.ts";
-import { SlicedResult } from "../../lib/async/sliced-result.ts";
-import { Semaphore } from "../../lib/async/semaphore.ts";
 import { countTreeKeys } from "./txn-trees.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
+import { afterWork } from "../../lib/async/sliced-work.ts";
 
-/** A read holds its results across time slices, so long ones take turns to bound the memory. */
-const longReadsMax = 2;
+/** No other request shares the results of a read, so one of this size waits for room before it starts. */
 const longReadKeysMin = 4_096;
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {
@@ -58,6 +56,16 @@ async function write(txn: BoundTxn<TxnRequest>): Promise<TxnResponse> {
   return readable(txn, result, new AclFilter(caller));
 }
 
+async function read(
+  server: ServerContext,
+  request: TxnReadRequest,
+  caller: Caller,
+): Promise<TxnReadResponse> {
+  const txn = bindTxn({ server, caller }, request);
+  if (countTreeKeys(txn) >= longReadKeysMin) await caller.job.reserve();
+  return readTxn(txn);
+}
+
 async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> {
   const { server, request, caller } = txn;
   const startMs = server.clock.monotonicMs();
@@ -71,7 +79,7 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
       Ops: maskUnreadableGets(txn, hideUnreadableRows(txn, ops)),
     };
     const reading = runBranch(scopeOf, masked, (branch) => txnRead(scopeOf, branch));
-    return new SlicedResult(server.clock, reading).with((ran) => ({
+    return afterWork(reading, (ran) => ({
       index: 1,
       value: { result: TxnResponse.make(ran), refused: false },
     }));
@@ -90,20 +98,11 @@ async function readTxn(txn: BoundTxn<TxnReadRequest>): Promise<TxnReadResponse> 
 async function readable(txn: BoundTxn, result: TxnResponse, aclFilter: AclFilter): Promise<TxnResponse> {
   if (result.Results === null) return result;
   const mayRead = resultCheck(txn);
-  const Results = await aclFilter.slicedRows(txn.server, result.Results, { may: (_, row) => mayRead(row) });
+  const Results = await txn.caller.job.run(aclFilter.rows(result.Results, { may: (_, row) => mayRead(row) }));
   return { ...result, Results };
 }
 
 export function txnEndpoints(): readonly AnyEndpoint[] {
-  const longReads = new Semaphore(longReadsMax);
-  const read = async (
-    server: ServerContext,
-    request: TxnReadRequest,
-    caller: Caller,
-  ): Promise<TxnReadResponse> => {
-    const txn = bindTxn({ server, caller }, request);
-    return countTreeKeys(txn) < longReadKeysMin ? readTxn(txn) : longReads.run(() => readTxn(txn));
-  };
   return [
     endpoint({ method: applyMethod, handle: apply }),
     endpoint({ method: readMethod, handle: read }),

@@ -8,6 +8,7 @@ import {
   flatMapSliced,
   forEachSliced,
   stepsPerYield,
+  type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
 import type { Node, NodeServices } from "../../wire/structs/catalog.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
@@ -36,6 +37,7 @@ import type { Scope } from "../store/scope.ts";
 import type { LastIndex } from "../store/last-index.ts";
 import { forEachRow, lookUpService, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { freezingRead } from "../store/freezing-read.ts";
 
 /** Node metadata filter: every pair must match. `null` matches everything. */
 export type MetaFilters = Readonly<Record<string, string>> | null;
@@ -196,25 +198,22 @@ function connectIndexes(
   return indexes;
 }
 
-/** Returns the number of instances and nodes that have this address themselves. O(log n). */
-export function countAtAddress(scope: Scope, address: string): number {
-  const folded = foldName(address);
-  return nodes.groupSize(scope, "byAddress", folded) + services.groupSize(scope, "byAddress", folded);
+/** Finds instances by service address, falling back to the node address. */
+export function instancesAtAddress(scope: Scope, address: string): MaybeSliced<Instance[]> {
+  return freezingRead(scope, [nodes.topic, services.topic], (view) => collectAtAddress(view, address));
 }
 
-/** Finds instances by service address, falling back to the node address. */
-export function* instancesAtAddress(scope: Scope, address: string): SlicedWork<Instance[]> {
+function* collectAtAddress(view: () => Scope, address: string): SlicedWork<Instance[]> {
   const found = new Set<ServiceRow>();
   const add = (row: ServiceRow): unknown => found.add(row);
-  const hosts = nodes.walkGroup(scope, "byAddress", foldName(address));
-  const hosted = yield* flatMapSliced(hosts, (host) => services.ownedBy(scope, foldName(host.Node)));
+  const hosts = nodes.walkGroup(view(), "byAddress", foldName(address));
+  const hosted = yield* flatMapSliced(hosts, (host) => services.ownedBy(view(), foldName(host.Node)));
   yield* forEachSliced(hosted, add);
-  yield* forEachSliced(services.walkGroup(scope, "byAddress", foldName(address)), add);
+  yield* forEachSliced(services.walkGroup(view(), "byAddress", foldName(address)), add);
   const { key } = services.spec;
   const rows = yield* sortSliced([...found], (a, b) => (key(a) < key(b) ? -1 : 1));
-  const all = nodes.scan(scope);
   return yield* collectSliced(rows, ({ node: name, row }) => {
-    const node = all.get(name);
+    const node = nodes.scan(view()).get(name);
     return node !== undefined && (row.Address || node.Address) === address ? { node, row } : undefined;
   });
 }

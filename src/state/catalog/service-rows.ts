@@ -1,5 +1,10 @@
 /** Looks up the rows of one service in two steps: its dependencies at once, then its rows in slices. */
-import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import {
+  forEachSliced,
+  type SlicedWork,
+  completeWork,
+  type MaybeSliced,
+} from "../../lib/async/sliced-work.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { gatewaysFor } from "../mesh/gateway-links.ts";
 import { locate } from "../mesh/qualified-reads.ts";
@@ -7,7 +12,6 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { keySeparator } from "../store/table.ts";
 import { catalogTopics, services, type ServiceRow } from "./tables.ts";
-import { chunkRows } from "../../lib/async/time-slicer.ts";
 
 /** Selects instances of a service. */
 export interface InstanceQuery {
@@ -83,14 +87,17 @@ function proxySamples(scope: Scope, service: string): ServiceRow[] {
   return samples;
 }
 
-/** Reports whether work on this many instances must pause. */
-export function isLargeService(count: number): boolean {
-  return count > chunkRows;
-}
+/** Up to this many instances are read without a pause, which saves freezing the state. */
+const unslicedRowsMax = 512;
 
-/** Returns the lookup for a reader that pauses if the service is large. Later commits then do not affect it. */
-export function pausable(lookup: ServiceLookup): ServiceLookup {
-  return isLargeService(lookup.count) ? { ...lookup, view: lookup.view.frozen() } : lookup;
+/** Reads a service as it is at the call: a small one at once, a large one in slices of a frozen state. */
+export function readService<T>(
+  lookup: ServiceLookup,
+  read: (lookup: ServiceLookup) => SlicedWork<T>,
+): MaybeSliced<T> {
+  return lookup.count > unslicedRowsMax
+    ? read({ ...lookup, view: lookup.view.frozen() })
+    : completeWork(read(lookup));
 }
 
 /** Visits the matching rows in node order, those of gateways last. */
@@ -101,7 +108,7 @@ export function* forEachRow(
   const visitTagged = tags && ((one: ServiceRow): void => void (hasTags(one.row, tags) && visit(one)));
   for (const { namespace, group, value } of groups) {
     const owner = namespace === undefined ? view : view.in(namespace);
-    if (isLargeService(count))
+    if (count > unslicedRowsMax)
       yield* forEachSliced(services.walkGroup(owner, group, value), visitTagged ?? visit);
     else services.list(owner, group, value).forEach(visitTagged ?? visit);
   }

@@ -6,7 +6,6 @@
  * in `key-events.ts`.
  */
 import {
-  completeWork,
   concatSliced,
   forEachSliced,
   mapSliced,
@@ -32,7 +31,7 @@ import { sessions } from "../sessions/table.ts";
 import { ownEntryRows } from "../mesh/config-entries.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { activityOf, cursorOf, type Activity } from "../activity/events.ts";
-import { isLargeService, lookUpService, pausable } from "../catalog/service-rows.ts";
+import { lookUpService, readService } from "../catalog/service-rows.ts";
 
 export { watchTopic, type Topic, type TopicEvent, type TopicRow } from "./change-topics.ts";
 
@@ -69,11 +68,7 @@ export function topicRows(scope: Scope, topic: Topic): SlicedWork<TopicRow[]> {
 
 function instanceRows(scope: Scope, service: string): SlicedWork<TopicRow[]> {
   const lookup = lookUpService(scope, { service, connect: false, tags: undefined, health: true });
-  // The work may start after that of another topic, so a small service is joined at the call.
-  const instances = isLargeService(lookup.count)
-    ? joinHealth(pausable(lookup))
-    : completeWork(joinHealth(lookup));
-  return mapSliced(instances, (row) => ({
+  return mapSliced(readService(lookup, joinHealth), (row) => ({
     kind: "instance",
     key: row.Service?.ID ?? "",
     node: row.Node?.Node ?? "",

@@ -1,6 +1,5 @@
-import { SharedWork } from "../../lib/async/shared-work.ts";
-import { startWork } from "../../lib/async/sliced-work.ts";
-import { isSliced, type MaybeSliced } from "../../lib/async/sliced-work.ts";
+import { shareWork, joinWork } from "../../lib/async/shared-work.ts";
+import type { MaybeSliced } from "../../lib/async/sliced-work.ts";
 import type { Scope } from "./scope.ts";
 
 /**
@@ -12,9 +11,5 @@ export function cachedWork<T>(
   [method, args]: readonly [method: string, args?: unknown],
   read: (recording: Scope) => MaybeSliced<T>,
 ): MaybeSliced<T> {
-  const found = scope.cached(method, args, (recording): T | SharedWork<T> => {
-    const outcome = startWork(read(recording));
-    return isSliced(outcome) ? new SharedWork(outcome) : outcome;
-  });
-  return found instanceof SharedWork ? found.join() : found;
+  return joinWork<T>(scope.cached(method, args, (recording) => shareWork<T>(read(recording))));
 }

@@ -18,6 +18,7 @@ import { txnKvExtended } from "./extended.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import {
+  asSliced,
   isSliced,
   completeWork,
   forEachSliced,
@@ -117,7 +118,8 @@ export function txnRead(scopes: Scopes, ops: readonly TxnOp[]): SlicedWork<Ran> 
     // Only a tree is long, and its listing has its own view.
     return isSliced(outcome) && op.KV === null ? completeWork(outcome) : outcome;
   });
-  return runAll(ops, (_, at) => outcomes[at] as MaybeSliced<Outcome>);
+  const gathering = runAll(ops, (_, at) => outcomes[at] as MaybeSliced<Outcome>);
+  return outcomes.some(isSliced) ? gathering : asSliced(completeWork(gathering));
 }
 
 export function isTxnWrite(op: TxnOp): boolean {

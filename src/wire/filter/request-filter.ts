@@ -74,6 +74,7 @@ function compileOrRefuse<T>(text: string, codec: Codec<T>, budget: Budget): (row
   }
 }
 
+/** A filter that needs timing has `isCostly`, so that its caller can pause after each row. */
 function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row: T) => boolean {
   const { expression, comparisons, parts } = parseBounded(text);
   const { matchStepsMax, dfaStepsMax } = limitsOf(budget);
@@ -82,7 +83,9 @@ function compileBounded<T>(text: string, codec: Codec<T>, budget: Budget): (row:
     if (steps > matchStepsMax) throw tooSlow();
     return steps > dfaStepsMax ? "steadily" : undefined;
   });
-  return parts === 0 && comparisons <= untimedComparisonsMax ? test : timed(test, budget);
+  return parts === 0 && comparisons <= untimedComparisonsMax
+    ? test
+    : Object.assign(timed(test, budget), { isCostly: true });
 }
 
 export interface BoundedFilter {

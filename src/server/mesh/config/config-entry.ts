@@ -1,6 +1,5 @@
 /** The `ConfigEntry.*` endpoints. Source: Consul's config_endpoint.go. */
 import { forEachSliced, mapSliced, type SlicedWork } from "../../../lib/async/sliced-work.ts";
-import { inSlices, withStableRows, type SlicedRead } from "../../sliced-read.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { defaultNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import {
@@ -27,7 +26,7 @@ import {
   qualifyEntryName,
 } from "../../../wire/structs/config/references.ts";
 import type { ConfigEntryRequest } from "../../../wire/structs/config/requests.ts";
-import { blockingRead, type ReadResult } from "../../blocking.ts";
+import { blockingRead, type ReadResult, type SlicedRead } from "../../blocking.ts";
 import { costProblem } from "./entry-cost.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../../context.ts";
 import { requireEntryRead, demandReplace, requireEntryWrite, mayRead } from "./entry-authorization.ts";
@@ -41,7 +40,7 @@ import { ineffectiveExportProblem } from "../../../wire/structs/config/rules/gat
 import { certificateProblems } from "./certificate-rules.ts";
 import { refuseIfConsulPanics, refuseUnenforceable } from "./mixed-cluster.ts";
 import { AclFilter } from "../../acl-filter.ts";
-import type { RowFilter } from "../../../acl/visible.ts";
+import { type RowFilter, filterRows, derivedFilter } from "../../../acl/visible.ts";
 import { envoyProblem } from "../../../mesh/envoy-rules/entry.ts";
 import { repeatedRowFilter } from "../../endpoints/filter.ts";
 import { proposeConfigEntry } from "../../../fsm/mesh/config-commands.ts";
@@ -51,6 +50,7 @@ import { isStranger, type Authorizer } from "../../../acl/authorizer.ts";
 import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
 import { requireRoom } from "../../space/admission.ts";
+import { withStableIndex } from "../../steady-read.ts";
 
 function knownKind(kind: string): ConfigKind {
   if (!isConfigKind(kind)) throw new RpcError(`${codes.unknownEntryKind.text}: ${kind}`);
@@ -198,14 +198,14 @@ function visibleEntries(
     const { authorizer } = caller;
     const index = allNamespaces ? configEntriesIndex(scope) : ownEntriesIndex(scope);
     const rows = allNamespaces ? walkEntryRows(scope, kind) : yield* collectOwnEntryRows(scope, kind);
-    const Entries: ConfigEntry[] = [];
+    const readable: ConfigEntry[] = [];
     yield* forEachSliced(rows, ({ entry, qualified }) => {
       if (!entry || !qualified || !isSelected(entry, authorizer)) return;
-      Entries.push(...aclFilter.rows([entry], (one) => mayRead(one, qualified), { filter }));
+      if (aclFilter.keeps(qualified, mayRead)) readable.push(entry);
     });
-    return { index, value: { Entries, aclFilter } };
+    return { index, value: { Entries: yield* filterRows(readable, filter), aclFilter } };
   }
-  return withStableRows(read, {
+  return withStableIndex(read, {
     statesOf: ({ Entries }) =>
       mapSliced(Entries, (entry) => [entry.Kind, nameOfEntry(entry), entry.ModifyIndex]),
   });
@@ -221,8 +221,9 @@ const list = endpoint({
     const passes = repeatedRowFilter({ server, caller }, request, ServiceDefaults);
     const filter =
       passes &&
-      ((entry: ConfigEntry): boolean =>
-        passes({ ...(entry as ServiceDefaults), Namespace: entry.Namespace || defaultNamespace }));
+      derivedFilter(passes, (entry: ConfigEntry) =>
+        passes({ ...(entry as ServiceDefaults), Namespace: entry.Namespace || defaultNamespace }),
+      );
     const read = visibleEntries(caller, {
       kind: Kind,
       allNamespaces: request.AllNamespaces || !isNamespacedKind(Kind),
@@ -231,7 +232,7 @@ const list = endpoint({
         !isStranger(authorizer, namespaceOf(entry)) || mayRead(authorizer, qualifiedEntry(entry)),
       filter,
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Kind, Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
 });
@@ -257,7 +258,7 @@ const listAll = endpoint({
       allNamespaces: true,
       isSelected: ({ Kind }) => kinds.has(Kind),
     });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Entries: value.Entries, ...value.aclFilter.markFiltered(meta) };
   },
 });

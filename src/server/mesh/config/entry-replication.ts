@@ -6,7 +6,6 @@ import { anyNamespace, namespaceOf } from "../../../domain/namespaces.ts";
 import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
-import { pause } from "../../../lib/async/pause.ts";
 import { namespaceProblem } from "../../../state/namespaces/table.ts";
 import { configEntryListAll } from "../../../wire/rpc/config-entry-methods.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
@@ -149,7 +148,7 @@ async function converge(
     if (all.length >= refusedBefore) throw refused.error;
     refusedBefore = all.length;
     const wanted = wantedBeside(byKey(readConfigEntries(store, "")));
-    const planned = await planDetours({ store, wanted, yieldTurn: () => pause(clock, 0, signal) });
+    const planned = await planDetours({ store, wanted, yieldTurn: () => clock.slicer.checkpoint() });
     if (planned === undefined || planned.some(({ Entry }) => held.has(entryKey(Entry)))) throw refused.error;
     // The leader's controllers may have written the datacenter's own kinds meanwhile.
     const plan = planned.filter(({ Entry }) => rowOfKind(Entry.Kind).isReplicated);

@@ -1,5 +1,4 @@
 /** `Intention.Apply` writes or deletes one intention. Source: Consul's intention_endpoint.go. */
-import { runSliced } from "../../../lib/async/sliced-result.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import type { Authorizer } from "../../../acl/authorizer.ts";
 import { joinName, splitQualified } from "../../../domain/qualified-name.ts";
@@ -28,6 +27,7 @@ import { deleteCasMinor, findConsulBefore } from "../../older-consul.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
 import { requireRoom } from "../../space/admission.ts";
+import type { MaybeSliced, SlicedWork } from "../../../lib/async/sliced-work.ts";
 
 /** Maximum check-and-set attempts under contention. */
 const triesMax = 50;
@@ -48,7 +48,7 @@ function demandWrite(authorizer: Authorizer, intention: Intention): void {
 
 export const intentionApply = endpoint({
   method: methods.intentionApply,
-  handle: async (server, request, { authorizer, scope, signal }) => {
+  handle: async (server, request, { authorizer, scope, signal, job }) => {
     const { authority, primary, settings } = server;
     if (authority === undefined) throw new RpcError(codes.connectOff.text);
     const given = withNamespaces(request.Intention ?? Intention.zero, scope);
@@ -64,7 +64,7 @@ export const intentionApply = endpoint({
     if (request.Mutation !== null)
       throw new RpcError("Mutation field is internal only and must not be set via RPC");
     const startMs = server.clock.monotonicMs();
-    const change = await changeOf({ server, scope }, authorizer, { op: request.Op, given });
+    const change = await job.run(changeOf({ server, scope }, authorizer, { op: request.Op, given }));
     requireMigratedIntentions(scope);
     await write({ server, scope }, authorizer, change);
     server.metrics.timer("intention.apply", server.clock.monotonicMs() - startMs);
@@ -83,7 +83,7 @@ function changeOf(
   { server, scope }: ScopedContext,
   authorizer: Authorizer,
   wanted: Wanted,
-): Change | Promise<Change> {
+): MaybeSliced<Change> {
   const { op, given } = wanted;
   switch (op) {
     case "create":
@@ -93,7 +93,7 @@ function changeOf(
     case "upsert":
       return upsert(scope, authorizer, given);
     case "delete":
-      return removal({ server, scope }, authorizer, given);
+      return removal(scope, authorizer, given);
     default:
       throw new RpcError(`Invalid Intention operation: ${op}`);
   }
@@ -132,25 +132,25 @@ function creation(server: ServerContext, authorizer: Authorizer, given: Intentio
   return { op: "create", mutation: mutationOf(given, { Value }) };
 }
 
-/** Returns the intention with this ID. Rejects if it is missing or not writable by the caller. */
-async function present(
-  { server, scope }: ScopedContext,
+/** Returns the intention with this ID. Throws if it is missing or not writable by the caller. */
+function* present(
+  scope: Scope,
   authorizer: Authorizer,
   operation: { readonly id: string; readonly verb: string },
-): Promise<Intention> {
-  const found = await runSliced(server.clock, intentionById(scope, operation.id));
+): SlicedWork<Intention> {
+  const found = yield* intentionById(scope, operation.id);
   if (found === undefined)
     throw new RpcError(`Cannot ${operation.verb} non-existent intention: '${operation.id}'`);
   demandWrite(authorizer, found);
   return found;
 }
 
-async function update(
+function* update(
   { server, scope }: ScopedContext,
   authorizer: Authorizer,
   given: Intention,
-): Promise<Change> {
-  const found = await present({ server, scope }, authorizer, { id: given.ID, verb: "modify" });
+): SlicedWork<Change> {
+  const found = yield* present(scope, authorizer, { id: given.ID, verb: "modify" });
   if (destinationOf(found) !== destinationOf(given))
     throw new RpcError("Cannot modify Destination partition/namespace/name for an intention once it exists.");
   const Value = legacySource(server, given, found.ID);
@@ -174,12 +174,12 @@ function upsert(scope: Scope, authorizer: Authorizer, given: Intention): Change 
   return { op: "upsert", mutation: mutationOf(given, { Value }) };
 }
 
-async function removal(context: ScopedContext, authorizer: Authorizer, given: Intention): Promise<Change> {
+function* removal(scope: Scope, authorizer: Authorizer, given: Intention): SlicedWork<Change> {
   if (given.ID === "") {
     demandWrite(authorizer, given);
     return { op: "delete", mutation: mutationOf(given, {}) };
   }
-  const found = await present(context, authorizer, { id: given.ID, verb: "delete" });
+  const found = yield* present(scope, authorizer, { id: given.ID, verb: "delete" });
   return { op: "delete", mutation: mutationOf(found, { ID: found.ID }) };
 }
 

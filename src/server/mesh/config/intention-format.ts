@@ -8,7 +8,6 @@ import {
   proposeIntention,
 } from "../../../fsm/mesh/config-commands.ts";
 import { withHash } from "../../../wire/structs/config/rules/entry-rules.ts";
-import { runSliced } from "../../../lib/async/sliced-result.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Log } from "../../../lib/log.ts";
 import { legacyIntentions, readConfigEntry } from "../../../state/mesh/config-entries.ts";
@@ -38,7 +37,7 @@ export async function migrateLegacyIntentions(context: RootContext, log: Log): P
 /** Writes an entry for each destination that has none, and empties the legacy table. */
 async function convertLegacy(context: RootContext): Promise<void> {
   const { store, clock, consensus, settings } = context;
-  for (const Entry of await runSliced(clock, legacyEntries(legacyIntentions.walk(store)))) {
+  for (const Entry of await clock.slicer.run(legacyEntries(legacyIntentions.walk(store)))) {
     // An earlier leader may have been stopped halfway.
     if (readConfigEntry(store, { kind: Entry.Kind, name: Entry.Name }) !== undefined) continue;
     const request = { Datacenter: settings.datacenter, Entry: withHash(Entry), Op: "upsert-cas", Token: "" };

@@ -1,6 +1,5 @@
 /** The `Intention.*` endpoints. Source: Consul's intention_endpoint.go. */
 import type { RowFilter } from "../../../acl/visible.ts";
-import { inSlices, withStableRows, type SlicedRead } from "../../sliced-read.ts";
 import {
   asSliced,
   completeWork,
@@ -12,7 +11,6 @@ import {
   flatMapSliced,
   type MaybeSliced,
 } from "../../../lib/async/sliced-work.ts";
-import { runSliced } from "../../../lib/async/sliced-result.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { allowsUnmatched } from "../../../acl/access.ts";
 import { type Authorizer, isStranger } from "../../../acl/authorizer.ts";
@@ -35,7 +33,13 @@ import {
   type IntentionQueryExact,
   type IntentionQueryRequest,
 } from "../../../wire/structs/intention.ts";
-import { blockingRead, type ReadResult, type ReadMeta, type ReadOptions } from "../../blocking.ts";
+import {
+  blockingRead,
+  type ReadResult,
+  type ReadMeta,
+  type ReadOptions,
+  type SlicedRead,
+} from "../../blocking.ts";
 import {
   collectIntentions,
   collectMatches,
@@ -55,6 +59,7 @@ import type { Scope } from "../../../state/store/scope.ts";
 import { must } from "../../../lib/assert.ts";
 import { enforce, permits } from "../../../acl/declared-checks.ts";
 import { intentionRead, qualifiedServiceRead } from "../../../wire/acl/row-checks.ts";
+import { withStableIndex } from "../../steady-read.ts";
 
 function requireMesh({ authority }: ServerContext): void {
   if (authority === undefined) throw new RpcError(codes.connectOff.text);
@@ -90,16 +95,16 @@ async function readVisible(
     filter,
   }: { readonly read: SlicedRead<readonly Intention[]>; readonly filter?: RowFilter<Intention> },
 ): Promise<ReadMeta & { readonly Intentions: readonly Intention[] }> {
-  const stable = withStableRows(read, {
+  const stable = withStableIndex(read, {
     statesOf: (rows) => flatMapSliced(rows, (one) => (mayRead(caller.authorizer, one) ? [stateOf(one)] : [])),
     // The mesh has one index for all namespaces, but they must not wake each other.
     applies: (scope) => scope.hasNamespaces,
   });
-  const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+  const { value, meta } = await blockingRead({ server, caller }, request, stable);
   const aclFilter = new AclFilter(caller);
   aclFilter.pinPermissions();
-  const known = await runSliced(server.clock, withoutForeign(caller.authorizer, value));
-  const Intentions = await aclFilter.slicedRows(server, known, { may: mayRead, filter });
+  const known = withoutForeign(caller.authorizer, value);
+  const Intentions = await caller.job.run(aclFilter.rows(known, { may: mayRead, filter }));
   return { Intentions, ...aclFilter.markFiltered(meta) };
 }
 
@@ -147,7 +152,7 @@ const get = endpoint({
       if (!mayRead(caller.authorizer, found)) throw new PermissionDeniedError();
       return { index, value: found };
     }
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, read));
+    const { value, meta } = await blockingRead({ server, caller }, request, read);
     return { Intentions: [value], DataOrigin: "", ...meta };
   },
 });
@@ -218,8 +223,8 @@ const match = endpoint({
       }
       return { index, value };
     };
-    const stable = withStableRows(read, { statesOf: statesOfMatches });
-    const { value, meta } = await blockingRead({ server, caller }, request, inSlices(server, stable));
+    const stable = withStableIndex(read, { statesOf: statesOfMatches });
+    const { value, meta } = await blockingRead({ server, caller }, request, stable);
     // Destinations are found in any letter case.
     for (const one of side === "destination" ? value.flat() : [])
       if (one.DestinationName !== anyService) enforce(caller.authorizer, intentionRead, destinationOf(one));
@@ -281,7 +286,7 @@ const check = endpoint({
     function* select(): SlicedWork<readonly Intention[]> {
       return yield* filterSliced(yield* asSliced(search), (one) => intentionMatches(one, to.side, to.party));
     }
-    const about = await runSliced(server.clock, select());
+    const about = await caller.job.run(select());
     const { isAllowed } = decide(about, to, { isAllowedByDefault, mayHavePermissions: false });
     return { Allowed: isAllowed };
   },

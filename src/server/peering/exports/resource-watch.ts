@@ -4,10 +4,9 @@
  * Each resource has its own watch, so a change costs only the affected reads. Changes are coalesced while the consumer
  * is not reading.
  */
-import { runSliced } from "../../../lib/async/sliced-result.ts";
-import { asSliced, startWork, type MaybeSliced, isSliced } from "../../../lib/async/sliced-work.ts";
+import { startWork, type MaybeSliced } from "../../../lib/async/sliced-work.ts";
 import type { Clock } from "../../../lib/clock.ts";
-import { pause, waitForWake } from "../../../lib/async/pause.ts";
+import { waitForWake } from "../../../lib/async/pause.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
 import { isSameValue } from "../../../lib/collections/same-value.ts";
 import { WatchSet } from "../../../state/store/watch.ts";
@@ -35,31 +34,24 @@ export interface ResourceWatchOptions {
 /** Marks all resources not in `retained` for resending, even if unchanged. */
 export type Forget = (retained: ReadonlySet<string>) => void;
 
-/** Yields to the event loop after this time. */
-const roundMs = 10;
-
 /** Runs until `signal` aborts. Rejects with errors from `list` and `read`. */
 export async function* watchResources(
   options: ResourceWatchOptions,
   signal: AbortSignal,
 ): AsyncGenerator<{ readonly id: string; readonly message: Uint8Array }, void> {
   using follower = new ResourceWatcher(options);
-  let roundStartMs = options.clock.monotonicMs();
   while (!signal.aborted) {
     if (follower.isListDue) await follower.list();
     if (signal.aborted) return;
     const id = follower.nextDue();
     if (id === undefined) {
       if (!follower.isListDue) await follower.change(signal);
-      roundStartMs = options.clock.monotonicMs();
       continue;
     }
     const message = await follower.news(id);
     if (signal.aborted) return;
     if (message !== undefined) yield { id, message };
-    if (options.clock.monotonicMs() - roundStartMs < roundMs) continue;
-    await pause(options.clock, 0, signal);
-    roundStartMs = options.clock.monotonicMs();
+    await options.clock.slicer.checkpoint();
   }
 }
 
@@ -130,7 +122,7 @@ class ResourceWatcher implements Disposable {
       id,
       this.#options.store.watches.watch(watch, () => this.#markDue(id)),
     );
-    const message = isSliced(reading) ? await runSliced(this.#options.clock, reading) : reading;
+    const message = await this.#options.clock.slicer.run(reading);
     if (message === undefined) return undefined;
     if (!isForgotten && lastSent !== undefined && sameBytes(lastSent, message)) return undefined;
     this.#sent.set(id, message);
@@ -152,7 +144,7 @@ class ResourceWatcher implements Disposable {
       this.#isListDue = true;
       this.#wake();
     });
-    this.#sources = await runSliced(this.#options.clock, asSliced(listing));
+    this.#sources = await this.#options.clock.slicer.run(listing);
     for (const [id, { given }] of this.#sources) {
       const known = before.get(id);
       if (known === undefined || !isSameValue(known.given, given)) this.#due.add(id);

@@ -4,7 +4,6 @@
  * Instances are batched into transactions, so that a large service takes few commands. A service goes to the
  * local namespace with the name of its own, once that exists.
  */
-import { runSliced } from "../../../lib/async/sliced-result.ts";
 import {
   afterWork,
   allSliced,
@@ -217,14 +216,13 @@ function importIntoNewNamespaces(server: Importer, peering: Peering, state: Impo
 async function write(server: Importer, peering: Peering, changes: readonly Change[]): Promise<void> {
   currentPeering(server, peering);
   const byNamespace = new Map<string, Map<string, readonly ImportedInstance[]>>();
-  const all = await runSliced(server.clock, allSliced(changes.map((change) => asSliced(change.wanted()))));
+  const all = await server.clock.slicer.run(allSliced(changes.map((change) => asSliced(change.wanted()))));
   for (const [name, instances] of all.flatMap((wanted) => [...wanted]))
     getOrCreate(byNamespace, namespacePart(name), () => new Map()).set(localName(name), instances);
   for (const [namespace, wanted] of byNamespace) {
     if (namespaceProblem(server.store, namespace) !== undefined) continue;
     const bound = { ...server, store: server.store.in(namespace), consensus: consensusIn(server, namespace) };
-    const ops = await runSliced(
-      server.clock,
+    const ops = await server.clock.slicer.run(
       planImport(bound.store.peer(peering.Name), wanted, server.clock.wallMs()),
     );
     for (let at = 0; at < ops.length; at += opsMax) await apply(bound, ops.slice(at, at + opsMax));

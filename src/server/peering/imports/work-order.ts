@@ -1,4 +1,3 @@
-import { runSliced, SlicedResult } from "../../../lib/async/sliced-result.ts";
 import type { SlicedWork } from "../../../lib/async/sliced-work.ts";
 import type { Clock } from "../../../lib/clock.ts";
 
@@ -14,8 +13,7 @@ export class WorkOrder {
 
   /** Starts the work synchronously, unless earlier work is pending. */
   async run<T>(work: SlicedWork<T>): Promise<T> {
-    const outcome =
-      this.#last?.then(() => runSliced(this.#clock, work)) ?? new SlicedResult(this.#clock, work).result();
+    const outcome = this.#last?.then(() => this.#clock.slicer.run(work)) ?? this.#clock.slicer.run(work);
     if (outcome instanceof Promise) {
       const end = (): void => {
         if (this.#last === last) this.#last = undefined;
