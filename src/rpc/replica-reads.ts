@@ -20,7 +20,10 @@ export const replicaTimeoutMs = 2_000;
 /** The healthy replicas; see `agent/servers/replicas.ts`. */
 export interface ReplicaSource {
   serves(datacenter: string): boolean;
-  acquire(cancel: () => void): (Disposable & { readonly server: RpcServer }) | undefined;
+  acquire(
+    cancel: () => void,
+    method: { readonly isSticky?: true },
+  ): (Disposable & { readonly server: RpcServer }) | undefined;
   admitReply(server: RpcServer, lastContactNs: number): boolean;
   withdraw(server: RpcServer, reason: string): void;
 }
@@ -85,7 +88,7 @@ async function sendToReplica<Q, R>(
   const { replicas, timeouts } = deps;
   const aborting = new AbortController();
   const abort = (): void => aborting.abort();
-  using replica = replicas.acquire(abort);
+  using replica = replicas.acquire(abort, method);
   if (replica === undefined) return undefined;
   const { server } = replica;
   const isBlocking = ((request as ReadRequest).MinQueryIndex ?? 0) > 0;

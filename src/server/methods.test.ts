@@ -90,6 +90,7 @@ const ownMethods = new Set([
   "Operator.ReportBackup",
   "Operator.WriteGate",
   "Stream.Read",
+  "Stream.Snapshot",
   "ACL.BrowserMethods",
   "ACL.OIDCAuthURL",
   "ACL.OIDCCallback",

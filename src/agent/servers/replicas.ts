@@ -43,6 +43,8 @@ export class Replicas implements Disposable {
   #isPresent = false;
   #timer: Disposable;
   #isStopped = false;
+  /** The replica that gets the calls of sticky methods while it is healthy. */
+  #stickyName = "";
 
   constructor(deps: ReplicasDeps) {
     this.#deps = deps;
@@ -60,9 +62,14 @@ export class Replicas implements Disposable {
   }
 
   /** Picks the next healthy replica. Calls `cancel` if it turns unhealthy before the result is disposed. */
-  acquire(cancel: () => void): (Disposable & { readonly server: ServerInfo }) | undefined {
-    const [replica] = this.#healthy.values();
+  acquire(
+    cancel: () => void,
+    { isSticky }: { readonly isSticky?: true } = {},
+  ): (Disposable & { readonly server: ServerInfo }) | undefined {
+    const [next] = this.#healthy.values();
+    const replica = (isSticky && this.#healthy.get(this.#stickyName)) ?? next;
     if (replica === undefined) return undefined;
+    if (isSticky === true) this.#stickyName = replica.server.name;
     const { server, cancels } = replica;
     this.#healthy.delete(server.name);
     this.#healthy.set(server.name, replica);

@@ -2,3 +2,6 @@
 export const streamTopicsMax = 256;
 /** Maximum topics of one kind that cover the same row, which is sent once for each. */
 export const streamOverlapMax = 8;
+
+/** A server keeps an unfinished snapshot for this long after the request for its latest chunk. */
+export const streamProgressTimeoutMs = 30_000;

@@ -17,13 +17,13 @@ import { secondNs } from "../../lib/duration.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { streamApi } from "../../wire/api/agent.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
-import { streamRead } from "../../wire/rpc/stream-methods.ts";
-import { isOutdated, StreamRequest, type StreamReply } from "../../wire/structs/stream.ts";
+import { StreamRequest, type StreamReply } from "../../wire/structs/stream.ts";
 import { requestAuthorizer } from "../agent/agent-acl.ts";
 import { consistencyOf, datacenterOf, tokenOf } from "../read-params.ts";
 import { metaHeaders } from "../respond.ts";
 import { sseHeaders } from "./sse.ts";
 import { parsePosition, type StreamPosition } from "./stream-position.ts";
+import { readStream, type SourceReply } from "./stream-source.ts";
 import { renderError, StreamSubscriber } from "./stream-subscriber.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
@@ -44,13 +44,9 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
   const topics = all.filter((topic) => !isEvents(topic)).map(utf8ByteString);
   const changesOnly = request.query.has("changes");
   const base = StreamRequest.make({ ...modeOf(request, context), Topics: topics, ChangesOnly: changesOnly });
-  const read = async (options: Partial<StreamRequest>): Promise<StreamReply> => {
-    const args = { ...base, ...options };
-    const reply = await context.rpc.call(streamRead, args, request.signal);
-    if (!isOutdated(reply, args)) return reply;
-    // Waits for an election like any read, and fails without a leader.
-    return context.rpc.call(streamRead, { ...args, AllowStale: false, MaxQueryTime: 1 }, request.signal);
-  };
+  const source = { context, clock: agent.clock, signal: request.signal };
+  const read = (options: Partial<StreamRequest>): Promise<SourceReply> =>
+    readStream(source, { ...base, ...options });
   const authorizer = async (): Promise<Authorizer> => requestAuthorizer(agent, request);
   const subscriber = new StreamSubscriber({
     renderings: context.renderings,
@@ -73,7 +69,7 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
     return { status: 200, headers: sseHeaders, body: renderError(refused) };
   }
   const meta = first === undefined ? {} : metaHeaders(first);
-  return { status: 200, headers: { ...sseHeaders, ...meta }, body: subscriber.parts(first) };
+  return { status: 200, headers: { ...sseHeaders, ...meta }, body: subscriber.parts() };
 }
 
 /** By default any server responds while it has contact with a leader, which spares the leader. */

@@ -6,11 +6,12 @@ import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteJson } from "../../wire/schema/json-text.ts";
-import type { StreamEvent, StreamReply, StreamRequest } from "../../wire/structs/stream.ts";
+import type { StreamEvent, StreamRequest } from "../../wire/structs/stream.ts";
 import { userEventJson } from "../agent/event-routes.ts";
 import { type Renderings, renderOnce } from "../rendering.ts";
 import { renderEvent, renderHeartbeat } from "./sse.ts";
 import { renderPositionSuffix, type StreamPosition } from "./stream-position.ts";
+import type { SourceReply } from "./stream-source.ts";
 import type { Slicer } from "../../lib/scheduling/slicer.ts";
 
 /** Heartbeat interval of an idle stream. */
@@ -19,6 +20,8 @@ const heartbeatMs = 15_000;
 const slowMs = 1000;
 /** Characters of snapshot events after which a response chunk ends. */
 const unitsInOnePart = 128 * 1024;
+/** A stream ends if its snapshot is interrupted again after this many new beginnings. */
+const restartsMax = 3;
 
 /** User events received by the agent. */
 interface UserEventSource {
@@ -39,7 +42,7 @@ export interface SubscriberDeps {
   readonly slicer: Slicer;
   readonly clock: Clock;
   /** Reads changes from a server; `undefined` if only user events are subscribed. */
-  readonly read: ((options: Partial<StreamRequest>) => Promise<StreamReply>) | undefined;
+  readonly read: ((options: Partial<StreamRequest>) => Promise<SourceReply>) | undefined;
   /** `undefined` if no user events are subscribed. */
   readonly events: UserEventTopics | undefined;
   /** Position to resume from; `undefined` for a new subscriber. */
@@ -52,7 +55,7 @@ export interface SubscriberDeps {
 
 /** Outcome of waiting for the next thing to send. */
 type Next =
-  | { readonly kind: "reply"; readonly reply: StreamReply }
+  | { readonly kind: "reply"; readonly reply: SourceReply }
   | { readonly kind: "failed"; readonly error: unknown }
   | { readonly kind: "events" }
   | { readonly kind: "time" };
@@ -68,6 +71,10 @@ export class StreamSubscriber {
   #inFlight: Promise<Next> | undefined;
   /** True once the initial snapshot and events have been sent. */
   #begun = false;
+  /** The reply to render next. A variable of a generator would keep its rows for as long as the stream lasts. */
+  #reply: SourceReply | undefined;
+  /** True once a snapshot has ended in an error event. */
+  #hasFailed = false;
 
   constructor(deps: SubscriberDeps) {
     this.#deps = deps;
@@ -80,22 +87,24 @@ export class StreamSubscriber {
   /**
    * Makes the first read before the response starts, so that a failure can be an HTTP error. Rejects as `read` does.
    */
-  async begin(): Promise<StreamReply | undefined> {
+  async begin(): Promise<SourceReply | undefined> {
     const { read, start, events } = this.#deps;
     this.#authorizer = await events?.authorizer();
     if (read === undefined) return undefined;
     // A resuming client gets an immediate reply, so it knows that it is connected even if nothing changed.
     const resumes = start !== undefined && start.index > 0;
-    return read(resumes ? { ...this.#resume(), MaxQueryTime: 1 } : {});
+    this.#reply = await read(resumes ? { ...this.#resume(), MaxQueryTime: 1 } : {});
+    return this.#reply;
   }
 
   /** Yields response chunks on demand. Ends when the client disconnects or is too slow, or a server fails. */
-  async *parts(first: StreamReply | undefined): AsyncGenerator<string | Uint8Array> {
-    const { clock, signal } = this.#deps;
-    if (first !== undefined) yield* this.#renderReply(first);
-    const received = first === undefined ? this.#newUserEvents() : await this.#userEventsAfterSnapshot();
+  async *parts(): AsyncGenerator<string | Uint8Array> {
+    const { clock, signal, read } = this.#deps;
+    yield* this.#renderReply();
+    if (this.#hasFailed) return;
+    const received = read === undefined ? this.#newUserEvents() : await this.#userEventsAfterSnapshot();
     // The stream may stay idle for long, so confirm the connection with a heartbeat.
-    yield first === undefined && received === "" ? renderHeartbeat(this.#id()) : received;
+    yield read === undefined && received === "" ? renderHeartbeat(this.#id()) : received;
     this.#begun = true;
     while (!signal.aborted) {
       const next = await this.#nextAuthorized();
@@ -103,7 +112,9 @@ export class StreamSubscriber {
       const sinceMs = clock.monotonicMs();
       switch (next.kind) {
         case "reply":
-          yield* this.#renderReply(next.reply);
+          this.#reply = next.reply;
+          yield* this.#renderReply();
+          if (this.#hasFailed) return;
           break;
         case "events":
           yield this.#newUserEvents();
@@ -139,7 +150,10 @@ export class StreamSubscriber {
   async #isBehind(): Promise<boolean> {
     if (this.#deps.read === undefined) return false;
     const next = await this.#poll({ MaxQueryTime: 1 });
-    if (next.kind === "reply" && next.reply.IsLate) return true;
+    if (next.kind === "reply" && next.reply.IsLate) {
+      next.reply.rest?.cancel();
+      return true;
+    }
     this.#inFlight = Promise.resolve(next);
     return false;
   }
@@ -201,11 +215,14 @@ export class StreamSubscriber {
   }
 
   /** Renders a server's reply and advances the position. */
-  async *#renderReply(reply: StreamReply): AsyncGenerator<string | Uint8Array> {
+  async *#renderReply(): AsyncGenerator<string | Uint8Array> {
+    const reply = this.#reply;
+    this.#reply = undefined;
+    if (reply === undefined) return;
+    if (reply.Snapshot) return yield* this.#completeSnapshot(reply);
     const events = reply.Events ?? [];
     // Older servers send no epoch, and do not check it.
-    if (reply.Snapshot || this.#epoch === "") this.#epoch = reply.Epoch;
-    if (reply.Snapshot) return yield* this.#snapshot(reply, events);
+    if (this.#epoch === "") this.#epoch = reply.Epoch;
     if (events.length === 0) {
       // A restore rolled the state back, or this server lags. Request a snapshot from the leader.
       if (reply.Index < this.#index) this.#inFlight = this.#poll({ AllowStale: false, Resume: false });
@@ -221,22 +238,43 @@ export class StreamSubscriber {
     this.#index = Math.max(this.#index, reply.Index);
   }
 
-  *#snapshot(reply: StreamReply, events: readonly StreamEvent[]): Generator<string | Uint8Array> {
-    const reset = this.#begun || this.#deps.start !== undefined;
+  /** Replaces an interrupted snapshot with a reset. */
+  async *#completeSnapshot(first: SourceReply): AsyncGenerator<string> {
+    let failure: unknown = "the snapshot was interrupted too often";
+    try {
+      if (yield* this.#snapshot(first, this.#begun || this.#deps.start !== undefined)) return;
+      for (let count = 0; count < restartsMax && first.rest !== undefined; count += 1)
+        if (yield* this.#snapshot(await first.rest.restart(), true)) return;
+    } catch (error) {
+      failure = error;
+    }
+    this.#hasFailed = true;
+    // The client has some rows, so its next connection must begin with a reset.
+    yield renderError(failure, { id: `0${this.#suffix()}` });
+  }
+
+  /** Asks for each chunk when the client has taken the previous one. Returns false if the snapshot was interrupted. */
+  async *#snapshot(reply: SourceReply, reset: boolean): AsyncGenerator<string, boolean> {
+    this.#epoch = reply.Epoch;
     const about = JSON.stringify({ index: reply.Index, snapshot: true, reset });
     // A client that reconnects within a reset must get a reset again, also from a server that could resume.
     const position = reset && !this.#deps.changesOnly ? { id: `0${this.#suffix()}` } : {};
-    yield renderEvent({ event: "snapshot-begin", data: about, ...position });
-    let part = "";
-    for (const { Op, Data } of this.#deps.changesOnly ? [] : events) {
-      part += renderEvent({ event: Op, data: Data });
-      if (part.length < unitsInOnePart) continue;
-      yield part;
-      part = "";
+    let chunk: SourceReply | undefined = reply;
+    try {
+      yield renderEvent({ event: "snapshot-begin", data: about, ...position });
+      for (;;) {
+        if (!this.#deps.changesOnly) yield* renderRows(chunk.Events ?? []);
+        if (chunk.rest === undefined) break;
+        await this.#deps.slicer.checkpoint("renderings");
+        chunk = await chunk.rest.next();
+        if (chunk === undefined) return false;
+      }
+    } finally {
+      chunk?.rest?.cancel();
     }
-    if (part !== "") yield part;
     this.#index = reply.Index;
     yield renderEvent({ event: "snapshot-end", data: about, id: this.#id() });
+    return true;
   }
 
   /**
@@ -270,6 +308,17 @@ export class StreamSubscriber {
   }
 }
 
+function* renderRows(events: readonly StreamEvent[]): Generator<string> {
+  let part = "";
+  for (const { Op, Data } of events) {
+    part += renderEvent({ event: Op, data: Data });
+    if (part.length < unitsInOnePart) continue;
+    yield part;
+    part = "";
+  }
+  if (part !== "") yield part;
+}
+
 /** The last event of each commit carries the id. */
 function* renderChanges(events: readonly StreamEvent[], suffix: string): SlicedWork<string> {
   const parts = yield* collectSliced(events.entries(), ([at, { Index, Op, Data }]) =>
@@ -281,6 +330,6 @@ function* renderChanges(events: readonly StreamEvent[], suffix: string): SlicedW
 }
 
 /** Renders the event that ends a stream. */
-export function renderError(error: unknown): string {
-  return renderEvent({ event: "error", data: JSON.stringify({ error: messageOf(error) }) });
+export function renderError(error: unknown, position: { readonly id?: string } = {}): string {
+  return renderEvent({ event: "error", data: JSON.stringify({ error: messageOf(error) }), ...position });
 }

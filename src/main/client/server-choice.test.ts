@@ -127,7 +127,7 @@ async function agentOf(...names: readonly string[]) {
     for (let at = 0; at < count; at += 1) await read(over);
     return received.join(" ");
   };
-  return { network, clock, stub, received, requests, polled, read, trace };
+  return { network, clock, stub, received, requests, polled, read, trace, rpc };
 }
 
 test("without replicas, stale reads stay with one server and nothing is polled", async () => {
@@ -140,6 +140,16 @@ test("only stale reads of the local datacenter rotate over the replicas", async 
   expect(await trace(4)).toBe("r1 r2 r1 r2");
   expect(await trace(2, { AllowStale: false })).toBe("v1 v1");
   expect(await trace(2, { Datacenter: "dc2" })).toBe("v1 v1");
+});
+
+test("the calls of a sticky method stay with one replica until it fails", async () => {
+  const { rpc, stub, received } = await agentOf("v1", "r1", "r2", "r3");
+  const request = KeyRequest.make({ Datacenter: "dc1", AllowStale: true });
+  for (let at = 0; at < 5; at += 1) {
+    if (at === 2) stub("r1").fault = new NoLeaderError();
+    await rpc.call({ ...kvsGet, isSticky: true }, request);
+  }
+  expect(received.join(" ")).toBe("r1 r1 r1 v1 r2 r2");
 });
 
 test("a replica that trails the log is unused until it has caught up", async () => {

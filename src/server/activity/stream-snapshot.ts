@@ -1,27 +1,21 @@
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
-import { forEachSliced, type SlicedWork, completeWork } from "../../lib/async/sliced-work.ts";
+import { asSliced, forEachSliced, startWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { activityOf } from "../../state/activity/events.ts";
-import { activityEvent } from "../../state/events/change-events.ts";
+import { activityEvent, type TopicRow } from "../../state/events/change-events.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import type { StreamEvent } from "../../wire/structs/stream.ts";
-import { SharedEvent } from "../stream/stream-rows.ts";
-import type { NamedTopic } from "../stream/stream-topics.ts";
 import { mayReadKind, visibilityOf } from "./visibility.ts";
 
-/** Renders the readable events that the stream topic `activity` begins with, oldest first. */
-export function* activitySnapshot(
-  scope: Scope,
-  authorizer: Authorizer,
-  { text }: NamedTopic,
-): SlicedWork<StreamEvent[]> {
+/** Returns the readable rows that the stream topic `activity` has at the call, oldest first. */
+export function activityRows(scope: Scope, authorizer: Authorizer): SlicedWork<TopicRow[]> {
+  return asSliced(startWork(collectRows(scope, authorizer)));
+}
+
+function* collectRows(scope: Scope, authorizer: Authorizer): SlicedWork<TopicRow[]> {
   const kinds = activityKinds.filter((kind) => mayReadKind(authorizer, kind));
-  const events: StreamEvent[] = [];
-  yield* forEachSliced(activityOf(scope, { kinds, visible: visibilityOf(authorizer) }), (row) => {
-    const event = completeWork(
-      new SharedEvent(activityEvent(row), { text, isSnapshot: true }).seenBy(authorizer),
-    );
-    if (event !== undefined) events.push(event);
-  });
-  return events.reverse();
+  const rows: TopicRow[] = [];
+  yield* forEachSliced(activityOf(scope, { kinds, visible: visibilityOf(authorizer) }), (row) =>
+    rows.push(activityEvent(row).changed),
+  );
+  return rows.reverse();
 }

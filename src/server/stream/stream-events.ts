@@ -1,4 +1,4 @@
-/** Computes the events of stream topics. Identical requests at the same index share the work. */
+/** Computes the changes of stream topics. Identical requests at the same index share the work. */
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
@@ -8,7 +8,6 @@ import {
   asSliced,
   concatSliced,
   type SlicedWork,
-  forEachSliced,
   isSliced,
   mapSliced,
   startWork,
@@ -20,13 +19,10 @@ import type { Commit } from "../../state/store/change-log.ts";
 import {
   eventsOfTopics,
   respelledNodes,
-  topicRows,
   type Topic,
   type TopicEvent,
-  type TopicRow,
 } from "../../state/events/change-events.ts";
 import type { StreamEvent } from "../../wire/structs/stream.ts";
-import { activitySnapshot } from "../activity/stream-snapshot.ts";
 import { SharedEvent } from "./stream-rows.ts";
 import type { NamedTopic } from "./stream-topics.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -34,15 +30,11 @@ import { isReplaced } from "../../state/kv/history.ts";
 import { kvHistoryLog } from "../../state/kv/tables.ts";
 import { kvHistoryIndex } from "../../state/kv/history.ts";
 
-/** Snapshots with more rows or characters than this are shared by concurrent requests, then released. */
-const cachedRowsMax = 4096;
-const cachedUnitsMax = 1024 * 1024;
-
 /** Topics whose rows are identified by their node's name. */
 const topicsByNode: ReadonlySet<Topic["kind"]> = new Set(["catalog", "nodes", "checks", "health"]);
 
 /** Size of an event that is not rendered. */
-const eventBytes = 200;
+export const eventBytes = 200;
 
 /** The unfiltered result shared by identical requests. */
 interface SharedResult {
@@ -93,10 +85,6 @@ class SharedResults {
     this.#retain(key, result);
   }
 
-  delete(key: string): void {
-    this.#entries.delete(key);
-  }
-
   /** Releases the results, and retains none that are still being built. */
   outdate(): void {
     this.#isOutdated = true;
@@ -131,7 +119,7 @@ export function incarnationOf(scope: Scope): string {
 }
 
 /** Neither a purge of the key history nor the removal of a namespace appears in the change log. */
-function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
+export function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
   return (
     `${incarnationOf(scope)} ${scope.maxIndex(kvHistoryIndex)}/` +
     topics.map(({ text }) => `${text.length} ${text}`).join("")
@@ -141,65 +129,10 @@ function keyOf(scope: Scope, topics: readonly NamedTopic[]): string {
 export interface Subscription {
   readonly topics: readonly NamedTopic[];
   readonly authorizer: Authorizer;
-  readonly cache: EventCache;
-}
-
-/** Returns the readable rows. Captures them before its first yield. */
-export function* snapshotEvents(
-  scope: Scope,
-  { topics, authorizer, cache }: Subscription,
-): SlicedWork<readonly StreamEvent[]> {
-  const activityTopic = topics.find(({ topic }) => topic.kind === "activity");
-  const activity = activityTopic && startWork(activitySnapshot(scope, authorizer, activityTopic));
-  const key = `all ${keyOf(scope, topics)}`;
-  const shared = cache.current(scope);
-  const eventsOf = ({ text, topic }: NamedTopic): SlicedWork<SharedEvent[]> =>
-    sharedEvents(topicRows(scope, topic), text);
-  const found = shared.get(key) ?? shared.add(key, concatSliced(topics.map(eventsOf)));
-  const { all } = isSliced(found) ? yield* found : found;
-  const events: StreamEvent[] = [];
-  let units = 0;
-  for (const one of all) {
-    const seen = one.seenBy(authorizer);
-    const event = isSliced(seen) ? yield* seen : seen;
-    if (event !== undefined) events.push(event);
-    units += event?.Data.length ?? 0;
-    yield;
-  }
-  if (all.length > cachedRowsMax || units > cachedUnitsMax) shared.delete(key);
-  else shared.recordRendered(key, units);
-  return activity === undefined ? events : events.concat(yield* asSliced(activity));
-}
-
-function* sharedEvents(rows: SlicedWork<TopicRow[]>, text: NamedTopic["text"]): SlicedWork<SharedEvent[]> {
-  const about = { text, isSnapshot: true };
-  const events: SharedEvent[] = [];
-  for (const changed of yield* rows) {
-    const index = indexOf(changed);
-    events.push(new SharedEvent({ index: isSliced(index) ? yield* index : index, changed }, about));
-    if (events.length % stepsPerYield === 0) yield;
-  }
-  return events;
-}
-
-/** Returns a row's modify index; for composite rows, that of their main parts. */
-function indexOf({ kind, row }: TopicRow): MaybeSliced<number> {
-  if (row === undefined) return 0;
-  if (kind === "config-entry") return row.entry?.ModifyIndex ?? 0;
-  if (kind === "instance") return row.Service?.ModifyIndex ?? 0;
-  if (kind === "service-state") return highest(row, ({ Service }) => Service?.ModifyIndex ?? 0);
-  if (kind === "node-state") return highest(row.Checks ?? [], ({ ModifyIndex }) => ModifyIndex);
-  return kind === "transition" || kind === "activity" ? row.Index : row.ModifyIndex;
-}
-
-function* highest<T>(parts: readonly T[], indexOfPart: (part: T) => number): SlicedWork<number> {
-  let index = 0;
-  yield* forEachSliced(parts, (part) => (index = Math.max(index, indexOfPart(part))));
-  yield;
-  return index;
 }
 
 export interface Resumption extends Subscription {
+  readonly cache: EventCache;
   /** The subscriber has seen everything up to this index. */
   readonly from: number;
   /** See `StreamRequest.IsConnected`. */

@@ -53,6 +53,10 @@ export class SharedEvent {
     return this.#source.index;
   }
 
+  get renderedUnits(): number {
+    return this.#snapshotEvent?.Data.length ?? 0;
+  }
+
   /** Returns the filtered event, or `undefined` if the caller may read none of it. */
   seenBy(authorizer: Authorizer): MaybeSliced<StreamEvent | undefined> {
     const { changed } = this.#source;

@@ -1,9 +1,9 @@
 /**
  * Change streams: a snapshot of some topics, then every change in log order.
  *
- * A stream is a sequence of requests, each carrying the previous index and epoch. Servers keep no subscriber state, so
- * any server can serve the next request and slow subscribers cost no memory. An index is valid only within its epoch:
- * one cluster's history, seen with one set of permissions.
+ * A stream is a sequence of requests, each carrying the previous index and epoch. Servers keep no subscriber state
+ * after the snapshot, so any server can serve the next request. An index is valid only within its epoch: one cluster's
+ * history, seen with one set of permissions.
  */
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { isSliced } from "../../lib/async/sliced-work.ts";
@@ -12,8 +12,14 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { isSkippedIndex } from "../../state/cluster/skipped-indexes.ts";
 import { watchTopic } from "../../state/events/change-events.ts";
 import { WatchSet } from "../../state/store/watch.ts";
-import { streamRead } from "../../wire/rpc/stream-methods.ts";
-import { isOutdated, type StreamReply, type StreamRequest } from "../../wire/structs/stream.ts";
+import { streamRead, streamSnapshot } from "../../wire/rpc/stream-methods.ts";
+import {
+  isOutdated,
+  type StreamChunk,
+  type StreamChunkRequest,
+  type StreamReply,
+  type StreamRequest,
+} from "../../wire/structs/stream.ts";
 import { readMeta, waitForChange } from "../blocking.ts";
 import {
   endpoint,
@@ -23,13 +29,10 @@ import {
   type ServerContext,
 } from "../context.ts";
 import { historyIdOf } from "../leader/history-id.ts";
-import {
-  changeEvents,
-  EventCache,
-  incarnationOf,
-  snapshotEvents,
-  type Subscription,
-} from "./stream-events.ts";
+import { firstPosition, versionOf } from "./frozen-state.ts";
+import { FrozenStates } from "./frozen-states.ts";
+import { SnapshotTransfers, type ChunkCall } from "./snapshot-transfers.ts";
+import { changeEvents, EventCache, incarnationOf, type Subscription } from "./stream-events.ts";
 import { authorizeTopics, parseTopics } from "./stream-topics.ts";
 
 /** Interval at which waiting streams check their server's contact with the leader. */
@@ -40,6 +43,8 @@ interface Streams {
   readonly epochs: WeakMap<Authorizer, { readonly historyId: string; readonly epoch: string }>;
   readonly contact: ContactWatch;
   readonly events: EventCache;
+  readonly states: FrozenStates;
+  readonly transfers: SnapshotTransfers;
 }
 
 interface StreamContext extends ScopedContext {
@@ -122,8 +127,39 @@ async function snapshot(
   const { server, scope } = context;
   const index = Math.max(1, scope.changes.lastIndex);
   const Epoch = epochOf(context, subscription.authorizer);
-  const Events = request.ChangesOnly ? [] : await context.job.run(snapshotEvents(scope, subscription));
-  return { Events, Snapshot: true, IsLate: false, Epoch, ...readMeta(server, request, index) };
+  const state = request.ChangesOnly
+    ? undefined
+    : context.streams.states.get(scope, subscription, versionOf(scope));
+  const all = state && (await context.job.run(state.read(subscription.authorizer, firstPosition, Infinity)));
+  return {
+    Events: all?.events ?? [],
+    Snapshot: true,
+    IsLate: false,
+    Epoch,
+    ...readMeta(server, request, index),
+  };
+}
+
+async function readChunk(
+  context: StreamContext,
+  request: StreamChunkRequest,
+  caller: Caller,
+): Promise<StreamChunk> {
+  const { server, streams } = context;
+  const topics = parseTopics(request.Topics ?? []);
+  const isFirst = request.Transfer === "";
+  if (isFirst && request.RequireConsistent) {
+    await server.consensus.verifyLeader();
+    await caller.refresh?.();
+  }
+  const authorize: ChunkCall["authorize"] = () => {
+    const { authorizer } = caller;
+    return { topics: authorizeTopics(authorizer, topics), authorizer, epoch: epochOf(context, authorizer) };
+  };
+  const call = { server, caller, authorize };
+  const content = await (isFirst ? streams.transfers.start(call) : streams.transfers.continue(call, request));
+  const meta = readMeta(server, request, content?.Index ?? 1);
+  return { Events: [], Transfer: "", Epoch: "", ...content, IsLost: content === undefined, ...meta };
 }
 
 /** The waiting streams of a server share one timer. */
@@ -147,14 +183,28 @@ function onOutdated({ server, streams }: StreamContext, request: StreamRequest, 
 
 export function streamEndpoints(): readonly AnyEndpoint[] {
   const contact: ContactWatch = { waiting: new Map(), timer: undefined };
-  const streams: Streams = { epochs: new WeakMap(), contact, events: new EventCache() };
+  const states = new FrozenStates();
+  const transfers = new SnapshotTransfers(states);
+  const streams: Streams = { epochs: new WeakMap(), contact, events: new EventCache(), states, transfers };
+  const contextOf = (server: ServerContext, { scope, job }: Caller): StreamContext => ({
+    server,
+    scope,
+    streams,
+    job,
+  });
   return [
     endpoint({
       method: streamRead,
       // It follows no topic that the token cannot read, and keeps its scope while the permissions change.
       servesStrangers: true,
-      handle: (server, request, caller) =>
-        read({ server, scope: caller.scope, streams, job: caller.job }, request, caller),
+      handle: (server, request, caller) => read(contextOf(server, caller), request, caller),
+    }),
+    endpoint({
+      method: streamSnapshot,
+      servesStrangers: true,
+      // A snapshot counts as one request, whatever its size.
+      isUnmetered: (request) => transfers.isProgress(request),
+      handle: (server, request, caller) => readChunk(contextOf(server, caller), request, caller),
     }),
   ];
 }

@@ -122,6 +122,8 @@ export class PendingChanges {
 export class ChangeLog {
   /** Number of commands so far that amended an entry, which adds no commit. */
   amendments = 0;
+  /** Number of commands so far that erased earlier values, even if no retained commit had one. */
+  purges = 0;
   readonly #limits: ChangeLogLimits;
   /** The slots of evicted commits are empty. */
   #commits: (RetainedCommit | undefined)[] = [];
@@ -231,6 +233,7 @@ export class ChangeLog {
     const { erasure, rowCount: count } = pending;
     if (erasure !== undefined) {
       this.#commits = erasure.commits;
+      this.purges += 1;
       this.#erasures += erasure.count;
       this.#erasedThrough = Math.max(this.#erasedThrough, erasure.through);
     }

@@ -56,6 +56,7 @@ export const features = {
   updateSequences:    { level: 11, audience: "servers",      unknownPeers: "pass",  text: "A numbered update" },
   clusterTime:        { level: 11, audience: "servers",      unknownPeers: "pass",  text: "The cluster time" },
   origins:            { level: 13, audience: "servers",      unknownPeers: "pass",  text: "The origin of a request" },
+  streamChunks:       { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A snapshot in chunks" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },

@@ -39,6 +39,8 @@ interface Traits<Q, R> {
   readonly isRetainable?: true;
   /** Runs in the agent's own share of the thread, and needs no room: renewals, check updates and token resolution. */
   readonly isPrioritized?: true;
+  /** Successive calls must reach the same server, so they do not rotate among read replicas. */
+  readonly isSticky?: true;
   /** Servers refuse the method, after its permission check, while one of them lacks this. */
   readonly feature?: Feature;
   /** Marks a write that stores no field of its request, so an older server may drop newer ones. */

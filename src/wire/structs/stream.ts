@@ -43,6 +43,33 @@ export const StreamReply = struct("StreamReply", {
 });
 export type StreamReply = Infer<typeof StreamReply>;
 
+/** Argument of Stream.Snapshot. */
+export const StreamChunkRequest = struct("StreamChunkRequest", {
+  Datacenter: str,
+  Topics: list(byteStr),
+  /** From the previous chunk; "" begins a snapshot. */
+  Transfer: str,
+  /** Counts from 0. */
+  Chunk: uint,
+  /** Ends the transfer early. */
+  Cancel: bool,
+  ...queryOptions,
+});
+export type StreamChunkRequest = Infer<typeof StreamChunkRequest>;
+
+/** Consecutive rows of the snapshot at `Index`. */
+export const StreamChunk = struct("StreamChunk", {
+  Events: list(StreamEvent),
+  /** Continues the snapshot, at this server and with this token; "" in the last chunk. */
+  Transfer: str,
+  /** The snapshot cannot be completed, and the caller must begin another. */
+  IsLost: bool,
+  /** See `StreamReply.Epoch`. */
+  Epoch: str,
+  ...queryMeta,
+});
+export type StreamChunk = Infer<typeof StreamChunk>;
+
 /** Reports whether a server in this state may lack changes that the request's consistency mode demands. */
 export function isOutdated(
   { KnownLeader, LastContact }: Pick<StreamReply, "KnownLeader" | "LastContact">,

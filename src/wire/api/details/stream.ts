@@ -23,6 +23,8 @@ export const streamDetails = `* An event has \`op\`, \`topic\`, \`index\`, \`sna
 A stream resets if:
 
 * The changes since your position are gone: servers buffer the last 16,384 changed rows, up to 16 MiB.
+* A snapshot cannot be completed, because its server has changed or you have stopped reading for 30 seconds. A new
+  \`snapshot-begin\` then arrives without a \`snapshot-end\` before it.
 * A snapshot was restored, or the position is from another cluster.
 * Your token's policies have changed.
 * The changes include a value that was purged, or that was replaced under a prefix without history while you were
