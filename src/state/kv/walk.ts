@@ -4,8 +4,8 @@ import { deletionIndex } from "./tombstones.ts";
 import type { Scope } from "../store/scope.ts";
 import { kvs } from "./tables.ts";
 
-/** About half a millisecond of work. */
-const batchRows = 4_096;
+/** Well under a millisecond of work, also if each key needs an ACL check. */
+const batchRows = 1024;
 
 /** Visits an entry. May return a key to skip ahead to. */
 export type Visit = (entry: DirEntry) => string | undefined;
