@@ -1,0 +1,94 @@
+/**
+ * Compares the servers' CPU time per operation between builds:
+ *
+ *     bun bench/cost/main.ts [PROGRAM...] [--rows put64,wake] [--rounds N] [--scale FACTOR] [--servers N]
+ *
+ * Ratios are to the first program; below 1 is cheaper. `bench/README.md` explains the method.
+ */
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { must } from "../../src/lib/assert.ts";
+import { threadSecondsOf } from "../../tools/harness/process-usage.ts";
+import { program as defaultProgram } from "../../tools/harness/program.ts";
+import { LoopbackCluster } from "../support/loopback-cluster.ts";
+import { median, printHead, printRow, renderFigure } from "../support/table.ts";
+import { Connection } from "./connection.ts";
+import { loads, type Load, type Turn } from "./loads.ts";
+
+const { values: options, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    rows: { type: "string", default: Object.keys(loads).join() },
+    rounds: { type: "string", default: "3" },
+    scale: { type: "string", default: "1" },
+    servers: { type: "string", default: "3" },
+  },
+});
+const programs = positionals.length === 0 ? [defaultProgram] : positionals.map((one) => resolve(one));
+const turnCount = Math.ceil(40 * Number(options.scale));
+
+interface Subject {
+  readonly turn: Turn;
+  readonly cpuSeconds: () => number;
+}
+
+/** Microseconds per operation, by program. */
+type Round = Readonly<Record<"cold" | "warm", readonly number[]>>;
+
+/** Remembers the threads that have ended. */
+function cpuMeter({ servers }: LoopbackCluster): () => number {
+  const threads = new Map<string, number>();
+  return () => {
+    for (const [id, seconds] of servers.flatMap(({ agent }) => threadSecondsOf(agent.pid)))
+      threads.set(id, seconds);
+    return [...threads.values()].reduce((sum, seconds) => sum + seconds, 0);
+  };
+}
+
+async function takeTurns(subjects: readonly Subject[], { count }: Load): Promise<readonly number[]> {
+  const started = subjects.map((one) => ({ ...one, before: one.cpuSeconds() }));
+  for (let done = 0; done < turnCount; done += 1) {
+    const drawn = subjects.map((one) => ({ ...one, rank: Math.random() }));
+    for (const { turn, cpuSeconds } of drawn.toSorted((a, b) => a.rank - b.rank)) {
+      await turn();
+      cpuSeconds();
+    }
+  }
+  return started.map(({ cpuSeconds, before }) => ((cpuSeconds() - before) * 1e6) / count / turnCount);
+}
+
+async function measure(clusters: readonly LoopbackCluster[], load: Load): Promise<Round> {
+  using connections = new DisposableStack();
+  const subjects: Subject[] = [];
+  for (const cluster of clusters) {
+    const port = (await cluster.leader()).host.port("http");
+    const turn = await load.start(() => connections.use(new Connection(port)), load.count);
+    subjects.push({ turn, cpuSeconds: cpuMeter(cluster) });
+  }
+  return { cold: await takeTurns(subjects, load), warm: await takeTurns(subjects, load) };
+}
+
+const rows = options.rows
+  .split(",")
+  .map((name) => ({ name, load: must(loads[name], `${name} names a row`), rounds: [] as Round[] }));
+for (let round = 0; round < Number(options.rounds); round += 1) {
+  await using stack = new AsyncDisposableStack();
+  const clusters: LoopbackCluster[] = [];
+  for (const program of programs) {
+    const cluster = stack.use(new LoopbackCluster());
+    const config = { limits: { http_max_conns_per_client: 5_000 } };
+    await cluster.start({ program, serverCount: Number(options.servers), config });
+    clusters.push(cluster);
+  }
+  for (const { load, rounds } of rows) rounds.push(await measure(clusters, load));
+}
+printHead(["row", "program", "cold µs", "warm µs", "warm ratio", "by round"]);
+for (const { name, rounds } of rows) {
+  for (const [at, program] of programs.entries()) {
+    const cost = (phase: keyof Round): string =>
+      renderFigure(median(rounds.map((one) => one[phase][at] ?? 0)));
+    const ratios = rounds.map(({ warm }) => (warm[at] ?? 0) / (warm[0] ?? 0));
+    const byRound = ratios.map((one) => one.toFixed(3)).join(" ");
+    printRow([name, program, cost("cold"), cost("warm"), median(ratios).toFixed(3), byRound]);
+  }
+}

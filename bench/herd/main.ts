@@ -1,0 +1,99 @@
+/**
+ * Measures three servers while a whole datacenter reconnects, as after a partition:
+ *
+ *     bun bench/herd/main.ts [--program PROGRAM] [--agents N] [--seconds N]
+ *
+ * The simulated agents arrive within `--seconds`, each from its own loopback address. Each reads its node, registers
+ * three instances and leaves three blocking queries open. They do not gossip. Needs `ulimit -n 20000`.
+ */
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { createSecureContext } from "node:tls";
+import { parseArgs } from "node:util";
+import { must } from "../../src/lib/assert.ts";
+import { cpuSecondsOf, memoryMibOf } from "../../tools/harness/process-usage.ts";
+import { program as defaultProgram } from "../../tools/harness/program.ts";
+import { jsonOf, LoopbackCluster } from "../support/loopback-cluster.ts";
+import { StandIn } from "./stand-in.ts";
+
+const serverCount = 3;
+const runMsMax = 120_000;
+
+const { values: options } = parseArgs({
+  options: {
+    program: { type: "string", default: defaultProgram },
+    agents: { type: "string", default: "5000" },
+    seconds: { type: "string", default: "10" },
+  },
+});
+const program = resolve(options.program);
+const agentCount = Number(options.agents);
+
+await using stack = new AsyncDisposableStack();
+const folder = mkdtempSync(join(tmpdir(), "proconsul-bench-"));
+stack.defer(() => rmSync(folder, { recursive: true }));
+for (const line of ["ca create", "cert create -server"])
+  execFileSync(program, ["tls", ...line.split(" ")], { cwd: folder });
+const defaults = {
+  ca_file: join(folder, "consul-agent-ca.pem"),
+  cert_file: join(folder, "dc1-server-consul-0.pem"),
+  key_file: join(folder, "dc1-server-consul-0-key.pem"),
+  verify_incoming: true,
+  verify_outgoing: true,
+};
+const secureContext = createSecureContext({
+  ca: readFileSync(defaults.ca_file),
+  cert: readFileSync(defaults.cert_file),
+  key: readFileSync(defaults.key_file),
+  ecdhCurve: "X25519:P-256",
+});
+const cluster = stack.use(new LoopbackCluster());
+await cluster.start({
+  program,
+  serverCount,
+  config: { tls: { defaults }, performance: { raft_multiplier: 1 } },
+});
+const firstTerm = await cluster.term();
+const startMs = performance.now();
+let retries = 0;
+
+async function sync(agent: StandIn, at: number): Promise<boolean> {
+  const Node = `host-${at}`;
+  if (!(await agent.call("Catalog.NodeServiceList", { Node }))) return false;
+  for (const offset of [0, 1, 2]) {
+    const Service = { Service: `s${(at * 3 + offset) % 1_500}`, Port: 80 };
+    if (!(await agent.call("Catalog.Register", { Node, Address: "192.0.2.1", Service }))) return false;
+  }
+  for (const offset of [0, 1, 2])
+    void agent.send("KVS.Get", { Key: `config/${(at + offset) % 500}`, MinQueryIndex: 1e9 });
+  return true;
+}
+
+async function arrive(at: number): Promise<boolean> {
+  const port = must(cluster.servers[at % serverCount], "all servers have started").host.port("server");
+  const localAddress = `127.1.${Math.floor(at / 250)}.${1 + (at % 250)}`;
+  await Bun.sleep((at / agentCount) * Number(options.seconds) * 1_000);
+  for (; performance.now() - startMs < runMsMax; retries += 1) {
+    const agent = stack.use(new StandIn({ port, localAddress }, { secureContext, servername: "localhost" }));
+    if (await sync(agent, at)) return true;
+    agent[Symbol.dispose]();
+    await Bun.sleep(1_000 + Math.random() * 4_000);
+  }
+  return false;
+}
+
+const results = await Promise.all(Array.from({ length: agentCount }, (_, at) => arrive(at)));
+const pids = cluster.servers.map(({ agent }) => agent.pid);
+const row = {
+  synced: results.filter(Boolean).length,
+  retries,
+  tookS: Math.round(performance.now() - startMs) / 1_000,
+  cpuS: Number(pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0).toFixed(2)),
+  serverMiB: Math.round(Math.max(...pids.map((pid) => memoryMibOf(pid, "peak")))),
+  nodes:
+    (await jsonOf<unknown[]>((await cluster.leader()).http.get("/v1/catalog/nodes"))).length - serverCount,
+  elections: (await cluster.term()) - firstTerm,
+};
+console.log(JSON.stringify(row));
