@@ -17,7 +17,12 @@ import { RequestLog } from "./request-log.ts";
 import { canonicalName, plainResponse, redirectTo } from "./respond.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import { Renderings, type RenderingsDeps } from "./rendering.ts";
-import { forbidRepeat, RetainedResponses, type RetainedResponsesDeps } from "./retained-responses.ts";
+import {
+  forbidRepeat,
+  isBlockingRead,
+  RetainedResponses,
+  type RetainedResponsesDeps,
+} from "./retained-responses.ts";
 import {
   decodePath,
   HttpError,
@@ -34,6 +39,7 @@ import { RequestContexts, type Recording } from "./request-context.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import { untimedSlicer } from "../lib/scheduling/scheduler.ts";
 import { tokenOf } from "./read-params.ts";
+import { ParkedQueries, type QueryTimes } from "./scheduling/parked-queries.ts";
 import { RequestJob } from "./scheduling/request-job.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 
@@ -62,6 +68,8 @@ export interface AppOptions extends Omit<RetainedResponsesDeps, "context">, Pick
   readonly unprintableCharFilter: boolean;
   /** Enables request timing if present. */
   readonly clock?: Clock;
+  /** Lets equal blocking queries share an RPC, while it returns the agent's wait times. Needs a clock. */
+  readonly sharedQueryTimes?: () => QueryTimes | undefined;
   /** CIDRs that may write. Absent or empty allows all. */
   readonly allowWriteFrom?: readonly string[];
   /** Headers added to API responses only. */
@@ -76,7 +84,7 @@ export interface AppOptions extends Omit<RetainedResponsesDeps, "context">, Pick
 export type App = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
 
 export function createApp(options: AppOptions): App {
-  const { clock, ui } = options;
+  const { clock, ui, sharedQueryTimes: times } = options;
   const routes = options.routes.map(withIdempotentRemovals);
   const table = routeTable(
     clock === undefined ? routes : measuredRoutes(routes, { ...options.context, clock }),
@@ -91,6 +99,7 @@ export function createApp(options: AppOptions): App {
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
   const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings, slicer };
   const retained = new RetainedResponses({ ...options, context });
+  const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });
   const setUp: SetUp = {
     options,
     table,
@@ -120,10 +129,10 @@ export function createApp(options: AppOptions): App {
     const { route } = resolved;
     const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
       dispatch(request, { route, recording, running }, setUp);
-    return settled(route.isRetainable === true ? () => retained.respond(request, handle) : handle, {
-      complete,
-      failed,
-    });
+    if (route.isRetainable !== true) return settled(handle, { complete, failed });
+    if (parked !== undefined && isBlockingRead(request))
+      return settled(() => parked.respond({ request, handle, job: running.job }), { complete, failed });
+    return settled(() => retained.respond(request, handle), { complete, failed });
   };
 }
 

@@ -21,8 +21,10 @@ export interface Recording {
   readonly reads: RecordedReads;
   /** The request headers that the handler has read. */
   readonly vary: Map<string, string | undefined>;
-  /** Replay the handler's metrics. A use runs no handler, so timers record 0. */
-  readonly measurements: (() => void)[];
+  /** Replay the handler's metrics. A use runs no handler, so timers record only its wait. */
+  readonly measurements: ((waitedMs?: number) => void)[];
+  /** Time that the request has waited before its handler, which timers include. */
+  readonly waitedMs?: number;
 }
 
 type Sources = Pick<HttpContext, "rpc" | "cache" | "metrics">;
@@ -89,11 +91,12 @@ function addressedSources(
   };
 }
 
-function recordingSources({ cache, metrics }: Sources, { reads, measurements }: Recording): Sources {
+function recordingSources({ cache, metrics }: Sources, recording: Recording): Sources {
+  const { reads } = recording;
   return {
     rpc: reads,
     cache: cache && recordingCache(cache, reads),
-    metrics: recordingMetrics(metrics, measurements),
+    metrics: recordingMetrics(metrics, recording),
   };
 }
 
@@ -114,7 +117,7 @@ function recordingCache(cache: HttpCache, reads: RecordedReads): HttpCache {
   };
 }
 
-function recordingMetrics(metrics: Metrics, measurements: (() => void)[]): Metrics {
+function recordingMetrics(metrics: Metrics, { measurements, waitedMs = 0 }: Recording): Metrics {
   return {
     count: (name, by, labels) => {
       metrics.count(name, by, labels);
@@ -122,8 +125,8 @@ function recordingMetrics(metrics: Metrics, measurements: (() => void)[]): Metri
     },
     gauge: (name, value, labels) => metrics.gauge(name, value, labels),
     timer: (name, ms, labels) => {
-      metrics.timer(name, ms, labels);
-      measurements.push(() => metrics.timer(name, 0, labels));
+      metrics.timer(name, waitedMs + ms, labels);
+      measurements.push((ownMs = 0) => metrics.timer(name, ownMs, labels));
     },
   };
 }

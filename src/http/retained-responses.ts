@@ -32,8 +32,8 @@ export interface RetainedResponsesDeps {
   readonly permits?: RepeatPermits | undefined;
 }
 
-type Responding = Promise<HttpResponse> | HttpResponse;
-type Handle = (recording?: Recording) => Responding;
+export type Responding = Promise<HttpResponse> | HttpResponse;
+export type Handle = (recording?: Recording) => Responding;
 
 interface Entry extends Recording {
   readonly hash: number;
@@ -52,7 +52,9 @@ export class RetainedResponses {
 
   /** Requires a retainable route. Throws or rejects as the handler does. */
   respond(request: HttpRequest, handle: Handle): Responding {
-    const key = this.#keyOf(request);
+    // Each blocking query has another index, and must not displace the requests that recur.
+    const isPlain = request.method === "GET" && !isBlockingRead(request);
+    const key = isPlain ? requestKey(request, this.#deps.context) : undefined;
     if (key === undefined) return handle();
     const entry = this.#entries.get(key);
     if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(request, key, handle);
@@ -63,15 +65,6 @@ export class RetainedResponses {
     };
     const confirmation = entry.reads.confirm();
     return confirmation instanceof Promise ? confirmation.then(finish) : finish(confirmation);
-  }
-
-  #keyOf(request: HttpRequest): string | undefined {
-    const { method, path, search } = request;
-    // Each blocking query has another index, and must not displace the requests that recur.
-    if (method !== "GET" || search.includes("index=")) return undefined;
-    const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}\n${request.header("x-consul-namespace")}`;
-    const key = `${path}?${search}\n${tokens}\n${request.header("accept-encoding")}\n${this.#deps.context.agentToken?.()}`;
-    return key.length > keyLengthMax ? undefined : key;
   }
 
   #miss(request: HttpRequest, key: string, handle: Handle): Responding {
@@ -148,7 +141,21 @@ export class RetainedResponses {
   }
 }
 
-function isSameVariant({ vary }: Entry, request: HttpRequest): boolean {
+export function isBlockingRead({ method, search }: HttpRequest): boolean {
+  return method === "GET" && search.includes("index=");
+}
+
+/** Identifies a read with its token and namespace. Returns `undefined` if it is too long to keep. */
+export function requestKey(
+  request: HttpRequest,
+  context: Pick<HttpContext, "agentToken">,
+): string | undefined {
+  const tokens = `${request.header("x-consul-token")}\n${request.header("authorization")}\n${request.header("x-consul-namespace")}`;
+  const key = `${request.path}?${request.search}\n${tokens}\n${request.header("accept-encoding")}\n${context.agentToken?.()}`;
+  return key.length > keyLengthMax ? undefined : key;
+}
+
+export function isSameVariant({ vary }: Pick<Recording, "vary">, request: HttpRequest): boolean {
   for (const [name, value] of vary) if (request.header(name) !== value) return false;
   return true;
 }

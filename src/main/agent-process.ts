@@ -58,6 +58,7 @@ import { sendCoordinates } from "./gossip/send-coordinates.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 import { features } from "../wire/gossip/features.ts";
+import { sharedQueryTimes } from "./rpc-settings.ts";
 
 export interface AgentProcessDeps {
   readonly config: Config;
@@ -402,6 +403,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
     permits: assembly.permits,
     retention: assembly.retention,
     gzip: new Gzip(assembly.retention),
+    sharedQueryTimes: () => sharedQueryTimes(current.config),
     alwaysPretty: config.devMode,
     ...(ui === undefined ? {} : { ui }),
   });

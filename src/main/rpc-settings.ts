@@ -61,3 +61,11 @@ export class ConfiguredTimeouts implements CallTimeouts {
 export function clientConnectionsMax({ limits }: Config): number {
   return limits.rpcMaxConnsPerClient ?? Number.MAX_SAFE_INTEGER;
 }
+
+/** Returns `undefined` while an RPC rate limit of this agent must count each blocking query. */
+export function sharedQueryTimes(config: Config): CallTimeouts | undefined {
+  const { rpcRate, requestLimitsMode } = config.limits;
+  return rpcRate === undefined && requestLimitsMode === "disabled"
+    ? new ConfiguredTimeouts(config)
+    : undefined;
+}

@@ -44,8 +44,9 @@ test("one write wakes more large responses than the budgets hold, and all arrive
   const index = String((await sendHttp2(session, "/v1/kv/a")).headers["x-consul-index"]);
   const value = randomBytes(500_000);
   const logStart = client.output().length;
-  const watches = Array.from({ length: 200 }, async () =>
-    (await sendHttp2(session, `/v1/kv/a?raw&index=${index}`)).body.equals(value),
+  // Equal queries would share one reply.
+  const watches = Array.from({ length: 200 }, async (_, at) =>
+    (await sendHttp2(session, `/v1/kv/a?raw&index=${index}&wait=${300 + at}s`)).body.equals(value),
   );
   await until("the queries block", async () => (await blockingCount()) >= watches.length);
   await sendHttp2(session, "/v1/kv/a", { body: value });

@@ -131,6 +131,7 @@ export class MeteredService implements RpcService {
         const guarantee = dependency.guarantee?.(revoke);
         return guarantee && { ...guarantee, measureUse };
       },
+      countWaiting: (by) => this.#blocking(by),
       [Symbol.dispose]: () => dependency[Symbol.dispose](),
     };
   }

@@ -18,6 +18,8 @@ export interface Dependency extends Disposable {
    * change. Returns `undefined` except on a leader within its leader lease.
    */
   guarantee?(revoke: () => void): Guarantee | undefined;
+  /** Adjusts this server's gauge of blocking queries by those that share an RPC. It also works after disposal. */
+  readonly countWaiting?: ((by: number) => void) | undefined;
 }
 
 export interface Guarantee extends Disposable {

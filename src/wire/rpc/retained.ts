@@ -18,6 +18,7 @@ export function onlyWhile(dependency: Dependency | undefined, holds: () => boole
     dependency && {
       confirm: () => (holds() ? dependency.confirm() : undefined),
       guarantee: (revoke) => (holds() ? dependency.guarantee?.(revoke) : undefined),
+      countWaiting: dependency.countWaiting,
       [Symbol.dispose]: () => dependency[Symbol.dispose](),
     }
   );
