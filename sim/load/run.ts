@@ -1,4 +1,4 @@
-/** Sends large reads through three agents that forward to each other, with little memory and with callers that stall. */
+/** Sends large reads through three agents that forward to each other, with little memory and slow callers. */
 import { pause } from "../../src/lib/async/pause.ts";
 import type { SlicedWork } from "../../src/lib/async/sliced-work.ts";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
@@ -59,7 +59,10 @@ async function startAgent({ time, network, rng, origins }: World, number: number
   const net = network.host(host);
   const pool = new RpcPool({ net, clock, acceptsOrigin: () => true }, serverPoolOptions);
   function* compute(): SlicedWork<typeof reply> {
-    for (let left = rng.below(20); left > 0; left -= 1) yield void time.spend(1);
+    for (let left = rng.below(20); left > 0; left -= 1) {
+      time.spend(1);
+      yield;
+    }
     return reply;
   }
   const read: SimulatedAgent["read"] = async (job, route, signal) => {

@@ -10,7 +10,7 @@ import type { YamuxOptions } from "../wire/yamux/options.ts";
 import { HealthFilter, type HealthFilterField } from "./health-filter.ts";
 import { RequestStream, type RequestStreamDeps } from "./request-stream.ts";
 import type { RpcService, SnapshotService } from "./service.ts";
-import { serveSnapshot } from "./snapshot-server.ts";
+import { serveSnapshot } from "./snapshot/snapshot-server.ts";
 import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";

@@ -36,7 +36,7 @@ export class ReplyDecoder {
   }
 
   /**
-   * Decodes the reply that begins at `start`, or returns that work if it is large. `message` must not change afterwards.
+   * Decodes the reply that begins at `start`, or returns that as work. `message` must not change afterwards.
    * Throws `DecodeError`.
    */
   decode<R>(codec: Decoder<R>, message: Uint8Array, start = 0): MaybeSliced<R> {

@@ -15,7 +15,7 @@ import { DirEntry, IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/kv/
 import { encodeFrame, frameType } from "../wire/yamux/frame.ts";
 import { defaultYamuxOptions } from "../wire/yamux/options.ts";
 import { YamuxSession } from "../wire/yamux/session.ts";
-import { SnapshotClient } from "./snapshot-client.ts";
+import { SnapshotClient } from "./snapshot/snapshot-client.ts";
 import type { SnapshotTarget } from "./service.ts";
 import { settled } from "../lib/testing/manual-clock.ts";
 import { testMethod, noSnapshots, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";

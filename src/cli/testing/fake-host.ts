@@ -334,12 +334,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     certificates: world.certificates ?? noCertificates,
     transports: fakeTransports(world, log),
     callVendor: async (call) => ({ ...(await httpRequest(host, call)), headers: {} }),
-    clock: world.clock ?? {
-      monotonicMs: () => monotonicMs(0),
-      wallMs: () => wallMs(0),
-      slicer: untimedSlicer(),
-      after: () => ({ [Symbol.dispose]: () => undefined }),
-    },
+    clock: world.clock ?? stoppedClock(),
     randomBytes: (count) => new Uint8Array(count).fill(world.randomByte ?? 7),
     onInterrupt: (fn) => {
       interrupts.add(fn);
@@ -392,5 +387,14 @@ function toRunningChild(child: FakeChild): RunningChild {
       kill: () => child.signalled?.("SIGKILL"),
       gone: async () => void (await child.ended),
     },
+  };
+}
+
+function stoppedClock(): Clock {
+  return {
+    monotonicMs: () => monotonicMs(0),
+    wallMs: () => wallMs(0),
+    slicer: untimedSlicer(),
+    after: () => ({ [Symbol.dispose]: () => undefined }),
   };
 }

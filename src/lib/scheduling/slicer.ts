@@ -8,7 +8,7 @@ export type SlicerQueue = "queries" | "transactions" | "computations" | "renderi
 export interface Slicer {
   /** Runs the work up to its first yield at once. Returns its result, or a promise of it if it had to pause. */
   run<T>(work: MaybeSliced<T>, queue?: SlicerQueue): T | Promise<T>;
-  /** Resolves when a loop that awaits may take its next step, of about a millisecond. One queue's steps run in order. */
+  /** Resolves when a loop that awaits may take its next step, of about a millisecond. A queue keeps its order. */
   checkpoint(queue?: SlicerQueue): Promise<void>;
   /** Returns the slicer of a new request. `address` is "" for this host. */
   startJob(address: string, principal?: string): Job;
@@ -24,7 +24,7 @@ export interface Job extends Slicer, Disposable {
   /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */
   startRead(caller: ReadCaller): void;
   /**
-   * Returns a promise if a read must wait for room for its reply. Without `bytes`, the reply is large and not yet built.
+   * Returns a promise if a read must wait for room. Without `bytes`, the reply is large and not yet built.
    * A job that has room never waits, and only reports its size.
    */
   reserve(bytes?: number): Promise<void> | undefined;

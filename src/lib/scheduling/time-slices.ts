@@ -1,5 +1,5 @@
 /**
- * Gives all long work together one slice per iteration of the event loop. I/O, Raft's messages and gossip run in between.
+ * Gives all long work together one slice per iteration of the event loop. I/O, Raft and gossip run in between.
  *
  * One change may wake twenty thousand queries. Running them together would cost the server its leadership.
  */

@@ -10,7 +10,7 @@ import { ClientRpc } from "../../rpc/client-rpc.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
 import { replicaTimeoutMs } from "../../rpc/replica-reads.ts";
 import { clientPoolOptions, RpcPool } from "../../rpc/rpc-pool.ts";
-import { SnapshotClient } from "../../rpc/snapshot-client.ts";
+import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { statusLeader } from "../../wire/rpc/methods.ts";

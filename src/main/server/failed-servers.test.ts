@@ -13,7 +13,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { ClientRpc } from "../../rpc/client-rpc.ts";
 import { routedSnapshots } from "../../rpc/failover/routed-snapshots.ts";
-import { SnapshotClient } from "../../rpc/snapshot-client.ts";
+import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
 import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { RpcListener } from "../../rpc/rpc-server.ts";
 import { noSnapshots, testMethod, testService } from "../../rpc/testing/kit.ts";

@@ -13,7 +13,7 @@ import { RpcPool, serverPoolOptions } from "../../rpc/rpc-pool.ts";
 import { remoteDatacenters } from "./datacenter-rpc.ts";
 import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
-import { SnapshotClient } from "../../rpc/snapshot-client.ts";
+import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { memoryLimitBytes } from "../../runtime/host/system-facts.ts";
 import { afterIo } from "../../runtime/clock.ts";
@@ -109,17 +109,8 @@ async function assemble(
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
   const defer = deps.host?.defer ?? afterIo;
-  const pool = new RpcPool(
-    {
-      net,
-      clock,
-      defer,
-      acceptsOrigin: originSupport(lan, config.datacenter),
-      byName: federation?.byName,
-      retention,
-    },
-    serverPoolOptions,
-  );
+  const routing = { byName: federation?.byName, acceptsOrigin: originSupport(lan, config.datacenter) };
+  const pool = new RpcPool({ net, clock, defer, retention, ...routing }, serverPoolOptions);
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
     pool.close();

@@ -1,5 +1,5 @@
 import type { SnapshotService } from "../service.ts";
-import type { SnapshotClient } from "../snapshot-client.ts";
+import type { SnapshotClient } from "../snapshot/snapshot-client.ts";
 import type { Transfer } from "./server-monitor.ts";
 
 /** Sends snapshot requests to the server that `route` chooses and monitors. */

@@ -1,8 +1,8 @@
 /** Snapshot archive transfer: sent in chunks with backpressure, received up to a size limit. */
-import type { Clock } from "../lib/clock.ts";
-import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
-import { DecodeError } from "../lib/errors.ts";
-import type { Connection } from "../lib/net.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import type { Connection } from "../../lib/net.ts";
 
 const sliceBytes = 256 * 1024;
 

@@ -1,20 +1,20 @@
 /** Client side of the snapshot RPC. Source: protocol reference, RPC section 6. */
-import * as codes from "../domain/errors/codes.ts";
-import { hasCode, isDenial } from "../domain/errors/match.ts";
-import type { IndexRaise } from "../domain/index-raise.ts";
-import type { Clock } from "../lib/clock.ts";
-import { millisecondNs } from "../lib/duration.ts";
-import { DecodeError } from "../lib/errors.ts";
-import type { Connection } from "../lib/net.ts";
-import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
-import { RpcAbandonedError, RpcConnectionError } from "../wire/rpc/error-text.ts";
-import { PairReader } from "../wire/rpc/framing.ts";
-import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
-import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../wire/structs/snapshot.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode, isDenial } from "../../domain/errors/match.ts";
+import type { IndexRaise } from "../../domain/index-raise.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import type { Connection } from "../../lib/net.ts";
+import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
+import { RpcAbandonedError, RpcConnectionError } from "../../wire/rpc/error-text.ts";
+import { PairReader } from "../../wire/rpc/framing.ts";
+import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
+import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/structs/snapshot.ts";
 import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
-import type { CallHandle, RpcPool } from "./rpc-pool.ts";
-import { rpcType } from "../wire/rpc/rpc-type.ts";
-import type { RpcServer, SavedSnapshot, SnapshotTarget } from "./service.ts";
+import type { CallHandle, RpcPool } from "../rpc-pool.ts";
+import { rpcType } from "../../wire/rpc/rpc-type.ts";
+import type { RpcServer, SavedSnapshot, SnapshotTarget } from "../service.ts";
 
 const responseBytesMax = 64 * 1024;
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */

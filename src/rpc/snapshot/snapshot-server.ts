@@ -3,18 +3,18 @@
  * restore. The server sends a response, followed by the archive for a save. EOF ends an archive. Source: protocol
  * reference, RPC section 6.
  */
-import type { IndexRaise } from "../domain/index-raise.ts";
-import type { Clock } from "../lib/clock.ts";
-import { millisecondNs } from "../lib/duration.ts";
-import { DecodeError, ProconsulError, messageOf } from "../lib/errors.ts";
-import type { Log } from "../lib/log.ts";
-import type { Connection } from "../lib/net.ts";
-import { RpcError } from "../wire/rpc/method.ts";
-import { PairReader } from "../wire/rpc/framing.ts";
-import { decodeMsgpack, encodeMsgpack } from "../wire/schema/codec.ts";
-import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../wire/structs/snapshot.ts";
+import type { IndexRaise } from "../../domain/index-raise.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import { DecodeError, ProconsulError, messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import type { Connection } from "../../lib/net.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { PairReader } from "../../wire/rpc/framing.ts";
+import { decodeMsgpack, encodeMsgpack } from "../../wire/schema/codec.ts";
+import { SnapshotRequest, SnapshotResponse, snapshotOp } from "../../wire/structs/snapshot.ts";
 import { ArchiveBuffer, sendArchive } from "./archive-stream.ts";
-import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "./service.ts";
+import type { SavedSnapshot, SnapshotService, SnapshotTarget } from "../service.ts";
 
 const requestBytesMax = 64 * 1024;
 
