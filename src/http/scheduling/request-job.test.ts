@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Slicer } from "../../lib/scheduling/slicer.ts";
 import { kvSet } from "../../state/kv/kv.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { kvsApply } from "../../wire/rpc/methods.ts";
@@ -85,4 +87,49 @@ test("a caller's uploads are read only while they fit its share", async () => {
   expect(readCount).toBe(65);
   await Promise.all(jobs.map((job, at) => reads[at]!.then(() => job.finish(plainResponse(200, "")))));
   expect([readCount, slicer.claimCount]).toEqual([100, 0]);
+});
+
+/** Starts an upload that stalls after 500 kB, and fails once its client has gone. */
+function stalledUpload(
+  slicer: Slicer,
+  secret: string,
+  { pattern = "/v1/kv/", signal = new AbortController().signal } = {},
+): Promise<unknown> {
+  const job = new RequestJob(slicer, {
+    method: "PUT",
+    path: pattern,
+    search: "",
+    remoteAddress: "192.0.2.1",
+    signal,
+    header: (name) => (name === "content-length" ? "500001" : undefined),
+    body: (_, onProgress) => {
+      onProgress?.(500_000);
+      return signal.aborted ? Promise.reject(new Error("unexpected EOF")) : new Promise(() => undefined);
+    },
+  });
+  job.identify(secret);
+  return job.readBody({ pattern } as Route, Infinity, undefined).catch(messageOf);
+}
+
+test.each(["tokens", "routes"])("one address cannot fill the budget with uploads of many %s", (varied) => {
+  const { slicer } = new ManualClock();
+  for (let at = 0; at < 400; at += 1)
+    if (varied === "tokens") void stalledUpload(slicer, `invented ${at}`);
+    else void stalledUpload(slicer, "", { pattern: `/v1/${at % 8}` });
+  for (const address of ["192.0.2.1", "192.0.2.2"]) {
+    const job = slicer.startJob(address, "valid");
+    job.startRead({ signal: undefined });
+    expect(job.reserve()).toBeUndefined();
+    expect(job.claimUpload("/v1/kv/").acquire(500_000)).toBeUndefined();
+  }
+});
+
+test("an upload stops waiting for room when its client has gone", async () => {
+  const { slicer } = new ManualClock();
+  for (let at = 0; at < 70; at += 1) void stalledUpload(slicer, "");
+  const leaving = new AbortController();
+  const upload = stalledUpload(slicer, "", { signal: leaving.signal });
+  leaving.abort();
+  expect(slicer.claimCount).toBe(70);
+  expect(await upload).toBe("unexpected EOF");
 });

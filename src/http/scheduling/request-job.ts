@@ -40,7 +40,9 @@ export class RequestJob {
         upload.resize(bytes);
         onProgress?.(bytes);
       });
-    return (pacedRoutes.has(pattern) ? upload.acquire(smallBodyBytesMax)?.then(read) : undefined) ?? read();
+    if (!pacedRoutes.has(pattern)) return read();
+    // Once the client has gone or closed its sending side, the body is either buffered or fails.
+    return upload.acquire(smallBodyBytesMax, request.signal)?.then(read, read) ?? read();
   }
 
   /** Returns the response to send. The job ends when that is written, or the client has gone. */

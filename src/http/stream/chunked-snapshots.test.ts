@@ -48,6 +48,7 @@ class World {
   endpoints = streamEndpoints();
   authorizer: Authorizer = allowAll;
   secret = "one";
+  namespace = "";
   #lastId = 0;
 
   /** Two values fill a chunk. */
@@ -60,7 +61,8 @@ class World {
     this.calls.push(name);
     const failure = this.failures.shift();
     if (failure !== undefined) throw failure;
-    const { authorizer, secret, store: scope } = this;
+    const { authorizer, secret } = this;
+    const scope = this.store.in(this.namespace);
     const caller = { authorizer, secret, scope, signal: undefined, job: this.scheduler.startJob("") };
     const endpoint = must(
       this.endpoints.find(({ method }) => method.name === name),
@@ -237,4 +239,13 @@ test("subscribers wait for room until another has gone, and then share one state
   await leaving.return(undefined);
   await Promise.all(waiting);
   expect([new Set(served), world.scheduler.claimCount]).toEqual([new Set([16]), 2]);
+});
+
+test("a request in another namespace neither continues nor ends a transfer", async () => {
+  const world = await filled();
+  const { Transfer } = await world.chunk();
+  world.namespace = "other";
+  expect((await world.chunk(Transfer, 1)).IsLost).toBe(true);
+  world.namespace = "";
+  expect((await world.chunk(Transfer, 1)).IsLost).toBe(false);
 });

@@ -122,7 +122,11 @@ export class ScheduledJob implements Job {
   }
 
   claimUpload(route: string): Claim {
-    return this.#resources.transfers.open(`${this.#caller} ${route}`, () => false);
+    return this.#resources.transfers.open(`${this.#caller} ${route}`, () => false, `uploads ${this.address}`);
+  }
+
+  claimFrozenState(): Claim {
+    return this.#resources.transfers.open(`${this.#caller} frozen states`, () => false);
   }
 
   claimProposal(): Claim {

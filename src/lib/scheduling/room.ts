@@ -17,8 +17,6 @@ const idleSweepsMax = 10;
 interface Account {
   readonly caller: string;
   heldBytes: number;
-  /** The part of `heldBytes` whose holders are not stalled. */
-  activeBytes: number;
   entryCount: number;
   /** Oldest first. */
   readonly waiting: Map<Entry, Waiter>;
@@ -31,6 +29,7 @@ interface Waiter {
 
 interface Entry {
   readonly account: Account;
+  readonly group: string;
   readonly isBusy: () => boolean;
   bytes: number;
   idleSweeps: number;
@@ -43,6 +42,8 @@ export class Room {
   /** The accounts with waiting claims, in the order of their turns. */
   readonly #turns = new Set<Account>();
   readonly #entries = new Set<Entry>();
+  /** By group, the bytes whose holders are not stalled. */
+  readonly #activeBytes = new Map<string, number>();
   #usedBytes = 0;
   /** Runs only while a claim waits. */
   #sweeping: Disposable | undefined;
@@ -60,17 +61,19 @@ export class Room {
     return this.#entries.size;
   }
 
-  /** `isBusy` tests whether the holder waits for this process, and not for a peer. */
-  open(givenCaller: string, isBusy: () => boolean): Claim {
+  /**
+   * `isBusy` tests whether the holder waits for this process, and not for a peer. The callers of a `group` each have
+   * a share, but together count as at most one toward the total.
+   */
+  open(givenCaller: string, isBusy: () => boolean, group?: string): Claim {
     const caller = boundedKey(this.#accounts, givenCaller);
     const account = getOrCreate(this.#accounts, caller, (): Account => ({
       caller,
       heldBytes: 0,
-      activeBytes: 0,
       entryCount: 0,
       waiting: new Map(),
     }));
-    const entry = { account, isBusy, bytes: 0, idleSweeps: 0 };
+    const entry = { account, group: group ?? caller, isBusy, bytes: 0, idleSweeps: 0 };
     account.entryCount += 1;
     this.#entries.add(entry);
     return {
@@ -127,14 +130,16 @@ export class Room {
     const growth = bytes - entry.bytes;
     entry.bytes = bytes;
     entry.account.heldBytes += growth;
-    if (entry.idleSweeps < idleSweepsMax) this.#addActive(entry.account, growth);
+    if (entry.idleSweeps < idleSweepsMax) this.#addActive(entry, growth);
   }
 
-  /** Claims grow without waiting, but a caller never counts as more than its share. */
-  #addActive(account: Account, growth: number): void {
-    this.#usedBytes -= Math.min(account.activeBytes, this.shareBytes);
-    account.activeBytes += growth;
-    this.#usedBytes += Math.min(account.activeBytes, this.shareBytes);
+  /** Claims grow without waiting, but a group never counts as more than one share. */
+  #addActive({ group }: Entry, growth: number): void {
+    const before = this.#activeBytes.get(group) ?? 0;
+    const after = before + growth;
+    this.#usedBytes += Math.min(after, this.shareBytes) - Math.min(before, this.shareBytes);
+    if (after === 0) this.#activeBytes.delete(group);
+    else this.#activeBytes.set(group, after);
   }
 
   #admit(): void {
@@ -161,7 +166,7 @@ export class Room {
   #sweep(): void {
     for (const entry of this.#entries) {
       if (entry.bytes === 0 || entry.isBusy()) continue;
-      if ((entry.idleSweeps += 1) === idleSweepsMax) this.#addActive(entry.account, -entry.bytes);
+      if ((entry.idleSweeps += 1) === idleSweepsMax) this.#addActive(entry, -entry.bytes);
     }
     this.#admit();
   }

@@ -33,8 +33,13 @@ export interface Job extends Slicer, Disposable {
   readonly hasRoom: boolean;
   /** Lasts for an RPC to another process. The job waits for that without room, which rules out deadlocks. */
   callRemote(): Disposable;
-  /** Opens a claim for a request body, or other bytes that wait for a peer. Each `route` has a share of its own. */
+  /**
+   * Opens a claim for a request body. Each `route` has a share of its own. The token is not yet checked, so all uploads
+   * of an address take at most one share from others.
+   */
   claimUpload(route: string): Claim;
+  /** Opens a claim for rows that a peer fetches in several requests. These have a share of their own. */
+  claimFrozenState(): Claim;
   /** Opens a claim for a command on its way through the log. */
   claimProposal(): Claim;
 }

@@ -26,6 +26,8 @@ interface Transfer {
   readonly state: FrozenState;
   readonly hold: Disposable;
   readonly secret: string | undefined;
+  /** The epoch covers it too, but with a hash that a chosen name could match. */
+  readonly namespace: string;
   readonly epoch: string;
   /** Number and start of the last chunk sent, which a retry asks for again. */
   number: number;
@@ -84,7 +86,7 @@ export class SnapshotTransfers {
     const bytes = state.bytes + chunkUnits;
     if (start.claim !== undefined) start.claim.resize(bytes);
     else if (!this.#states.isHeld(state)) {
-      start.claim = caller.job.claimUpload("stream snapshots");
+      start.claim = caller.job.claimFrozenState();
       const admission = start.claim.acquire(bytes, caller.signal);
       if (admission !== undefined) return { admission };
     }
@@ -92,7 +94,8 @@ export class SnapshotTransfers {
     start.claim = undefined;
     const id = server.uuid();
     const progress = { number: 0, last: firstPosition, next, deadline: this.#startDeadline(server, id) };
-    this.#transfers.set(id, { state, hold, secret: caller.secret, epoch, ...progress });
+    const { namespace } = caller.scope;
+    this.#transfers.set(id, { state, hold, secret: caller.secret, namespace, epoch, ...progress });
     if (this.#transfers.size > transfersMax) this.#end(this.#transfers.keys().next().value ?? id);
     return { ...content, Transfer: id };
   }
@@ -108,7 +111,7 @@ export class SnapshotTransfers {
     const { Transfer: id, Chunk: number } = request;
     const { authorizer, epoch } = call.authorize();
     const transfer = this.#transfers.get(id);
-    if (transfer === undefined || transfer.secret !== caller.secret) return undefined;
+    if (transfer?.namespace !== caller.scope.namespace || transfer.secret !== caller.secret) return undefined;
     if (this.isProgress(request)) {
       transfer.deadline[Symbol.dispose]();
       transfer.deadline = this.#startDeadline(server, id);
