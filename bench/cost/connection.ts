@@ -9,7 +9,7 @@ export interface RawReply {
 export class Connection implements Disposable {
   readonly #socket: Socket;
   #received = "";
-  #waiter: PromiseWithResolvers<RawReply> | undefined;
+  #waiter: ReturnType<typeof Promise.withResolvers<RawReply>> | undefined;
 
   constructor(port: number) {
     this.#socket = connect({ host: "127.0.0.1", port, noDelay: true })
