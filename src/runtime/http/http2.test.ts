@@ -338,3 +338,25 @@ test("closing the listener sends GOAWAY and ends blocking queries", async () => 
   await Promise.all([once(session, "goaway"), listener.close()]);
   await until("the query ends", () => waiting.size === 0);
 });
+
+test("uploads that wait for their handler block no other, and are safe to repeat beyond the budget", async () => {
+  const admission = Promise.withResolvers<void>();
+  const { open, refusals } = await serve(async (request) => {
+    if (request.path === "/wait") await admission.promise;
+    return request.body(4_000_000).then(
+      ({ length }) => ok(String(length)),
+      () => ok("unread"),
+    );
+  });
+  const session = open();
+  const send = (path: string, bytes: number) =>
+    sendHttp2(session, path, { body: new Uint8Array(bytes) }).then(({ body }) => String(body), messageOf);
+  const paused = send("/wait", 3_000_000);
+  expect(await send("/", 4_000_000)).toBe("4000000");
+  const waiting = Array.from({ length: 70 }, () => send("/wait", 1_000_000));
+  await until("a full budget", () => refusals.includes("buffers"));
+  admission.resolve();
+  await paused;
+  const failures = (await Promise.all(waiting)).filter((outcome) => outcome !== "1000000");
+  expect([...new Set(failures)]).toEqual([expect.stringContaining("REFUSED_STREAM")]);
+});

@@ -45,6 +45,7 @@ export class Exchange implements RequestConnection {
   #signal: AbortSignal | undefined;
   #requestBytes = 0;
   #watch: SlowClientDetector | undefined;
+  #isBodyDropped = false;
   #isClosed = false;
 
   constructor(host: ExchangeHost, stream: ServerHttp2Stream) {
@@ -72,7 +73,8 @@ export class Exchange implements RequestConnection {
   }
 
   resume(): void {
-    this.#stream.resume();
+    if (this.#isBodyDropped) this.#reset(constants.NGHTTP2_REFUSED_STREAM);
+    else this.#stream.resume();
   }
 
   open(fields: readonly string[]): void {
@@ -108,7 +110,7 @@ export class Exchange implements RequestConnection {
 
   sweep(rules: SweepRules): void {
     const body = this.#request?.content;
-    if (body?.isAwaited !== true || this.#stream.headersSent) return;
+    if (body?.isAwaited !== true || this.#isBodyDropped || this.#stream.headersSent) return;
     this.#watch ??= new SlowClientDetector();
     if (this.#watch.sweep({ body, awaitsHead: false, requestCount: 1 }, rules) === undefined) return;
     this.#host.options.refused("slow_body");
@@ -139,14 +141,17 @@ export class Exchange implements RequestConnection {
     const stream = this.#stream;
     content.awaitEnd();
     stream.on("data", (bytes: Buffer) => {
-      if (this.#isClosed || stream.headersSent || !this.#holdRequest(bytes.length + frameOverheadBytes))
-        return;
+      if (this.#isClosed || this.#isBodyDropped || stream.headersSent) return;
+      if (!this.#holdRequest(bytes.length + frameOverheadBytes)) return;
       content.push(bytes);
       // A paused stream buffers one more window, which the budget does not see.
       if (content.isFull && content.receivedBytes >= windowBytes) stream.pause();
     });
     // A reset or a lost connection also emits `end`, and must not complete a truncated body.
-    stream.on("end", () => (this.#writer.isOpen ? content.end() : content.fail("unexpected EOF")));
+    stream.on("end", () => {
+      if (!this.#writer.isOpen) content.fail("unexpected EOF");
+      else if (!this.#isBodyDropped) content.end();
+    });
   }
 
   #holdRequest(bytes: number): boolean {
@@ -154,10 +159,18 @@ export class Exchange implements RequestConnection {
     if (this.#host.budget.hold(this, this.#requestBytes, "required")) return true;
     // REFUSED_STREAM promises that nothing was applied, so clients send the request again.
     const isUnapplied = this.#signal === undefined || this.#request?.content.isAwaited === true;
-    this.#resetOverBudget(
-      isUnapplied ? constants.NGHTTP2_REFUSED_STREAM : constants.NGHTTP2_ENHANCE_YOUR_CALM,
-    );
+    if (isUnapplied) this.#resetOverBudget(constants.NGHTTP2_REFUSED_STREAM);
+    else this.#dropBody();
     return false;
+  }
+
+  /** The handler may wait for room, or need no body. The stream is refused once it asks for the body. */
+  #dropBody(): void {
+    this.#isBodyDropped = true;
+    this.#request?.content.discard();
+    this.#requestBytes = this.#request?.text.length ?? 0;
+    this.#host.budget.hold(this, this.#requestBytes, "required");
+    this.#host.options.refused("buffers");
   }
 
   #respond(request: ConnectionRequest, response: HttpResponse): void {
