@@ -76,6 +76,8 @@ export class HttpConnection {
   #lingerTimer: ReturnType<typeof setTimeout> | undefined;
   /** Runs while the socket's write buffer is full. */
   #unreadTimer: ReturnType<typeof setTimeout> | undefined;
+  /** Reports the response whose end is still in the write buffer. */
+  #onFlushed: (() => void) | undefined;
 
   constructor(socket: Socket, options: ConnectionOptions, channel: Channel) {
     this.#socket = socket;
@@ -87,7 +89,7 @@ export class HttpConnection {
     });
     socket.on("end", () => this.#ended());
     socket.on("drain", () => {
-      this.#clearWriteTimeout();
+      this.#flushed();
       this.#advance();
     });
     socket.on("finish", () => this.#linger());
@@ -247,7 +249,8 @@ export class HttpConnection {
   }
 
   #completeRequest({ content, sent }: ConnectionRequest, keeps: boolean): void {
-    sent?.();
+    if (sent !== undefined && this.#socket.writableNeedDrain) this.#onFlushed = sent;
+    else sent?.();
     content.release();
     if (!keeps) return this.#finish();
     if (content.isComplete) this.#current = undefined;
@@ -334,6 +337,12 @@ export class HttpConnection {
       this.#socket.destroy();
     }, this.#options.unreadMs);
     this.#unreadTimer.unref();
+  }
+
+  #flushed(): void {
+    this.#clearWriteTimeout();
+    this.#onFlushed?.();
+    this.#onFlushed = undefined;
   }
 
   #clearWriteTimeout(): void {
@@ -427,7 +436,7 @@ export class HttpConnection {
 
   /** Runs once the output is flushed and half-closed. */
   #linger(): void {
-    this.#clearWriteTimeout();
+    this.#flushed();
     if (this.#hasEnded) return void this.#socket.destroy();
     this.#lingerTimer ??= setTimeout(() => this.#socket.destroy(), lingerMs);
     this.#lingerTimer.unref();

@@ -40,6 +40,8 @@ export class Forwarder {
       case "permit":
         must(request.repeat, "a permit must be wanted").permit = message[2];
         return;
+      case "track":
+        return void request.onSent(() => this.#send(["sent", this.#id]));
       case "response": {
         const [, , status, headers, body = this.#parts()] = message;
         return this.#respond?.({ status, headers: JSON.parse(headers) as HttpResponse["headers"], body });

@@ -106,6 +106,7 @@ export class HttpThread {
       case "body":
       case "unreadable":
       case "pull":
+      case "sent":
       case "aborted":
         return this.#connections.get(message[1])?.receive(message);
       case "opened": {

@@ -33,6 +33,8 @@ export type ToThread =
 export type ToConnection =
   | readonly [kind: "read", connection: number, bytesMax: number, wantsProgress: boolean]
   | readonly [kind: "permit", connection: number, permit: RepeatPermit]
+  /** Asks for `sent` once the following response is written. */
+  | readonly [kind: "track", connection: number]
   /** `headers` is JSON. Without `body`, the thread pulls it in parts. */
   | readonly [kind: "response", connection: number, status: number, headers: string, body: Chunk | undefined]
   /** `undefined` ends the body. */
@@ -65,5 +67,6 @@ export type FromConnection =
   | readonly [kind: "unreadable", connection: number, problem: string | undefined]
   /** Starts a streamed body, or reports the length of a part that has been written. */
   | readonly [kind: "pull", connection: number, writtenLength: number]
+  | readonly [kind: "sent", connection: number]
   | readonly [kind: "aborted", connection: number]
   | readonly [kind: "closed", connection: number];

@@ -46,6 +46,7 @@ export class RemoteConnection {
   /** Length of the parts that are sent and not yet written. */
   #aheadLength = 0;
   #isPumping = false;
+  #sent: (() => void) | undefined;
 
   constructor(peer: Peer, deps: RemoteDeps) {
     this.peer = peer;
@@ -75,6 +76,10 @@ export class RemoteConnection {
         return this.#failRead(message[2]);
       case "pull":
         return this.#pull(message[2]);
+      case "sent":
+        this.#sent?.();
+        this.#sent = undefined;
+        return;
       case "aborted":
         return this.#gone();
       case "closed":
@@ -90,6 +95,14 @@ export class RemoteConnection {
     this.#reading = { ...Promise.withResolvers(), bytesMax, onProgress };
     this.#deps.send(["read", this.peer.id, bytesMax, onProgress !== undefined]);
     return this.#reading.promise;
+  }
+
+  /** See `HttpRequest.onSent`. */
+  onSent(sent: () => void): boolean {
+    if (this.peer.isHttp2 === true) return false;
+    this.#sent = sent;
+    this.#deps.send(["track", this.peer.id]);
+    return true;
   }
 
   close(): void {
@@ -197,6 +210,10 @@ class RemoteRequest extends HeadRequest implements HttpRequest {
 
   get signal(): AbortSignal {
     return this.#connection.signal;
+  }
+
+  onSent(sent: () => void): boolean {
+    return this.#connection.onSent(sent);
   }
 
   body(bytesMax: number, onProgress?: (bytes: number) => void): Promise<Uint8Array> {
