@@ -10,6 +10,7 @@ import { HealthCheck } from "../wire/structs/catalog.ts";
 import { RulesWorld } from "./testing/rules.ts";
 import { asSliced, completeWork, isSliced, startWork } from "../lib/async/sliced-work.ts";
 import { compileSinglePassFilter } from "../wire/filter/request-filter.ts";
+import { StateStore } from "../state/store/store.ts";
 
 const Token = 'node "open" { policy = "read" } service "web" { policy = "read" }';
 
@@ -96,10 +97,13 @@ const limited = { ...allowAll, isUnlimited: false };
 
 test.each([-1, 700])("readers with one authorizer share the check of a list; hidden row: %d", (hidden) => {
   const all = Array.from({ length: 3 * stepRows }, (_, at) => at);
+  const scope = new StateStore();
   let checkCount = 0;
   const may = (authorizer: Authorizer, row: number): boolean =>
     (checkCount += 1) > 0 && authorizer === limited && row !== hidden;
-  const filters = [limited, limited, { ...limited }].map((authorizer) => new AclFilter({ authorizer }));
+  const filters = [limited, limited, { ...limited }].map(
+    (authorizer) => new AclFilter({ authorizer, scope }),
+  );
   const [first, second, other] = filters
     .map((one) => startWork(one.rows(all, { may })))
     .map((work) => completeWork(work));

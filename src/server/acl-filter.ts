@@ -12,6 +12,8 @@ import {
 } from "../lib/async/sliced-work.ts";
 import { SharedWork } from "../lib/async/shared-work.ts";
 import { getOrCreate } from "../lib/collections/get-or-create.ts";
+import type { Scope } from "../state/store/scope.ts";
+import type { Retention } from "../lib/retention/retention.ts";
 
 /** Rows that take well under a millisecond to check. */
 const checksPerYield = 512;
@@ -29,16 +31,21 @@ interface Selection<T> {
   readonly unselected?: (() => MaybeSliced<readonly T[]>) | undefined;
 }
 
+/** By authorizer and test: the checks of one list that are in progress, or have hidden nothing. */
+type ListChecks = WeakMap<Authorizer, WeakMap<object, SharedWork<readonly unknown[]>>>;
+
 export class AclFilter {
   #caller: Pick<Caller, "authorizer" | "secret">;
   readonly #peer: string;
+  readonly #retention: Retention | undefined;
   #hides = false;
 
   /**
    * Create it with the reply, so that a blocking query uses the current permissions. `peer` names the peer that the
    * rows are imported from.
    */
-  constructor(caller: Pick<Caller, "authorizer" | "secret">, peer = "") {
+  constructor(caller: Pick<Caller, "authorizer" | "secret"> & { readonly scope?: Scope }, peer = "") {
+    this.#retention = caller.scope?.retention;
     this.#caller = caller;
     this.#peer = peer;
   }
@@ -64,11 +71,24 @@ export class AclFilter {
     { may, filter }: Selection<T>,
   ): SlicedWork<readonly T[]> {
     const all = isSliced<readonly T[]>(found) ? yield* found : found;
-    const readable = authorizer.isUnlimited ? all : yield* sharedCheck(authorizer, all, may);
+    const readable = authorizer.isUnlimited ? all : yield* this.#sharedCheck(authorizer, all, may);
     this.#hides ||= readable !== all;
     if (others !== undefined && !this.#hides)
       yield* this.#select<T>(authorizer, { found: others, others: undefined }, { may });
     return filter === undefined ? readable : yield* filterRows(readable, filter);
+  }
+
+  #sharedCheck<T>(authorizer: Authorizer, all: readonly T[], may: MayRead<T>): SlicedWork<readonly T[]> {
+    if (all.length <= checksPerYield || this.#retention === undefined) return check(authorizer, all, may);
+    const byAuthorizer = this.#retention.derive(all, "ACL checks", (): ListChecks => new WeakMap());
+    const byTest = getOrCreate(byAuthorizer, authorizer, () => new WeakMap());
+    const shared = getOrCreate(byTest, may, () => {
+      const work = new SharedWork<readonly unknown[]>(check(authorizer, all, may));
+      // A copy is outside the retention budget, so only its readers may hold it.
+      work.whenComplete((readable) => void (readable !== all && byTest.delete(may)));
+      return work;
+    });
+    return shared.remaining() as SlicedWork<readonly T[]>;
   }
 
   /** Like `rows`, for a map. `may` gets the names, and `filter` the values. */
@@ -114,26 +134,6 @@ export class AclFilter {
   get #reportsFiltering(): boolean {
     return this.#caller.secret !== "";
   }
-}
-
-/** By list, authorizer and test: the checks in progress, and those that have hidden nothing. */
-const checks = new WeakMap<object, WeakMap<Authorizer, WeakMap<object, SharedWork<readonly unknown[]>>>>();
-
-function sharedCheck<T>(
-  authorizer: Authorizer,
-  all: readonly T[],
-  may: MayRead<T>,
-): SlicedWork<readonly T[]> {
-  if (all.length <= checksPerYield) return check(authorizer, all, may);
-  const byAuthorizer = getOrCreate(checks, all, () => new WeakMap());
-  const byTest = getOrCreate(byAuthorizer, authorizer, () => new WeakMap());
-  const shared = getOrCreate(byTest, may, () => {
-    const work = new SharedWork<readonly unknown[]>(check(authorizer, all, may));
-    // A copy is outside the retention budget, so only its readers may hold it.
-    work.whenComplete((readable) => void (readable !== all && byTest.delete(may)));
-    return work;
-  });
-  return shared.remaining() as SlicedWork<readonly T[]>;
 }
 
 /** Returns the readable rows. Copies the list only if one is hidden. */
