@@ -7,7 +7,7 @@ import { kvSet } from "../../state/kv/kv.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { kvsApply } from "../../wire/rpc/methods.ts";
 import { plainResponse } from "../respond.ts";
-import { clientOf } from "../testing/in-process.ts";
+import { authorizerOf, clientOf } from "../testing/in-process.ts";
 import { HttpWorld } from "../testing/world.ts";
 import type { HttpRequest, Route } from "../types.ts";
 import { RequestJob } from "./request-job.ts";
@@ -34,6 +34,30 @@ test("unread lists hold their caller's room until they are read or their client 
   leaving.abort();
   await settled();
   expect(clock.slicer.claimCount).toBe(0);
+});
+
+test("a transaction that has waited for room reads with the current permissions", async () => {
+  const { store, clock, context, send } = new HttpWorld();
+  for (let at = 0; at < 4_096; at += 1) kvSet(store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
+  store.commit();
+  const unread = Array.from({ length: 4 }, () =>
+    clock.slicer.startJob("10.1.2.3", authorizerOf("").accessor),
+  );
+  for (const job of unread) {
+    job.startRead(new AbortController());
+    await job.reserve();
+  }
+  const reading = send("PUT txn", JSON.stringify([{ KV: { Verb: "get-tree", Key: "t/" } }]));
+  await settled();
+  expect(clock.slicer.claimCount).toBe(5);
+
+  // The changed rules are not compiled yet.
+  Object.assign(context.access!, {
+    authorizerNow: () => undefined,
+    authorizer: async () => authorizerOf('key "t/1" { policy = "read" }'),
+  });
+  for (const job of unread) job[Symbol.dispose]();
+  expect((await reading).text.slice(0, 200)).toContain("Permission denied");
 });
 
 test("writes overtake another caller's backlog before the log", async () => {

@@ -62,7 +62,10 @@ async function read(
   caller: Caller,
 ): Promise<TxnReadResponse> {
   const txn = bindTxn({ server, caller }, request);
-  if (countTreeKeys(txn) >= longReadKeysMin) await caller.job.reserve();
+  if (countTreeKeys(txn) >= longReadKeysMin) {
+    await caller.job.reserve();
+    await caller.refresh?.();
+  }
   return readTxn(txn);
 }
 
