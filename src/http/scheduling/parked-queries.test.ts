@@ -10,6 +10,7 @@ import { createApp } from "../app.ts";
 import { releasingApp } from "../releasing-app.ts";
 import { serverRoutes } from "../server-routes.ts";
 import { CoordinationWorld } from "../testing/coordination-world.ts";
+import { authorizerOf } from "../testing/in-process.ts";
 import type { HttpBody } from "../types.ts";
 
 async function textOf(body: HttpBody): Promise<string> {
@@ -24,6 +25,8 @@ async function open(given?: CoordinationWorld) {
   const index = world.context.consensus.status().lastIndex;
   const seen = {
     calls: 0,
+    address: "",
+    replyBytes: 0,
     gauge: 0,
     timesMs: [] as number[],
     texts: [] as string[],
@@ -42,6 +45,7 @@ async function open(given?: CoordinationWorld) {
       seen.calls += 1;
       const reply = await service.call(method, request, signal);
       await seen.link;
+      await method.job?.reserve(seen.replyBytes);
       seen.calls -= 1;
       return reply;
     },
@@ -65,7 +69,7 @@ async function open(given?: CoordinationWorld) {
       header: (name) => (name === "x-consul-token" ? token : undefined),
       body: () => Promise.resolve(new Uint8Array()),
       signal,
-      remoteAddress: "",
+      remoteAddress: seen.address,
     });
     seen.texts.push(await textOf(body));
   };
@@ -122,6 +126,23 @@ test("the RPC survives its first caller and ends with its last", async () => {
   for (const caller of callers) caller.abort();
   await clock.pass(0);
   expect(seen).toMatchObject({ calls: 0, gauge: 0, texts: times(6, "old") });
+});
+
+test("a first caller without room does not hold up the others", async () => {
+  const { clock, seen, park, write } = await open();
+  const principal = authorizerOf("").accessor;
+  for (let count = 0; count < 4; count += 1) {
+    const unread = clock.slicer.startJob("10.0.0.1", principal);
+    unread.startRead(new AbortController());
+    await unread.reserve();
+  }
+  seen.replyBytes = 1_000_000;
+  seen.address = "10.0.0.1";
+  await park(3);
+  seen.address = "10.0.0.2";
+  await park(5);
+  await write("new");
+  expect(seen).toMatchObject({ calls: 2, texts: times(6, "new") });
 });
 
 test("a query does not get a reply that was on its way before the last write", async () => {

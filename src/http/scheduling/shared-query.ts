@@ -15,6 +15,8 @@ import { retainOrCall } from "../../wire/rpc/retained.ts";
 
 /** Waiters that are answered in one step of a time slice. */
 const stepWaitersMax = 16;
+/** No client has this address. Another server replaces it with this agent's host. */
+const sharedAddress = "shared";
 
 export interface BlockingCall {
   readonly method: RpcMethod<unknown, unknown>;
@@ -180,10 +182,9 @@ export class SharedQuery implements Disposable {
     return (reply as { readonly Index?: number }).Index === this.call.request.MinQueryIndex;
   }
 
-  /** Runs in the turns of the first waiter's caller, but does not end with its request. */
+  /** Is a caller of its own, since the unread replies of one waiter must not hold up the others. */
   #startJob(): Job {
-    const { job } = this.call.method;
-    return this.#clock.slicer.startJob(job?.address ?? "", job?.principal);
+    return this.#clock.slicer.startJob(sharedAddress, this.call.method.job?.principal);
   }
 
   /** Leaves a namespace's rate to the waiters. If it has one, each sends its own RPC. */
