@@ -8,6 +8,7 @@ import type { HttpRequest, HttpResponse } from "./types.ts";
 /** Time for the last reads, after which the remaining queries fail. */
 const releaseMs = 1000;
 const blockingParameter = /(?:^|&)(?:index|hash)=[^&]*/gu;
+const hasBlockingParameter = new RegExp(blockingParameter.source, "u");
 
 export interface ReleasingApp {
   readonly app: App;
@@ -38,9 +39,11 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
           reject,
         );
       waiting.add(release);
-      const forget = (): boolean => waiting.delete(release);
-      void response.then(forget, forget);
-      void response.then(resolve, reject);
+      // An app never rejects.
+      void response.then((one) => {
+        waiting.delete(release);
+        resolve(one);
+      }, reject);
     });
   };
   return {
@@ -58,6 +61,6 @@ export function releasingApp(app: App, clock: Clock): ReleasingApp {
 
 /** A stream's index is a position: without it, the stream would start over. */
 function mayBlock({ method, path, search }: HttpRequest): boolean {
-  if (search === "" || search.search(blockingParameter) < 0) return false;
+  if (search === "" || !hasBlockingParameter.test(search)) return false;
   return method === "GET" ? path !== "/v1/stream" : path.startsWith("/v1/discovery-chain/");
 }

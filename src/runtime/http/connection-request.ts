@@ -84,6 +84,11 @@ export class ConnectionRequest extends HeadRequest implements HttpRequest {
     return this.#awaitsContinue;
   }
 
+  /** True if the bytes of another request's equal response serve this one too. */
+  get takesCommonResponse(): boolean {
+    return this.head.minor === 1 && this.method !== "HEAD" && this.repeat === undefined;
+  }
+
   get isPlainRead(): boolean {
     return this.method === "GET" && this.content.isComplete;
   }

@@ -26,6 +26,7 @@ import { gzipParts, inlineGzipBytesMax, shouldCompressParts, withGzipHeader, typ
 import { HttpInput } from "./input.ts";
 import { refusalOf, type HttpRefusal } from "./refusals.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
+import type { LastResponse } from "./last-response.ts";
 
 /** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -45,6 +46,7 @@ export interface ConnectionOptions {
   /** Write timeout: a client that reads nothing for this long is dropped. */
   readonly unreadMs: number;
   readonly date: HttpDate;
+  readonly last: LastResponse;
   readonly gzip: Gzip;
   readonly repeats: RepeatCache<RepeatedResponse> | undefined;
 }
@@ -279,12 +281,16 @@ export class HttpConnection {
     keeps: boolean,
   ): Promise<boolean> | undefined {
     let { body } = response;
+    const { gzip, last, date } = this.#options;
+    const encodings = request.header("accept-encoding");
+    const isCommon = keeps && request.takesCommonResponse && body.length <= joinedBytesMax;
+    const same = isCommon ? last.find(response, encodings) : undefined;
+    if (same !== undefined) return void this.#write(same.bytes(date.text()));
     let lines = this.#headLines(request, response, keeps);
     if (!hasBody(response.status)) {
       this.#write(`${lines}\r\n`);
       return undefined;
     }
-    const { gzip } = this.#options;
     if (gzip.shouldCompressResponse(request, response, body)) {
       if (body.length > inlineGzipBytesMax) {
         const packed = withGzipHeader(response);
@@ -300,6 +306,7 @@ export class HttpConnection {
     }
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
+    if (isCommon) last.record(response, encodings, [head, body]);
     if (request.repeat !== undefined && keeps)
       request.storeRepeat(this.#options.repeats, head.length + size, () => new RepeatedResponse(head, body));
     if (request.method === "HEAD" || size === 0) this.#write(head);

@@ -12,6 +12,7 @@ import type { Http2Options } from "./http2/response.ts";
 import type { Http2Acceptor } from "./http2/server.ts";
 import { httpsRequiredResponse, refuse } from "./refusals.ts";
 import { sweepIntervalMs, sweepRules, type ReadTimeouts } from "./slow-clients.ts";
+import { LastResponse } from "./last-response.ts";
 
 /** Grace period for responses in progress when the listener closes. */
 const closeGraceMs = 250;
@@ -56,6 +57,7 @@ export class HttpConnections {
       headBytesMax: limits.headerBytesMax ?? headBytesMaxDefault,
       unreadMs: limits.unreadMs ?? unreadMsDefault,
       date: new HttpDate(),
+      last: new LastResponse(),
       gzip: new Gzip(retention),
       repeats: permitWords && new RepeatCache(retention, permitWords),
     };
