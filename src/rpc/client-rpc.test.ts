@@ -7,7 +7,7 @@ import { type Metrics, noMetrics } from "../lib/metrics.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { RpcError, type RpcMethod } from "../wire/rpc/method.ts";
 import { kvsApply, kvsGet } from "../wire/rpc/methods.ts";
-import { IndexedDirEntries, KeyRequest, KVSRequest } from "../wire/kv/structs.ts";
+import { IndexedDirEntries, KeyRequest, KVSRequest, DirEntry } from "../wire/kv/structs.ts";
 import { callTimeoutMs } from "./call-timeout.ts";
 import { ClientRpc } from "./client-rpc.ts";
 import type { RpcServer } from "./service.ts";
@@ -216,4 +216,21 @@ test("a retried blocking query ends when its wait is over", async () => {
     .then(() => blocking.clock.monotonicMs() - startMs);
   await blocking.clock.pass(20_000);
   expect(await tookMs).toBeWithin(10_000, 10_500);
+});
+
+test("a caller's large writes wait at its agent, for at most the hold timeout", async () => {
+  let arrivedCount = 0;
+  const apply = testMethod(kvsApply, () => {
+    arrivedCount += 1;
+    return new Promise<never>(() => undefined);
+  });
+  const opened = await startTestRpcServer({ methods: [apply] });
+  const rpc = client(opened, [opened.server]);
+  const request = KVSRequest.make({ DirEnt: DirEntry.make({ Value: new Uint8Array(200_000) }) });
+  for (let count = 0; count < 8; count += 1)
+    void failure(rpc.call({ ...kvsApply, job: opened.clock.slicer.startJob("") }, request));
+  await opened.clock.pass(6_000);
+  expect(arrivedCount).toBe(5);
+  await opened.clock.pass(3_000);
+  expect(arrivedCount).toBe(8);
 });

@@ -21,7 +21,7 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, type RpcMethod, needsLeader, proposalRoom } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
@@ -35,6 +35,7 @@ import { OutageProbe } from "./failover/outage-probe.ts";
 import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -104,7 +105,24 @@ export class ClientRpc implements Rpc {
     const { metrics, replicas } = this.#deps;
     metrics.count("client.rpc");
     const call = { method, request, signal };
+    const bytes = proposalRoom(method, request);
+    if (bytes > 0 && method.job !== undefined) return this.#sendLargeWrite(call, method.job, bytes);
     return suitsReplicas(replicas, method, request) ? this.#readFromReplica(call) : this.#send(call, "any");
+  }
+
+  /**
+   * Keeps a caller's backlog at its own agent, and off the connections that others use. The wait is bounded, or
+   * without a leader each write would add its hold timeout to those behind it.
+   */
+  async #sendLargeWrite<Q, R>(call: ClientCall<Q, R>, job: Job, bytes: number): Promise<R> {
+    const { clock, timeouts } = this.#deps;
+    using claim = job.claimProposal();
+    const admission = claim.acquire(bytes);
+    if (admission !== undefined) {
+      using _deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => claim[Symbol.dispose]());
+      await Promise.allSettled([admission]);
+    }
+    return await this.#send(call, "any");
   }
 
   async #readFromReplica<Q, R>({ method, request, signal }: ClientCall<Q, R>): Promise<R> {

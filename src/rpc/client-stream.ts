@@ -57,7 +57,8 @@ interface Pending {
   readonly onTicket: ((ticket: number) => void) | undefined;
   readonly resolve: (reply: unknown) => void;
   readonly reject: (error: unknown) => void;
-  readonly timer: Disposable;
+  readonly timeoutMs: number;
+  timer: Disposable;
   readonly unlisten: () => void;
   readonly remote: Disposable | undefined;
   /** Received bytes that the stream has not acknowledged, because the reply waits for room. */
@@ -99,7 +100,6 @@ export class ClientStream implements YamuxStreamHandler {
   /** Sends an RPC; the stream must be idle. Rejects with the server's error, or an error from `error-text.ts`. */
   call<Q, R>(call: ClientCall<Q, R>): Promise<R> {
     return new Promise<unknown>((resolve, reject) => {
-      const { clock } = this.#deps;
       const capacity = call.method.encodedBytesMax?.(call.request as never) ?? 0;
       const bytes = capacity > encodedAtOnceBytesMax ? undefined : this.#encode(call);
       const { signal } = call;
@@ -113,7 +113,8 @@ export class ClientStream implements YamuxStreamHandler {
         reject,
         remote: call.method.job?.callRemote(),
         withheldBytes: 0,
-        timer: clock.after(call.timeoutMs, () => this.#abort(timeout())),
+        timeoutMs: call.timeoutMs,
+        timer: this.#startTimer(call),
         unlisten: signal === undefined ? nothing : () => signal.removeEventListener("abort", abort),
       };
       if (bytes === undefined) void this.#sendLarge(call, capacity);
@@ -189,10 +190,20 @@ export class ClientStream implements YamuxStreamHandler {
     if (isWaiting) return;
     const admission = job.reserve();
     if (admission === undefined) return this.#openWindow(pending);
+    // A timeout would count against the server, which has answered.
+    pending.timer[Symbol.dispose]();
     admission.then(
-      () => this.#pending === pending && this.#openWindow(pending),
+      () => {
+        if (this.#pending !== pending) return;
+        pending.timer = this.#startTimer(pending);
+        this.#openWindow(pending);
+      },
       () => this.#pending === pending && this.#abort(canceled()),
     );
+  }
+
+  #startTimer({ timeoutMs }: Pick<Pending, "timeoutMs">): Disposable {
+    return this.#deps.clock.after(timeoutMs, () => this.#abort(timeout()));
   }
 
   #openWindow(pending: Pending): void {

@@ -67,6 +67,21 @@ describe("calls", () => {
     expect(seen).toEqual(sent);
   });
 
+  test("do not time out while their reply waits for room at the caller", async () => {
+    const reply = IndexedDirEntries.make({ Entries: [DirEntry.make({ Value: new Uint8Array(900_000) })] });
+    const { pool, server, clock } = await startTestRpcServer({
+      methods: [testMethod(kvsGet, async () => reply)],
+    });
+    const [job, ...holders] = [0, 1, 2].map(() => clock.slicer.startJob(""));
+    for (const one of [job!, ...holders]) one.startRead({ signal: undefined });
+    for (const one of holders) await one.reserve();
+    const call = pool.call(server, { method: { ...kvsGet, job: job! }, request: key("a"), timeoutMs: 100 });
+    for (let turn = 0; turn < 10; turn += 1) await clock.pass(0);
+    expect(await Promise.race([call, clock.pass(1_000)])).toBeUndefined();
+    holders[0]!.release();
+    expect((await call).Entries).toHaveLength(1);
+  });
+
   test("do not block again when their reply was postponed", async () => {
     const waits: number[] = [];
     const timedOut = Promise.withResolvers<IndexedDirEntries>();

@@ -14,7 +14,7 @@ import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { mayRetry, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
-import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import { isIdempotent, RpcError, type RpcMethod, needsLeader, proposalRoom } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
@@ -36,8 +36,6 @@ import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 const retryFraction = 16;
 /** Retry delay if the leader's barrier or initialization fails. */
 const readyRetryMs = 1000;
-/** A write up to this size needs no room. */
-const smallProposalBytesMax = 8 * 1024;
 
 interface CommonRequest {
   readonly Datacenter?: string;
@@ -264,8 +262,8 @@ export class Server implements RpcService {
     call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
   ): Promise<unknown> {
-    const bytes = endpoint.method.proposalBytes?.(call.request as never) ?? 0;
-    if (bytes <= smallProposalBytesMax) return this.#dispatch(endpoint, call, caller);
+    const bytes = proposalRoom(endpoint.method, call.request);
+    if (bytes === 0) return this.#dispatch(endpoint, call, caller);
     return withProposalRoom(caller, bytes, () => {
       if (!this.#isReady) throw new NoLeaderError();
       return this.#dispatch(endpoint, call, caller);
@@ -425,7 +423,7 @@ export class Server implements RpcService {
   }
 }
 
-/** Waits before the endpoint, whose checks must see the current state. Only a leader holds this room. */
+/** Waits before the endpoint, whose checks must see the current state. A follower forwards without room. */
 async function withProposalRoom(
   caller: TokenCaller,
   bytes: number,

@@ -131,7 +131,7 @@ test("the RPC survives its first caller and ends with its last", async () => {
 test("a first caller without room does not hold up the others", async () => {
   const { clock, seen, park, write } = await open();
   const principal = authorizerOf("").accessor;
-  for (let count = 0; count < 4; count += 1) {
+  for (let count = 0; count < 2; count += 1) {
     const unread = clock.slicer.startJob("10.0.0.1", principal);
     unread.startRead(new AbortController());
     await unread.reserve();

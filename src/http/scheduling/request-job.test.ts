@@ -22,14 +22,14 @@ test("unread lists hold their caller's room until they are read or their client 
   for (let count = 0; count < 8; count += 1)
     void noisy("GET kv/t/?keys").then(({ text }) => bodies.push(text));
   await settled();
-  expect(bodies).toHaveLength(4);
+  expect(bodies).toHaveLength(2);
   expect((await noisy("GET kv/t/1")).status).toBe(200);
 
   const read = (body: unknown) => Array.fromAsync(body as AsyncIterable<Uint8Array>);
   await read((await send("GET kv/t/?keys", "", 'key_prefix "" { policy = "list" }')).text);
   await read(bodies[0]);
   await settled();
-  expect(bodies).toHaveLength(5);
+  expect(bodies).toHaveLength(3);
 
   leaving.abort();
   await settled();
@@ -40,7 +40,7 @@ test("a transaction that has waited for room reads with the current permissions"
   const { store, clock, context, send } = new HttpWorld();
   for (let at = 0; at < 4_096; at += 1) kvSet(store, 1, DirEntry.make({ Key: utf8ByteString(`t/${at}`) }));
   store.commit();
-  const unread = Array.from({ length: 4 }, () =>
+  const unread = Array.from({ length: 2 }, () =>
     clock.slicer.startJob("10.1.2.3", authorizerOf("").accessor),
   );
   for (const job of unread) {
@@ -49,7 +49,7 @@ test("a transaction that has waited for room reads with the current permissions"
   }
   const reading = send("PUT txn", JSON.stringify([{ KV: { Verb: "get-tree", Key: "t/" } }]));
   await settled();
-  expect(clock.slicer.claimCount).toBe(5);
+  expect(clock.slicer.claimCount).toBe(3);
 
   // The changed rules are not compiled yet.
   Object.assign(context.access!, {

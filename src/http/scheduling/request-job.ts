@@ -30,10 +30,9 @@ export class RequestJob {
 
   readBody({ pattern }: Route, bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
     const request = this.#request;
-    const isSmall =
-      Number(request.header("content-length") ?? 0) <= smallBodyBytesMax &&
-      request.header("transfer-encoding") === undefined;
-    if (isSmall || this.#upload !== undefined) return request.body(bytesMax, onProgress);
+    const length = Number(request.header("content-length") ?? 0);
+    const isSmall = length <= smallBodyBytesMax && request.header("transfer-encoding") === undefined;
+    if (isSmall || length > bytesMax || this.#upload !== undefined) return request.body(bytesMax, onProgress);
     const upload = (this.#upload = this.job.claimUpload(pattern));
     const read = (): Promise<Uint8Array> =>
       request.body(bytesMax, (bytes) => {

@@ -95,7 +95,7 @@ export class ScheduledJob implements Job {
       return undefined;
     const { transfers } = this.#resources;
     const claim = (this.#claim = transfers.open(this.#caller, () => this.#queuedCount > 0));
-    this.#admission = claim.acquire(bytes ?? transfers.shareBytes / 4, this.#reader.signal)?.then(
+    this.#admission = claim.acquire(bytes ?? Infinity, this.#reader.signal)?.then(
       () => {
         if (this.#claim === claim) this.#admission = undefined;
       },

@@ -55,10 +55,11 @@ test("claims that grow take no other caller's room", async () => {
 test("stalled holders block only their own callers", async () => {
   const { clock, claim, news, fill } = setUp({ isBusy: false });
   await fill();
-  claim("a");
-  claim("e");
+  for (const name of "aaaaae") claim(name);
   await clock.pass(5_000);
-  expect(await news()).toEqual(["e"]);
+  expect(await news()).toEqual(["a", "e"]);
+  await clock.pass(600_000);
+  expect(await news()).toEqual(["a"]);
 });
 
 test("a claim whose caller has gone stops waiting", async () => {

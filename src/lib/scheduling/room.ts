@@ -13,6 +13,8 @@ import type { Claim } from "./slicer.ts";
 const sweepMs = 500;
 /** A holder that is idle in this many sweeps waits for a slow peer. It then counts only against its caller's share. */
 const idleSweepsMax = 10;
+/** A stalled holder has built its reply, and the copies that this took are freed. */
+const stalledPart = 1 / 4;
 
 interface Account {
   readonly caller: string;
@@ -166,7 +168,9 @@ export class Room {
   #sweep(): void {
     for (const entry of this.#entries) {
       if (entry.bytes === 0 || entry.isBusy()) continue;
-      if ((entry.idleSweeps += 1) === idleSweepsMax) this.#addActive(entry, -entry.bytes);
+      if ((entry.idleSweeps += 1) !== idleSweepsMax) continue;
+      this.#addActive(entry, -entry.bytes);
+      this.#charge(entry, Math.ceil(entry.bytes * stalledPart));
     }
     this.#admit();
   }

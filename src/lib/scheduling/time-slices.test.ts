@@ -44,7 +44,7 @@ function eventLoop() {
   const clock = withSlicer({
     monotonicMs: () => monotonicMs(spentMs),
     wallMs: () => timers.wallMs(),
-    after: (_delayMs, run) => timers.after(1, run),
+    after: (delayMs, run) => timers.after(Math.max(1, delayMs), run),
   });
   function* work(costMs = Infinity): SlicedWork<void> {
     for (let count = 0; count < costMs; count += 1) yield void (spentMs += 1);
@@ -148,5 +148,5 @@ test("only a few long reads of one caller are built at a time", async () => {
     void Promise.resolve(job.run(work(20))).then(() => built.push(job.principal));
   }
   await runSlices(100);
-  expect(built).toEqual(["quiet", "noisy", "noisy", "noisy", "noisy"]);
+  expect(built).toEqual(["quiet", "noisy", "noisy"]);
 });

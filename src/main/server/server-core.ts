@@ -104,13 +104,11 @@ async function assemble(
   deps: ServerCoreDeps & Pick<ServerDeps, "external">,
   { lan, wan, federation, opened }: Transports,
 ): Promise<AgentCore> {
-  const { config, clock, log, tls, retention } = deps;
+  const { config, clock, log, tls } = deps;
   const bound = fromBindAddress(deps.net, config);
   // TLS applies to RPC only. Gossip has its own encryption.
   const net = tls?.secured(bound) ?? bound;
-  const defer = deps.host?.defer ?? afterIo;
-  const routing = { byName: federation?.byName, acceptsOrigin: originSupport(lan, config.datacenter) };
-  const pool = new RpcPool({ net, clock, defer, retention, ...routing }, serverPoolOptions);
+  const pool = openRpcPool({ ...deps, net }, { lan, federation });
   const grpc = lazyGrpcCaller(net);
   opened.add(() => {
     pool.close();
@@ -173,6 +171,14 @@ async function assemble(
       await opened.closeAll();
     },
   };
+}
+
+function openRpcPool(
+  { net, clock, retention, config, host }: ServerCoreDeps,
+  { lan, federation }: Pick<Transports, "lan" | "federation">,
+): RpcPool {
+  const routing = { byName: federation?.byName, acceptsOrigin: originSupport(lan, config.datacenter) };
+  return new RpcPool({ net, clock, defer: host?.defer ?? afterIo, retention, ...routing }, serverPoolOptions);
 }
 
 function raftTransport({ net, clock, log, metrics }: ServerCoreDeps, lan: MemberPool): NetTransport {

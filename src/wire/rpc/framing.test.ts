@@ -282,3 +282,11 @@ test("an empty push changes nothing", () => {
   reader.push(empty);
   expect(reader.take()).toBeUndefined();
 });
+
+test("an idle reader keeps no buffer", () => {
+  const reader = new PairReader(1_000_000, 1);
+  reader.push(Uint8Array.of(0xc5, 0xff, 0xff));
+  reader.push(new Uint8Array(0xffff));
+  expect(reader.take()).toHaveLength(0xffff + 3);
+  expect(reader.takeRest().buffer.byteLength).toBe(0);
+});

@@ -224,6 +224,7 @@ export interface ContentLimits {
   readonly mapsMax: number;
 }
 
+const noBytes = new Uint8Array(0);
 const noContentLimits: ContentLimits = { valuesMax: Infinity, mapsMax: Infinity };
 
 /** Splits a byte stream into pairs, or other fixed-size groups, of MessagePack values. */
@@ -234,7 +235,7 @@ export class PairReader {
   /** Values and maps of the current pair that were scanned. */
   #values = 0;
   #maps = 0;
-  #bytes: Uint8Array = new Uint8Array(0);
+  #bytes: Uint8Array = noBytes;
   /** Buffered range: from the current pair's first byte to the end of the received bytes. */
   #start = 0;
   #end = 0;
@@ -290,8 +291,14 @@ export class PairReader {
     const length = this.#at - start;
     this.#start = this.#at;
     this.#beginPair();
-    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024) return bytes.slice(start, this.#at);
-    return length === bytes.length ? bytes : bytes.subarray(start, this.#at);
+    // A pooled stream would otherwise keep the buffer of its largest message while it is idle.
+    if (this.#start === this.#end) {
+      this.push(noBytes);
+      this.#grown = undefined;
+    }
+    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024)
+      return bytes.slice(start, start + length);
+    return length === bytes.length ? bytes : bytes.subarray(start, start + length);
   }
 
   /** Returns the raw bytes after the last pair and resets the reader. */

@@ -55,7 +55,7 @@ interface Traits<Q, R> {
 interface Declaration<Q, R> extends Traits<Q, R> {
   /** Bounds the encoded size of a request that may have many megabytes. Both ends then work in time slices. */
   readonly encodedBytesMax?: (request: NoInfer<Q>) => number;
-  /** Estimates the memory of a write that may be large. The leader makes it wait for room. */
+  /** Estimates the memory of a write that may be large. It then waits for room. */
   readonly proposalBytes?: (request: NoInfer<Q>) => number;
   readonly access: DeclaredAccess<NoInfer<Q>>;
   /**
@@ -114,6 +114,18 @@ export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | 
 /** Tests whether a call only reads the replicated state, and so may end when its caller has gone. */
 export function isRead({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">): boolean {
   return kind === "read" || kind === "leader-read";
+}
+
+/** A write up to this size needs no room. */
+const smallProposalBytesMax = 8 * 1024;
+
+/** Returns the room that a write needs on its way to the log, or 0. */
+export function proposalRoom(
+  { proposalBytes }: Pick<RpcMethod<unknown, unknown>, "proposalBytes">,
+  request: unknown,
+): number {
+  const bytes = proposalBytes?.(request as never) ?? 0;
+  return bytes > smallProposalBytesMax ? bytes : 0;
 }
 
 /** Tests whether only the leader may handle a call. */
