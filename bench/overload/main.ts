@@ -5,7 +5,8 @@
  *                                [--at-leader]
  *
  * Each row starts three servers with ACLs, and prints one line of JSON. Both applications have a client agent and a
- * token of their own. `--at-leader` sends the noise straight to the leader.
+ * token of their own. `--at-leader` sends the noise straight to the leader. `topRank` is the noisy token's place in
+ * `proconsul top` during the noise, or 0. The token that has loaded the data competes for it.
  */
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
@@ -16,6 +17,7 @@ import { program as defaultProgram } from "../../tools/harness/program.ts";
 import { forEachConcurrently, transact } from "../support/http-client.ts";
 import { jsonOf, LoopbackCluster, type Member } from "../support/loopback-cluster.ts";
 import { makeNoise, noises, timeCall, type Application, type Call, type Timed } from "./noise.ts";
+import type { LoadReport } from "../../src/wire/load/structs.ts";
 
 /** An agent above this is killed, to protect the machine. */
 const memoryMibMax = 4_096;
@@ -61,10 +63,11 @@ async function startCluster(cluster: LoopbackCluster): Promise<void> {
   );
 }
 
-async function applicationAt({ host, http }: Member): Promise<Application> {
+async function applicationAt({ host, http }: Member): Promise<Application & { readonly accessor: string }> {
+  const accessor = randomUUID();
   const token = randomUUID();
-  await http.put("/v1/acl/token", { SecretID: token, Policies: [{ Name: "app" }] });
-  return { url: host.url, token };
+  await http.put("/v1/acl/token", { AccessorID: accessor, SecretID: token, Policies: [{ Name: "app" }] });
+  return { url: host.url, token, accessor };
 }
 
 function watchMemory(members: readonly Member[]): Disposable & { peakMib(): number } {
@@ -122,6 +125,13 @@ async function timeRecovery(bystander: Application): Promise<number> {
   return Math.round(performance.now() - startMs);
 }
 
+async function rankInTop({ http }: Member, accessor: string): Promise<number> {
+  await Bun.sleep(size.seconds * 900);
+  // Other programs lack the route.
+  const report = await jsonOf<LoadReport>(http.get("/v1/operator/load?by=token")).catch(() => undefined);
+  return (report?.Callers ?? []).findIndex(({ AccessorID }) => AccessorID === accessor) + 1;
+}
+
 async function measure(name: string): Promise<object> {
   await using cluster = new LoopbackCluster();
   await startCluster(cluster);
@@ -134,15 +144,17 @@ async function measure(name: string): Promise<object> {
   const firstTerm = await cluster.term();
   using serverMemory = watchMemory(servers);
   using agentMemory = watchMemory([noisyAgent]);
-  const [noise, probes] = await Promise.all([
+  const [noise, probes, topRank] = await Promise.all([
     name in noises ? makeNoise({ name, ...noisy, ...size }) : Promise.resolve({}),
     sendProbes(bystander, ID),
+    rankInTop(quietAgent, noisy.accessor),
   ]);
   const row = { name, noise, recoveryMs: await timeRecovery(bystander), ...(await summarize(probes)) };
   const ended = [...servers, ...clients].filter(({ agent }) => !agent.isRunning).length;
   const elections = ended === 0 ? (await cluster.term()) - firstTerm : undefined;
   return {
     ...row,
+    topRank,
     ended,
     elections,
     serverMiB: serverMemory.peakMib(),

@@ -1,6 +1,6 @@
 /** Serves a simulated agent's recurring reads as its HTTP listener does: from retained and repeated responses. */
 import { Renderings } from "../../src/http/rendering.ts";
-import { RetainedResponses } from "../../src/http/retained-responses.ts";
+import { RetainedResponses, type Caller } from "../../src/http/retained-responses.ts";
 import type { HttpContext, HttpRequest, RepeatRequest } from "../../src/http/types.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import { noMetrics } from "../../src/lib/metrics.ts";
@@ -34,11 +34,13 @@ export class RepeatedReads {
     const repeat: RepeatRequest = { isWanted: this.#cache.wantsPermit(request) };
     const sentMs = this.#clock.monotonicMs();
     const head = { method: "GET", path: `/v1/kv/${request}`, search: "", header: () => undefined, repeat };
-    const { body } = await this.#responses.respond(head as unknown as HttpRequest, async (recording) => {
+    const handle: Caller["handle"] = async (recording) => {
       const result = await send(recording?.reads ?? this.#rpc);
       const status = result.kind === "read" && result.seen !== undefined ? 200 : 404;
       return { status, headers: {}, body: JSON.stringify(result) };
-    });
+    };
+    const job = this.#clock.slicer.startJob("");
+    const { body } = await this.#responses.respond({ request: head as unknown as HttpRequest, handle, job });
     const value = JSON.parse(body as string) as Result;
     if (repeat.permit !== undefined)
       this.#cache.store(request, { value, bytes: 1, permit: repeat.permit, sentMs });

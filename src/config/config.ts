@@ -326,6 +326,7 @@ export interface TelemetryConfig {
   readonly blockedPrefixes: readonly string[];
   /** `undefined`: the Prometheus format is off. */
   readonly prometheusRetentionMs: number | undefined;
+  readonly slowRequestMs: number;
   readonly statsdAddr: string | undefined;
   readonly statsiteAddr: string | undefined;
   readonly dogstatsdAddr: string | undefined;

@@ -25,6 +25,8 @@ import type { DnsClient, DnsReply } from "./resolver-deps.ts";
 import type { DnsResolver } from "./resolver.ts";
 import { parseSimpleQuery } from "./simple-query.ts";
 import { serveStream } from "./stream-questions.ts";
+import type { RequestTrace } from "../lib/load/request-trace.ts";
+import { callerAddress } from "../lib/scheduling/callers.ts";
 
 export interface DnsServerDeps {
   readonly net: Net;
@@ -117,6 +119,23 @@ export class DnsServer {
   }
 
   #respond(bytes: Uint8Array, client: DnsClient): Uint8Array | Promise<Uint8Array | undefined> {
+    const { load } = this.#deps.clock.slicer;
+    const trace = load.begin({
+      address: callerAddress(client.address),
+      operation: "DNS",
+      isClient: true,
+      traceId: "",
+    });
+    const response = this.#resolve(bytes, client);
+    if (trace === undefined) return response;
+    trace.bytes = bytes.length;
+    if (response instanceof Uint8Array) finishTrace(trace, response);
+    else void response.then((answer) => finishTrace(trace, answer));
+    trace.endStep();
+    return response;
+  }
+
+  #resolve(bytes: Uint8Array, client: DnsClient): Uint8Array | Promise<Uint8Array | undefined> {
     const shortcut = this.#deps.resolver.shortcut(bytes, client.network);
     if (!(shortcut instanceof Promise)) return shortcut ?? this.#answer(bytes, client);
     const resolve = (): Promise<Uint8Array | undefined> => this.#answer(bytes, client);
@@ -149,6 +168,13 @@ export class DnsServer {
       return request === undefined ? undefined : this.#encode(reply(request, rcode.serverFailure));
     }
   }
+}
+
+function finishTrace(trace: RequestTrace, answer: Uint8Array | undefined): void {
+  const code = (answer?.[3] ?? rcode.formatError) & 0xf;
+  trace.bytes += answer?.length ?? 0;
+  trace.hasFailed = code !== rcode.noError && code !== rcode.nameError;
+  trace.finish();
 }
 
 type Request =

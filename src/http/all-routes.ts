@@ -25,6 +25,7 @@ import { createStreamRoutes } from "./stream/stream-routes.ts";
 import type { Route } from "./types.ts";
 import { virtualIpRoutes } from "./mesh/virtual-ip-routes.ts";
 import { withTenantSizeLimits } from "./namespaces/request-size.ts";
+import { createLoadRoutes } from "./load/load-routes.ts";
 
 export function allRoutes(agent: Agent): readonly Route[] {
   return withTenantSizeLimits(agent, [
@@ -32,6 +33,7 @@ export function allRoutes(agent: Agent): readonly Route[] {
     ...snapshotRoutes,
     ...createKvBatchRoutes(),
     ...createAgentRoutes(agent, { filter: agentFilterCompiler(agent.clock) }),
+    ...createLoadRoutes(agent),
     ...createEventRoutes(agent),
     ...createStreamRoutes(agent),
     ...createConnectCaRoutes(agent),

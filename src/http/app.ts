@@ -42,6 +42,7 @@ import { tokenOf } from "./read-params.ts";
 import { ParkedQueries, type QueryTimes } from "./scheduling/parked-queries.ts";
 import { RequestJob } from "./scheduling/request-job.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
+import { HttpTracer } from "./load/http-tracer.ts";
 
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const plainAscii = /^[!-$&-~]*$/;
@@ -100,6 +101,7 @@ export function createApp(options: AppOptions): App {
   const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings, slicer };
   const retained = new RetainedResponses({ ...options, context });
   const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });
+  const tracer = new HttpTracer();
   const setUp: SetUp = {
     options,
     table,
@@ -117,6 +119,8 @@ export function createApp(options: AppOptions): App {
     const onResponse = log.begin(request);
     if (request.repeat !== undefined && log.wants(request)) forbidRepeat(request);
     const running = new RequestJob(slicer, request);
+    const { job } = running;
+    job.trace = tracer.begin(job, request, resolved.route);
     const complete = (response: HttpResponse): HttpResponse => {
       onResponse?.();
       return headersOf.all(headersOf.api(running.finish(response)));
@@ -129,10 +133,11 @@ export function createApp(options: AppOptions): App {
     const { route } = resolved;
     const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
       dispatch(request, { route, recording, running }, setUp);
-    if (route.isRetainable !== true) return settled(handle, { complete, failed });
-    if (parked !== undefined && isBlockingRead(request))
-      return settled(() => parked.respond({ request, handle, job: running.job }), { complete, failed });
-    return settled(() => retained.respond(request, handle), { complete, failed });
+    const share = (): Promise<HttpResponse> | HttpResponse =>
+      (parked !== undefined && isBlockingRead(request) ? parked : retained).respond({ request, handle, job });
+    const response = settled(route.isRetainable === true ? share : handle, { complete, failed });
+    job.trace?.endStep();
+    return response;
   };
 }
 

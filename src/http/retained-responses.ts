@@ -13,6 +13,8 @@ import type { Confirmation } from "../wire/rpc/dependency.ts";
 import { RecordedReads } from "../wire/rpc/retained.ts";
 import type { HttpContext, HttpRequest, HttpResponse } from "./types.ts";
 import type { Recording } from "./request-context.ts";
+import type { ServerCall } from "../lib/load/request-trace.ts";
+import type { Job } from "../lib/scheduling/slicer.ts";
 
 const keyLengthMax = 2_048;
 /** Larger responses are still rendered once for each result, and are not worth a second copy. */
@@ -33,11 +35,18 @@ export interface RetainedResponsesDeps {
 }
 
 export type Responding = Promise<HttpResponse> | HttpResponse;
-export type Handle = (recording?: Recording) => Responding;
+type Handle = (recording?: Recording) => Responding;
+
+export interface Caller {
+  readonly request: HttpRequest;
+  readonly handle: Handle;
+  readonly job: Job;
+}
 
 interface Entry extends Recording {
   readonly hash: number;
-  readonly response: HttpResponse;
+  readonly call: ServerCall | undefined;
+  readonly response: HttpResponse & { readonly body: string | Uint8Array };
 }
 
 export class RetainedResponses {
@@ -51,38 +60,44 @@ export class RetainedResponses {
   }
 
   /** Requires a retainable route. Throws or rejects as the handler does. */
-  respond(request: HttpRequest, handle: Handle): Responding {
+  respond(caller: Caller): Responding {
+    const { request, handle, job } = caller;
     // Each blocking query has another index, and must not displace the requests that recur.
     const isPlain = request.method === "GET" && !isBlockingRead(request);
     const key = isPlain ? requestKey(request, this.#deps.context) : undefined;
     if (key === undefined) return handle();
     const entry = this.#entries.get(key);
-    if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(request, key, handle);
+    if (entry === undefined || !isSameVariant(entry, request)) return this.#miss(caller, key);
     const finish = (lastContactMs: Confirmation): Responding => {
-      if (lastContactMs !== undefined) return this.#use(request, entry, lastContactMs);
+      if (lastContactMs !== undefined) return this.#use(caller, entry, lastContactMs);
+      if (confirmation instanceof Promise) job.trace?.close("forwarded");
       this.#entries.delete(key, entry);
-      return this.#miss(request, key, handle);
+      return this.#miss(caller, key);
     };
     const confirmation = entry.reads.confirm();
-    return confirmation instanceof Promise ? confirmation.then(finish) : finish(confirmation);
+    if (!(confirmation instanceof Promise)) return finish(confirmation);
+    job.trace?.open("forwarded");
+    return confirmation.then(finish);
   }
 
-  #miss(request: HttpRequest, key: string, handle: Handle): Responding {
+  #miss(caller: Caller, key: string): Responding {
+    const { request, handle } = caller;
     const isWanted = this.#recurrence.admits(hashText(key)) || request.repeat?.isWanted === true;
-    return isWanted ? this.#record(request, key, handle) : handle();
+    return isWanted ? this.#record(caller, key) : handle();
   }
 
-  #use(request: HttpRequest, entry: Entry, lastContactMs: number): HttpResponse {
+  #use({ request, job }: Caller, entry: Entry, lastContactMs: number): HttpResponse {
     const { response } = entry;
     this.#recurrence.used(entry.hash);
+    job.trace?.addCall(entry.call);
     for (const replay of entry.measurements) replay();
-    this.#offerPermit(request, entry);
+    this.#offerPermit(request, entry, job);
     const lastContact = String(Math.floor(lastContactMs));
     if ((response.headers[lastContactHeader] ?? lastContact) === lastContact) return response;
     return { ...response, headers: { ...response.headers, [lastContactHeader]: lastContact } };
   }
 
-  async #record(request: HttpRequest, key: string, handle: Handle): Promise<HttpResponse> {
+  async #record({ request, handle, job }: Caller, key: string): Promise<HttpResponse> {
     const { context } = this.#deps;
     assert(request.method === "GET", "only the response to a GET is retained");
     const reads = new RecordedReads(context.rpc);
@@ -95,10 +110,10 @@ export class RetainedResponses {
       const isWhole = typeof body === "string" || body instanceof Uint8Array;
       if (status !== 200 || !isWhole || body.length > bodyBytesMax || reads.count === 0) return plain;
       const response = this.#encoded(request, { ...plain, body });
-      const entry = { hash: hashText(key), response, reads, vary, measurements };
+      const entry = { hash: hashText(key), call: job.trace?.call, response, reads, vary, measurements };
       this.#entries.set(key, entry, key.length + response.body.length);
       isRetained = true;
-      this.#offerPermit(request, entry);
+      this.#offerPermit(request, entry, job);
       return response;
     } finally {
       if (!isRetained) reads[Symbol.dispose]();
@@ -117,11 +132,11 @@ export class RetainedResponses {
     return { ...response, headers, body: gzip.compress(response.body) };
   }
 
-  #offerPermit({ repeat }: HttpRequest, entry: Entry): void {
-    if (repeat?.isWanted === true) repeat.permit = this.#openPermit(entry);
+  #offerPermit({ repeat }: HttpRequest, entry: Entry, job: Job): void {
+    if (repeat?.isWanted === true) repeat.permit = this.#openPermit(entry, job);
   }
 
-  #openPermit({ reads, measurements }: Entry): RepeatPermit | undefined {
+  #openPermit({ reads, measurements, response }: Entry, { trace }: Job): RepeatPermit | undefined {
     const { permits, context } = this.#deps;
     if (permits === undefined) return undefined;
     const guarantee = reads.guarantee(() => permit.revoke());
@@ -134,7 +149,9 @@ export class RetainedResponses {
     };
     const permit = permits.open((useCount) => {
       guarantee[Symbol.dispose]();
-      if (useCount > 0) context.metrics.weighted?.(useCount, measureUse);
+      if (useCount === 0) return;
+      context.metrics.weighted?.(useCount, measureUse);
+      trace?.addRepeats(useCount, response.body.length);
     });
     const { slot, generation } = permit;
     return { slot, generation, validForMs: Math.min(permitMsMax, guarantee.validForMs) };

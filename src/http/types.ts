@@ -18,6 +18,7 @@ import type { Clock } from "../lib/clock.ts";
 import type { Tenancy } from "../wire/api/operation.ts";
 import type { Feature } from "../wire/gossip/features.ts";
 import type { Slicer, Job } from "../lib/scheduling/slicer.ts";
+import type { GatherLoad } from "../wire/load/methods.ts";
 
 export interface HttpRequest {
   readonly method: string;
@@ -70,6 +71,8 @@ export class HttpError extends Error {
 /** Dependencies of the handlers. */
 export interface HttpContext {
   readonly rpc: Rpc;
+  /** Asks each server directly, since a client's own server may be frozen or older. Clients only. */
+  readonly gatherLoad?: GatherLoad | undefined;
   /** Times the waits for locks, queue items and barriers, which fail if this is absent. */
   readonly clock?: Clock | undefined;
   readonly renderings: Renderings;

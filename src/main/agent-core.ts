@@ -10,6 +10,7 @@ import type { QuorumService } from "../server/quorum/server-quorum.ts";
 import type { OutageSource } from "../ports/server-outage.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
+import type { GatherLoad } from "../wire/load/methods.ts";
 
 export interface FirstElection {
   /** Called when the agent's listeners are open. */
@@ -32,6 +33,8 @@ export interface AgentCore {
   /** Servers only. */
   readonly consensus: Consensus | undefined;
   readonly quorum: QuorumService;
+  /** Asks each server directly, since a client's own server may be frozen or older. Clients only. */
+  readonly gatherLoad?: GatherLoad | undefined;
   /** Servers that clients can be directed to. Servers only. */
   readonly readyServers: ReadyServers | undefined;
   /** Limits the xDS sessions of proxies that can use any server. Servers only. */

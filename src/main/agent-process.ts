@@ -386,6 +386,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
       ...httpContext(assembly),
       foreignServer: () => new VersionGate(core.pools.lan, config.datacenter).findOlder(features.keyTtl),
       serversSupport: (feature) => new VersionGate(core.pools.lan, config.datacenter).has(feature),
+      gatherLoad: core.gatherLoad,
       agentToken: () => agent.tokens.user,
       requestDeregister: (gone, target) => agent.requestDeregister(gone, target),
       ...(config.http.useCache ? { cache: agent.cache } : {}),

@@ -21,7 +21,7 @@ export class TelemetryError extends ProconsulError {
 
 export interface Telemetry extends Disposable {
   readonly registry: MetricsRegistry;
-  /** Applies the new metrics filter. */
+  /** Applies the new metrics filter, and the threshold of slow requests. */
   reload(config: Config): void;
 }
 
@@ -63,9 +63,14 @@ export async function openTelemetry(
       sinks.push(retried({ deps, address: dogstatsdAddr, problem }, () => open(dogstatsdAddr, dogstatsd)));
     } else throw new TelemetryError(`failed to initialize telemetry: ${problem}`);
   }
+  const { load } = deps.clock.slicer;
+  load.configure(deps.log, telemetry.slowRequestMs);
   return {
     registry,
-    reload: (next) => registry.setFilter(filterOf(next.telemetry)),
+    reload: (next) => {
+      registry.setFilter(filterOf(next.telemetry));
+      load.configure(deps.log, next.telemetry.slowRequestMs);
+    },
     [Symbol.dispose]: () => {
       for (const sink of sinks) sink[Symbol.dispose]();
     },

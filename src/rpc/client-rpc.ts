@@ -36,6 +36,7 @@ import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
+import { traceRemote } from "../wire/load/traced-calls.ts";
 
 /** The servers to ask, in order of preference. */
 export interface ServerSource {
@@ -107,7 +108,10 @@ export class ClientRpc implements Rpc {
     const call = { method, request, signal };
     const bytes = proposalRoom(method, request);
     if (bytes > 0 && method.job !== undefined) return this.#sendLargeWrite(call, method.job, bytes);
-    return suitsReplicas(replicas, method, request) ? this.#readFromReplica(call) : this.#send(call, "any");
+    const reply = suitsReplicas(replicas, method, request)
+      ? this.#readFromReplica(call)
+      : this.#send(call, "any");
+    return traceRemote(method.job?.trace, call, reply);
   }
 
   /**
@@ -122,7 +126,7 @@ export class ClientRpc implements Rpc {
       using _deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => claim[Symbol.dispose]());
       await Promise.allSettled([admission]);
     }
-    return await this.#send(call, "any");
+    return await traceRemote(job.trace, call, this.#send(call, "any"));
   }
 
   async #readFromReplica<Q, R>({ method, request, signal }: ClientCall<Q, R>): Promise<R> {
@@ -150,7 +154,8 @@ export class ClientRpc implements Rpc {
         this.#serverFor(method, request)?.name === name && !usesReplicas() && limit.take(clock.monotonicMs());
       dependency = onlyWhile(issued, holds);
     };
-    const reply = await this.#send({ method, request, signal, onDependency }, "any");
+    const call = { method, request, signal, onDependency };
+    const reply = await traceRemote(method.job?.trace, call, this.#send(call, "any"));
     return { reply, dependency };
   }
 

@@ -27,6 +27,7 @@ export interface ClientCall<Q, R> {
   readonly seq: number;
   readonly timeoutMs: number;
   readonly origin?: string | undefined;
+  readonly traceId?: string | undefined;
   readonly signal: AbortSignal | undefined;
   /** Asks for a ticket, and is called before the RPC resolves if the server issues one. */
   readonly onTicket?: ((ticket: number) => void) | undefined;

@@ -40,6 +40,8 @@ import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
+import type { RequestTrace } from "../lib/load/request-trace.ts";
+import { beginTrace, countConfirmations, markFailed } from "./load/tracing.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -114,6 +116,8 @@ export class RequestStream {
   /** The last request. It keeps its room until the peer has read the reply. */
   #job: Job | undefined;
   #unreadTimer: Disposable | undefined;
+  /** Lasts until the reply is sent, also across a repeated run. */
+  #trace: RequestTrace | undefined;
 
   constructor(deps: RequestStreamDeps, output: RequestStreamOutput) {
     this.#deps = deps;
@@ -136,6 +140,7 @@ export class RequestStream {
   drained(): void {
     if (!this.#isStalled) return;
     this.#isStalled = false;
+    this.#endTrace();
     this.#endJob();
     this.#deps.budget.unsent.release(this);
     this.#next();
@@ -185,12 +190,15 @@ export class RequestStream {
     const job = (this.#job = this.#deps.clock.slicer.startJob(
       originOf(header.Origin, this.#deps.senderHost),
     ));
+    const trace = (job.trace = this.#trace ??= beginTrace(job, method.name, header));
+    if (trace !== undefined) trace.bytes += pair.length;
     if (method.isPrioritized === true) job.prioritize();
     if (isRead(method)) job.startRead(this.#gone);
     const received = { pair, reader, header, method: { ...method, job }, job, run };
     const isLarge = pair.length >= slicedDecodeBytesMin && method.encodedBytesMax !== undefined;
     if (isLarge) void this.#serveLarge(received);
     else this.#dispatch(received);
+    trace?.endStep();
   }
 
   /** Counts as a request in progress while it decodes. Never rejects. */
@@ -230,13 +238,16 @@ export class RequestStream {
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
     budget.begin();
-    const send = (reply: unknown, ticket?: number): void =>
+    const send = (reply: unknown, ticket?: number): void => {
+      job.trace?.beginStep();
       this.#reply(header, { method, job, reply: filter === undefined ? reply : filter(reply), ticket });
+      job.trace?.endStep();
+    };
     const fail = (error: unknown): void => this.#failed(header, error);
     const retains = header.Retain && method.isRetainable === true;
     if (!retains || tickets === undefined) return void this.#call(header, method, request).then(send, fail);
     retainOrCall(service, { method, request }, this.#gone.signal).then(
-      ({ reply, dependency }) => send(reply, tickets.issue(dependency)),
+      ({ reply, dependency }) => send(reply, tickets.issue(countConfirmations(dependency, job.trace))),
       fail,
     );
   }
@@ -345,12 +356,14 @@ export class RequestStream {
     }
     budget.end();
     this.#endJob();
+    this.#trace?.open("room");
     budget.unsent.wait(this, message.length, () => this.#repeat(pair));
   }
 
   #repeat(pair: Uint8Array): void {
     if (this.#isClosed) return this.#deps.budget.unsent.release(this);
     this.#isBusy = false;
+    this.#trace?.close("room");
     this.#serve(pair, "repeated");
     this.#next();
   }
@@ -377,6 +390,7 @@ export class RequestStream {
   #fail(header: RequestHeader, text: string): void {
     const { writer, metrics } = this.#deps;
     metrics.count("rpc.request_error");
+    markFailed(this.#trace);
     writer.raw(frameHeadroom);
     // An empty string would mean success.
     writeErrorReply(writer, { Error: text === "" ? "unknown error" : text, ...header });
@@ -389,11 +403,19 @@ export class RequestStream {
       log.warn("too many unread replies are buffered for the connection");
       return this.#close();
     }
+    if (this.#trace !== undefined) this.#trace.bytes += bytes.length;
     this.#isStalled = !this.#output.send(bytes);
+    if (this.#isStalled) this.#trace?.open("sending");
+    else this.#endTrace();
     if (!this.#isStalled) budget.unsent.release(this);
     if (this.#isStalled && this.#job?.hasRoom === true)
       this.#unreadTimer = this.#deps.clock.after(unreadRoomMsMax, () => this.#endJob());
     else this.#endJob();
+  }
+
+  #endTrace(): void {
+    this.#trace?.finish();
+    this.#trace = undefined;
   }
 
   #endJob(): void {
@@ -417,6 +439,7 @@ export class RequestStream {
     this.#deps.budget.hold(-this.#reader.heldBytes);
     if (!this.#isStalled) this.#deps.budget.unsent.release(this);
     this.#gone.abort();
+    this.#endTrace();
     this.#endJob();
   }
 }

@@ -74,7 +74,7 @@ export interface RpcPoolDeps {
   readonly retention?: Retention | undefined;
   /** Defers a flush until pending I/O is handled, to batch writes: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
-  /** Tests whether the server knows the header `Origin`. An earlier release would log it as an unknown field. */
+  /** Tests whether the server knows the headers `Origin` and `Trace`. An earlier release would log them. */
   readonly acceptsOrigin?: (server: RpcServer) => boolean;
 }
 
@@ -144,14 +144,17 @@ export class RpcPool {
     { server, connection }: { readonly server: RpcServer; readonly connection?: PoolConnection | undefined },
   ): Promise<R> {
     const { request, onDependency, handle } = call;
-    const origin = call.method.job?.address;
+    const origin = call.method.job?.address ?? "";
+    const traceId = call.method.job?.trace?.source.traceId ?? "";
+    const namesSource = (origin !== "" || traceId !== "") && this.#deps.acceptsOrigin?.(server) === true;
     const seq = (this.#seq += 1);
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
       method: call.method,
       request,
       seq,
-      origin: origin && this.#deps.acceptsOrigin?.(server) === true ? origin : undefined,
+      origin: namesSource ? origin : undefined,
+      traceId: namesSource ? traceId : undefined,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
       onTicket:

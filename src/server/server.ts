@@ -31,6 +31,8 @@ import { RetainedReplies } from "./retained-replies.ts";
 import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from "./forward.ts";
 import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
+import { traceRemote } from "../wire/load/traced-calls.ts";
+import { identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -162,7 +164,8 @@ export class Server implements RpcService {
     if (datacenter !== undefined && datacenter !== "" && datacenter !== settings.datacenter) {
       if (remoteDatacenter === undefined) throw new RpcError(codes.noPathToDatacenter.text);
       // The remote servers enforce ACLs and forward to their leader.
-      return remoteDatacenter(datacenter).call(method, request, signal);
+      const reply = remoteDatacenter(datacenter).call(method, request, signal);
+      return traceRemote(method.job?.trace, { method, request }, reply);
     }
     const caller = this.#callerOf(method, request, { signal });
     return (await this.#serve(
@@ -234,7 +237,16 @@ export class Server implements RpcService {
     };
   }
 
-  async #serve(
+  #serve(
+    endpoint: Endpoint<unknown, unknown>,
+    call: ForwardedCall<unknown, unknown>,
+    caller: TokenCaller,
+  ): Promise<unknown> {
+    if (caller.job.trace !== undefined) return this.#route(endpoint, call, caller);
+    return traceOwnCall(caller.job, call.method.name, () => this.#route(endpoint, call, caller));
+  }
+
+  async #route(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
@@ -242,7 +254,7 @@ export class Server implements RpcService {
     const { request } = call;
     if (caller.resolve().kind === "pending" && endpoint.ignoresToken?.(request) !== true)
       await caller.learn();
-    caller.job.principal = caller.knownAccessor;
+    identify(caller, call);
     if (this.#isReady || this.#canServeLocally(endpoint, request)) {
       try {
         return await this.#handle(endpoint, call, caller);
@@ -281,9 +293,8 @@ export class Server implements RpcService {
       endpoint.readsPeers === true || caller.scope.peerName === "",
       "only an endpoint that reads peers gets a peer's scope",
     );
-    return this.#namespaces.handle(
-      { endpoint, request, caller, isFollowUp: method.isFollowUp },
-      method.namespace,
+    return traceEndpoint(caller.job, { method, request }, () =>
+      this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );
   }
 
@@ -302,6 +313,7 @@ export class Server implements RpcService {
     const scope = store.peer(readsPeers ? ((request as CommonRequest).PeerName ?? "") : "");
     // The agent's own calls, such as cache refreshes, need no room and are never abandoned.
     const ownJob = job === undefined || isPrioritized === true ? clock.slicer.startJob("") : job;
+    ownJob.trace = job?.trace;
     if (isPrioritized === true) ownJob.prioritize();
     return new TokenCaller(request, {
       job: ownJob,
@@ -368,6 +380,7 @@ export class Server implements RpcService {
         if (!isRetryable(error, isIdempotent(endpoint.method)) || caller.signal?.aborted === true)
           throw error;
         failure = error;
+        setForwarded(caller.job, false);
       }
       // A successor has been elected.
       if (failure instanceof RpcAbandonedError) {
@@ -380,7 +393,7 @@ export class Server implements RpcService {
       if (hold.isOver && !this.#isHoldSuspended)
         throw failure instanceof NotLeaderError ? new NoLeaderError() : failure;
       // Skip the pause if this server became ready during the attempt; that wake-up was missed.
-      if (wasReady || !this.#isReady) await this.#pause(caller.signal);
+      if (wasReady || !this.#isReady) await this.#pause(caller);
     }
   }
 
@@ -397,7 +410,9 @@ export class Server implements RpcService {
     const leader = this.#otherLeader();
     if (leader === undefined || this.#forwarder === undefined) return Promise.reject(new NoLeaderError());
     refuseDroppedWrite({ pool: this.#context.pool, datacenter: this.#context.settings.datacenter }, call);
-    return this.#forwarder.forward(leader, forOlderLeader(this.#context, call), caller.signal);
+    const reply = this.#forwarder.forward(leader, forOlderLeader(this.#context, call), caller.signal);
+    setForwarded(caller.job, true);
+    return traceRemote(caller.job.trace, call, reply);
   }
 
   #otherLeader(): LeaderAddress | undefined {
@@ -407,10 +422,12 @@ export class Server implements RpcService {
   }
 
   /** Sleeps until this server is ready as leader, the retry is due, or the caller cancels. */
-  #pause(signal: AbortSignal | undefined): Promise<void> {
+  #pause({ signal, job }: TokenCaller): Promise<void> {
     const { clock, settings, random } = this.#context;
     const delayMs = 1 + random(Math.max(1, Math.floor(settings.rpcHoldTimeoutMs / retryFraction)));
-    return pauseOrChange((wake) => this.#onWake(wake), { clock, delayMs, signal });
+    const paused = pauseOrChange((wake) => this.#onWake(wake), { clock, delayMs, signal });
+    job.trace?.during("leader", paused);
+    return paused;
   }
 
   #onWake(wake: () => void): Disposable {

@@ -67,6 +67,7 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
     "* operator/raft/*",
     "* operator/autopilot/*",
     "* operator/backup",
+    "GET operator/load",
     "* operator/replication",
     "* operator/feature*",
     "* operator/keyring",

@@ -192,6 +192,7 @@ export function buildTelemetry(context: BuildContext): TelemetryConfig {
     allowedPrefixes: allowed,
     blockedPrefixes: blocked,
     prometheusRetentionMs: limit(durationMs(context, "telemetry.prometheus_retention_time")),
+    slowRequestMs: durationMs(context, "telemetry.slow_request_threshold"),
     statsdAddr: nonEmpty(settings.text("telemetry.statsd_address")),
     statsiteAddr: nonEmpty(settings.text("telemetry.statsite_address")),
     dogstatsdAddr: nonEmpty(settings.text("telemetry.dogstatsd_addr")),

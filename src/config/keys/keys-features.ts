@@ -48,6 +48,8 @@ export const featureKeys = [
     "Metric filter rules: `+prefix` keeps, `-prefix` drops. The longest prefix wins."],
   ["telemetry.prometheus_retention_time", "duration", "0s", "restart", "Telemetry.PrometheusOpts.Expiration",
     "Time after which a Prometheus gauge expires if it is not set again; 0s disables the Prometheus format. Counters and timers never expire."],
+  ["telemetry.slow_request_threshold", "duration", "500ms", "reload", "",
+    "Duration from which a request is logged and listed as slow, without a blocking query's or a lock's own wait; 0s disables that. A Proconsul extension."],
   ["telemetry.statsd_address", "string", unset, "restart", "Telemetry.StatsdAddr",
     "UDP address of a statsd server. For all three sinks, colons, pipes, commas, whitespace and control characters become `_`. The agent flushes at least every 100 ms and drops what it cannot send. It retries every 5 s, and resolves a hostname every 30 s."],
   ["telemetry.statsite_address", "string", unset, "restart", "Telemetry.StatsiteAddr",

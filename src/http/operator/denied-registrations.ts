@@ -3,7 +3,7 @@ import type { Authorizer } from "../../acl/authorizer.ts";
 import type { AgentMember } from "../../agent/settings.ts";
 import { memberStatuses } from "../../ports/members.ts";
 import { syncDeniedTag } from "../../wire/gossip/agent-tags.ts";
-import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import type { QuorumDiagnosis, QuorumFinding } from "../../wire/structs/quorum.ts";
 
 const namedNodesMax = 20;
 
@@ -33,6 +33,10 @@ export async function withDeniedRegistrations(
     Fact: `The servers refuse the tokens of services or checks on ${nodes.length} ${nodes.length === 1 ? "node" : "nodes"}${list}. Their health in the catalog may be wrong.`,
     Remedy: `Search each agent's log for "blocked by ACLs", and register those services and checks with a valid token.`,
   };
+  return withWarning(diagnosis, finding);
+}
+
+export function withWarning(diagnosis: QuorumDiagnosis, finding: QuorumFinding): QuorumDiagnosis {
   const others = diagnosis.Findings ?? [];
   return {
     ...diagnosis,

@@ -16,7 +16,8 @@ import { tokenOf } from "../read-params.ts";
 import { jsonResponse, renderJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { withDeniedRegistrations } from "./denied-registrations.ts";
+import { withDeniedRegistrations, withWarning } from "./denied-registrations.ts";
+import { findDominantCallers } from "../load/dominant-caller.ts";
 
 const durationMaxMs = 600_000;
 const defaultHoldMs = 60_000;
@@ -24,7 +25,12 @@ const namedObjectsMax = 40;
 
 export function createQuorumRoutes(agent: Agent, quorum: QuorumService): readonly Route[] {
   const diagnose = async (request: RoutedRequest, context: HttpContext): Promise<HttpResponse> => {
-    const diagnosis = await withDeniedRegistrations(await quorum.diagnose(), agent.members(), () =>
+    const [found, callers] = await Promise.all([
+      quorum.diagnose(),
+      findDominantCallers(request, context, agent.clock),
+    ]);
+    const withCallers = callers.reduce((all, finding) => withWarning(all, finding), found);
+    const diagnosis = await withDeniedRegistrations(withCallers, agent.members(), () =>
       requestAuthorizer(agent, request),
     );
     const paused = diagnosis.Findings?.find(({ Kind }) => Kind === replicationPausedKind);

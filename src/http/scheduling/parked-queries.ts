@@ -6,12 +6,11 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
-import type { Job } from "../../lib/scheduling/slicer.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { RecordedReads } from "../../wire/rpc/retained.ts";
 import type { Recording } from "../request-context.ts";
-import { isSameVariant, requestKey, type Handle, type Responding } from "../retained-responses.ts";
-import type { HttpContext, HttpRequest, HttpResponse } from "../types.ts";
+import { isSameVariant, requestKey, type Caller, type Responding } from "../retained-responses.ts";
+import type { HttpContext, HttpResponse } from "../types.ts";
 import { restOf, SharedQuery, type BlockingCall, type Outcome } from "./shared-query.ts";
 
 /** Sharing costs two RPCs, so this many equal queries run alone. */
@@ -40,12 +39,6 @@ interface Shared extends Pick<Recording, "vary"> {
 interface Group {
   count: number;
   shared: Shared | undefined;
-}
-
-interface Caller {
-  readonly request: HttpRequest;
-  readonly handle: Handle;
-  readonly job: Job;
 }
 
 interface Joiner extends Caller {
@@ -99,7 +92,7 @@ export class ParkedQueries {
     return new Promise((resolve) => {
       const settle = (outcome?: Outcome): void =>
         resolve(this.#copy(joiner, outcome) ?? this.#render(joiner, query.call, outcome));
-      query.join({ arrivedMs, signal: request.signal, settle });
+      query.join({ arrivedMs, signal: request.signal, trace: job.trace, settle });
     });
   }
 
@@ -116,7 +109,7 @@ export class ParkedQueries {
         namespace: request.namespace,
       });
       const outcome = await new Promise<Outcome | undefined>((settle) =>
-        query.join({ arrivedMs, signal: request.signal, settle }),
+        query.join({ arrivedMs, signal: request.signal, trace: joiner.job.trace, settle }),
       );
       return this.#reply(joiner, call, outcome);
     });

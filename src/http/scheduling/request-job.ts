@@ -2,12 +2,13 @@
 import { hashText } from "../../lib/retention/recurrence.ts";
 import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
 import type { HttpRequest, HttpResponse, Route } from "../types.ts";
+import type { RequestTrace } from "../../lib/load/request-trace.ts";
+import { callerAddress } from "../../lib/scheduling/callers.ts";
 
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
 /** Other uploads only count: they may be parked, or have limits and evictions of their own. */
 const pacedRoutes: ReadonlySet<string> = new Set(["/v1/kv/", "/v1/txn"]);
-const ownHost: ReadonlySet<string> = new Set(["127.0.0.1", "::1"]);
 
 type OnProgress = ((bytes: number) => void) | undefined;
 
@@ -19,7 +20,7 @@ export class RequestJob {
   constructor(slicer: Slicer, request: HttpRequest) {
     const { remoteAddress } = request;
     this.#request = request;
-    this.job = slicer.startJob(ownHost.has(remoteAddress) ? "" : remoteAddress);
+    this.job = slicer.startJob(callerAddress(remoteAddress));
     if (request.method === "GET") startRead(this.job, request);
   }
 
@@ -32,11 +33,16 @@ export class RequestJob {
     const request = this.#request;
     const length = Number(request.header("content-length") ?? 0);
     const isSmall = length <= smallBodyBytesMax && request.header("transfer-encoding") === undefined;
+    const { trace } = this.job;
+    if (trace !== undefined && isSmall) trace.bytes += length;
     if (isSmall || length > bytesMax || this.#upload !== undefined) return request.body(bytesMax, onProgress);
     const upload = (this.#upload = this.job.claimUpload(pattern));
+    let countedBytes = 0;
     const read = (): Promise<Uint8Array> =>
       request.body(bytesMax, (bytes) => {
         upload.resize(bytes);
+        if (trace !== undefined) trace.bytes += Math.max(0, bytes - countedBytes);
+        countedBytes = bytes;
         onProgress?.(bytes);
       });
     if (!pacedRoutes.has(pattern)) return read();
@@ -50,17 +56,25 @@ export class RequestJob {
     const { body } = response;
     const isWhole = typeof body === "string" || body instanceof Uint8Array;
     this.#upload?.[Symbol.dispose]();
+    const { trace } = job;
+    if (trace !== undefined) {
+      trace.hasFailed = response.status >= 400 && response.status !== 404;
+      if (isWhole) trace.bytes += body.length;
+    }
     if ((isWhole && !job.hasRoom) || this.#request.signal.aborted) {
       job[Symbol.dispose]();
+      trace?.finish();
       return response;
     }
     const { signal } = this.#request;
     const end = (): void => {
       signal.removeEventListener("abort", end);
+      trace?.finish();
       job[Symbol.dispose]();
     };
     signal.addEventListener("abort", end);
-    if (!isWhole) return { ...response, body: withEnd(body, end) };
+    trace?.open("sending");
+    if (!isWhole) return { ...response, body: withEnd(body, end, trace) };
     void job.reserve(body.length);
     if (this.#request.onSent?.(end) !== true) end();
     return response;
@@ -86,9 +100,16 @@ class HttpReader {
   }
 }
 
-async function* withEnd<T>(parts: AsyncIterable<T>, end: () => void): AsyncGenerator<T> {
+async function* withEnd<T extends { readonly length: number }>(
+  parts: AsyncIterable<T>,
+  end: () => void,
+  trace: RequestTrace | undefined,
+): AsyncGenerator<T> {
   try {
-    yield* parts;
+    for await (const part of parts) {
+      trace?.addPart(part.length);
+      yield part;
+    }
   } finally {
     end();
   }

@@ -12,11 +12,11 @@ import type { Dependency } from "../../wire/rpc/dependency.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import { asFollowUp } from "../../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
+import type { RequestTrace, ServerCall } from "../../lib/load/request-trace.ts";
+import { sharedAddress } from "../../lib/scheduling/callers.ts";
 
 /** Waiters that are answered in one step of a time slice. */
 const stepWaitersMax = 16;
-/** No client has this address. Another server replaces it with this agent's host. */
-const sharedAddress = "shared";
 
 export interface BlockingCall {
   readonly method: RpcMethod<unknown, unknown>;
@@ -30,6 +30,7 @@ export type Outcome = { readonly reply: unknown } | { readonly error: unknown };
 export interface Waiter {
   readonly arrivedMs: number;
   readonly signal: AbortSignal;
+  readonly trace: RequestTrace | undefined;
   /** Called once. Without an outcome, the waiter must send its own RPC. */
   settle(outcome?: Outcome): void;
 }
@@ -45,6 +46,7 @@ export class SharedQuery implements Disposable {
   #run: AbortController | undefined;
   #countWaiting: Dependency["countWaiting"];
   #reportedCount = 0;
+  #serverCall: ServerCall | undefined;
   #isOpen = true;
 
   constructor({ rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock }, call: BlockingCall) {
@@ -97,6 +99,7 @@ export class SharedQuery implements Disposable {
       const method = this.#methodOf(job);
       const { reply, dependency } = await retainOrCall(this.#rpc, { method, request }, signal);
       this.#dependency = dependency;
+      this.#serverCall = job.trace?.call;
       this.#countWaiting ??= dependency?.countWaiting;
       if (!this.#isOpen || dependency === undefined || !this.#isUnchanged(reply)) this[Symbol.dispose]();
       this.#park(waiter);
@@ -112,6 +115,8 @@ export class SharedQuery implements Disposable {
     const leave = (): void => void this.#settle(this.#remove([waiter]));
     waiter.signal.addEventListener("abort", leave);
     this.#waiters.set(waiter, leave);
+    waiter.trace?.addCall(this.#serverCall);
+    waiter.trace?.flush();
     this.#report();
     if (this.#run === undefined) void this.#serve((this.#run = new AbortController()).signal);
   }

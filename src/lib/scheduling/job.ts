@@ -4,6 +4,8 @@ import { AbandonedError } from "./callers.ts";
 import type { Room } from "./room.ts";
 import type { Claim, Job, ReadCaller, SlicerQueue } from "./slicer.ts";
 import type { TimeSlices } from "./time-slices.ts";
+import type { LoadMonitor } from "../load/load-monitor.ts";
+import type { RequestTrace } from "../load/request-trace.ts";
 
 /** A reply up to this size needs no room. It is also the window of an RPC stream, which arrives unasked. */
 export const smallReplyBytesMax: number = 256 * 1024;
@@ -16,11 +18,13 @@ export interface Resources {
   /** For replies and uploads. */
   readonly transfers: Room;
   readonly proposals: Room;
+  readonly load: LoadMonitor;
 }
 
 export class ScheduledJob implements Job {
   readonly address: string;
   principal: string;
+  trace: RequestTrace | undefined;
   /** Time of the turns so far. */
   spentMs = 0;
   readonly #resources: Resources;
@@ -44,6 +48,10 @@ export class ScheduledJob implements Job {
     return new ScheduledJob(this.#resources, address, principal);
   }
 
+  get load(): LoadMonitor {
+    return this.#resources.load;
+  }
+
   prioritize(): void {
     this.#isPrioritized = true;
     this.#needsRoom = false;
@@ -54,6 +62,12 @@ export class ScheduledJob implements Job {
   }
 
   run<T>(work: MaybeSliced<T>, queue: SlicerQueue = "computations"): T | Promise<T> {
+    const { trace } = this;
+    if (trace === undefined || !isSliced(work)) return this.#start(work, queue);
+    return trace.step(() => this.#start<T>(work, queue));
+  }
+
+  #start<T>(work: MaybeSliced<T>, queue: SlicerQueue): T | Promise<T> {
     const started = startWork(work);
     if (!isSliced(started)) return started;
     const { slices } = this.#resources;
@@ -62,6 +76,7 @@ export class ScheduledJob implements Job {
   }
 
   async #finish<T>(work: SlicedWork<T>, queue: SlicerQueue): Promise<T> {
+    const runTurn = (): IteratorResult<undefined, T> => this.#resources.slices.runTurn(work, this);
     for (;;) {
       const admission = this.spentMs - this.#releasedAtMs > smallReadMsMax ? this.reserve() : undefined;
       if (admission !== undefined) await admission;
@@ -69,13 +84,14 @@ export class ScheduledJob implements Job {
       // Other consumers may continue the work, so it is not closed.
       if (this.#reader?.signal?.aborted === true && this.#reader.mayStillRead !== true)
         throw new AbandonedError();
-      const step = this.#resources.slices.runTurn(work, this);
+      const step = this.trace?.step(runTurn) ?? runTurn();
       if (step.done === true) return step.value;
     }
   }
 
   checkpoint(queue: SlicerQueue = "computations"): Promise<void> {
     const turn = this.#resources.slices.enqueue(this.#isPrioritized ? undefined : this.#caller, queue);
+    this.trace?.during("thread", turn);
     if (this.#claim === undefined) return turn;
     this.#queuedCount += 1;
     void turn.then(() => (this.#queuedCount -= 1));
@@ -104,6 +120,7 @@ export class ScheduledJob implements Job {
         if (this.#claim === claim) throw error;
       },
     );
+    this.trace?.during("room", this.#admission);
     return this.#admission;
   }
 
@@ -122,20 +139,31 @@ export class ScheduledJob implements Job {
   }
 
   claimUpload(route: string): Claim {
-    return this.#resources.transfers.open(`${this.#caller} ${route}`, () => false, `uploads ${this.address}`);
+    return this.#traced(
+      this.#resources.transfers.open(`${this.#caller} ${route}`, () => false, `uploads ${this.address}`),
+    );
   }
 
   claimFrozenState(): Claim {
-    return this.#resources.transfers.open(`${this.#caller} frozen states`, () => false);
+    return this.#traced(this.#resources.transfers.open(`${this.#caller} frozen states`, () => false));
   }
 
   claimProposal(): Claim {
-    return this.#resources.proposals.open(this.#caller, () => true);
+    return this.#traced(this.#resources.proposals.open(this.#caller, () => true));
   }
 
   [Symbol.dispose](): void {
     this.#needsRoom = false;
     this.release();
+  }
+
+  #traced(claim: Claim): Claim {
+    const acquire: Claim["acquire"] = (bytes, signal) => {
+      const admission = claim.acquire(bytes, signal);
+      this.trace?.during("room", admission);
+      return admission;
+    };
+    return { ...claim, acquire };
   }
 
   get #caller(): string {

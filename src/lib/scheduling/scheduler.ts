@@ -3,6 +3,7 @@ import { monotonicMs, wallMs, type BaseClock, type Clock } from "../clock.ts";
 import { ScheduledJob, type Resources } from "./job.ts";
 import { Room } from "./room.ts";
 import { TimeSlices } from "./time-slices.ts";
+import { LoadMonitor } from "../load/load-monitor.ts";
 
 const budgetBytesMax = 128 * 1024 * 1024;
 /** Every write waits for the proposals before it, so their part of the budget is small. */
@@ -21,6 +22,7 @@ export class Scheduler extends ScheduledJob {
   constructor(clock: BaseClock, { memoryLimitBytes = Infinity, stepsMax = 256 }: SchedulerOptions = {}) {
     const budgetBytes = Math.min(budgetBytesMax, memoryLimitBytes / 16);
     const resources = {
+      load: new LoadMonitor(clock),
       slices: new TimeSlices(clock, stepsMax),
       transfers: new Room(clock, budgetBytes * (1 - proposalPart)),
       proposals: new Room(clock, budgetBytes * proposalPart),

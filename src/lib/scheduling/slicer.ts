@@ -1,5 +1,7 @@
 /** The one way to run long work. See docs/internals/scheduler.md. */
 import type { MaybeSliced } from "../async/sliced-work.ts";
+import type { LoadMonitor } from "../load/load-monitor.ts";
+import type { RequestTrace } from "../load/request-trace.ts";
 
 /** A kind of long work with a queue of its own, so that its backlog does not delay the same caller's other kinds. */
 export type SlicerQueue = "queries" | "transactions" | "computations" | "renderings";
@@ -12,6 +14,7 @@ export interface Slicer {
   checkpoint(queue?: SlicerQueue): Promise<void>;
   /** Returns the slicer of a new request. `address` is "" for this host. */
   startJob(address: string, principal?: string): Job;
+  readonly load: LoadMonitor;
 }
 
 /** One request in one process. It runs in the turns of its caller: `principal` together with `address`. */
@@ -19,6 +22,8 @@ export interface Job extends Slicer, Disposable {
   readonly address: string;
   /** The token's accessor ID, or a stand-in until that is known. Never used to authorize. */
   principal: string;
+  /** Gets the job's thread time and waits. Its creator finishes it. */
+  trace: RequestTrace | undefined;
   /** Moves the job to the agent's own share, where it needs no room. */
   prioritize(): void;
   /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */

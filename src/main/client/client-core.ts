@@ -30,6 +30,8 @@ import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
 import { originSupport } from "../../rpc/origins.ts";
+import type { GatherLoad } from "../../wire/load/methods.ts";
+import { gatherLoad } from "../../server/load/gather.ts";
 
 export interface ClientCoreDeps extends PoolDeps {
   /** The `auto_config` response. */
@@ -91,6 +93,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
     pools: { lan, wan: undefined },
     consensus: undefined,
     quorum: clientQuorum(deps, { lan, pool, rpc }),
+    gatherLoad: loadGatherer(deps, lan, pool),
     readyServers: undefined,
     knownServers: () => router.servers.length,
     reload: (next) => {
@@ -134,6 +137,12 @@ function trackReplicas(
     clock,
     log: log.named("client.replicas"),
   });
+}
+
+function loadGatherer({ config, clock }: ClientCoreDeps, lan: GossipNode, pool: RpcPool): GatherLoad {
+  const { datacenter } = config;
+  return (request) =>
+    gatherLoad({ pool: lan, clock, datacenter, call: (server, call) => pool.call(server, call) }, request);
 }
 
 /** Below the timeout of the probes in `deploy`. */

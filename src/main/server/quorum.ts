@@ -49,7 +49,7 @@ export function openVerifier(
   });
 }
 
-function callOneOf({ cluster }: ServerDeps): CallOneServer {
+export function callOneOf({ cluster }: ServerDeps): CallOneServer {
   return cluster?.callOne ?? callNobody;
 }
 

@@ -41,7 +41,7 @@ import { openPeering, peerStatesOf } from "./peering.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import type { DataVerifier } from "../../server/checksums/data-verifier.ts";
 import { StateCheckpoints } from "../../server/checksums/state-checkpoints.ts";
-import { openQuorum, openTimeSync, openVerifier } from "./quorum.ts";
+import { callOneOf, openQuorum, openTimeSync, openVerifier } from "./quorum.ts";
 import type { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { ownMember } from "../gossip/own-member.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
@@ -54,6 +54,7 @@ import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
+import { loadEndpoint } from "../../server/load/endpoint.ts";
 
 export interface RunningServer {
   readonly server: Server;
@@ -156,20 +157,21 @@ function requestPath(
 
 /** Returns the endpoints of every server, and those that need its host's network or its running parts. */
 function hostedEndpoints(
-  { cluster, config }: ServerDeps,
+  deps: ServerDeps,
   {
     quorum,
     verifier,
     leases,
   }: { readonly quorum: ServerQuorum; readonly verifier: DataVerifier; readonly leases: LeaseStore },
 ): readonly AnyEndpoint[] {
-  const gossip = gossipEndpoints(cluster?.gossip ?? soloGossip(config.nodeName));
+  const gossip = gossipEndpoints(deps.cluster?.gossip ?? soloGossip(deps.config.nodeName));
   return [
     ...serverEndpoints(),
     ...loginEndpoints(loginHttp),
     ...gossip,
     quorum.endpoint,
     clusterTimeEndpoint,
+    loadEndpoint(callOneOf(deps)),
     ...verifier.endpoints,
     ...leaseEndpoints(leases),
   ];

@@ -36,6 +36,7 @@ import type { SnapshotStore } from "./snapshot-store.ts";
 import { Snapshotter } from "./snapshotter.ts";
 import type { Transport } from "./transport/transport.ts";
 import { sliceMs } from "../../lib/scheduling/time-slices.ts";
+import { LogProgress } from "./load/log-progress.ts";
 
 /** Backpressure limit: above this apply backlog, the driver schedules no step just to fetch committed entries. */
 const applyBacklogMax = 8_192;
@@ -111,6 +112,7 @@ export class Driver {
   readonly #commits: CommitQueue;
   readonly #outbound: Outbound;
   readonly #inbound: Inbound;
+  readonly #progress = new LogProgress();
   #inputs: Input[] = [];
   /** Arrival time of the oldest proposal in `#inputs`. */
   #batchStartMs: MonotonicMs | undefined;
@@ -154,6 +156,7 @@ export class Driver {
     const { snapshotTimeoutMs } = deps.options;
     this.#outbound = new Outbound({ ...deps, input, snapshotMissing, snapshotTimeoutMs });
     const drained = (): void => {
+      this.#reportWait();
       this.#fetchCommitted();
       this.compactor.applied();
     };
@@ -352,6 +355,7 @@ export class Driver {
     this.#sendAll(effects.send);
     if (effects.write !== undefined) {
       this.#commits.push(effects.write);
+      this.#trackWrite(effects.write.entries.at(-1)?.index);
       this.#measureWrite(effects.write.entries.length);
     }
     if (effects.sendAfterWrite.length > 0) {
@@ -384,6 +388,7 @@ export class Driver {
       this.#fetchCommitted();
     }
     this.#wakeAt(effects.wakeAtMs);
+    this.#reportWait();
     this.applier.run();
     this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.
@@ -397,6 +402,17 @@ export class Driver {
       metadata,
       must(replace, "the core must accept the snapshot that was just stored"),
     );
+  }
+
+  #trackWrite(lastIndex: number | undefined): void {
+    if (!this.#isLeading || lastIndex === undefined) return;
+    this.#progress.appendedIndex = lastIndex;
+    this.#commits.afterWrites(() => void (this.#progress.durableIndex = lastIndex));
+  }
+
+  #reportWait(): void {
+    const { logWaits } = this.#deps.clock.slicer.load;
+    logWaits.enter(this.#isLeading ? this.#progress.causeOf(this.applier) : undefined);
   }
 
   /** Records the leader's batch size and write latency. */

@@ -31,6 +31,7 @@ import { queryApi } from "./queries.ts";
 import { quorumApi } from "./quorum.ts";
 import { virtualIpApi } from "./virtual-ips.ts";
 import { coordinationApi } from "./locks.ts";
+import { loadApi } from "./load.ts";
 import { mirrorApi } from "./mirrors.ts";
 import { queueApi } from "./queues.ts";
 
@@ -77,6 +78,7 @@ const table = [
   statusApi,
   operatorApi,
   quorumApi,
+  loadApi,
   keyringApi,
   snapshotApi,
   coordinateApi,

@@ -56,6 +56,7 @@ export const features = {
   updateSequences:    { level: 11, audience: "servers",      unknownPeers: "pass",  text: "A numbered update" },
   clusterTime:        { level: 11, audience: "servers",      unknownPeers: "pass",  text: "The cluster time" },
   origins:            { level: 13, audience: "servers",      unknownPeers: "pass",  text: "The origin of a request" },
+  load:               { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A load report" },
   streamChunks:       { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A snapshot in chunks" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },

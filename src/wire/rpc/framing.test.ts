@@ -230,6 +230,7 @@ describe("traffic captured from Consul", () => {
       FollowUp: false,
       Update: null,
       Origin: "",
+      Trace: "",
       Seq: vector.request_header.Seq,
       ServiceMethod: vector.method,
       FeatureLevel: 0,

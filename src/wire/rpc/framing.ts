@@ -34,6 +34,8 @@ export const RequestHeader = struct("RequestHeader", {
   Update: field(ptr(Sequence), { omitEmptyWire: true }),
   /** Proconsul's addition: the address that the request came from, if that is not the sender's host. */
   Origin: field(str, { omitEmptyWire: true }),
+  /** Proconsul's addition: the trace ID of the HTTP request's `traceparent`. */
+  Trace: field(str, { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -63,6 +65,7 @@ const originKey = wireText("Origin");
 const retainKey = wireText("Retain");
 const tenantsKey = wireText("Tenants");
 const ticketKey = wireText("Ticket");
+const traceKey = wireText("Trace");
 const updateKey = wireText("Update");
 
 interface Exchange<Q, R> {
@@ -78,17 +81,24 @@ export function writeRequest<Q, R>(
     request,
     retains = false,
     origin = "",
+    traceId = "",
   }: Exchange<Q, R> & {
     readonly request: Q;
     readonly retains?: boolean;
     readonly origin?: string | undefined;
+    readonly traceId?: string | undefined;
   },
 ): void {
   const selector = selectorOf(method);
   const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
   const isFollowUp = method.isFollowUp === true;
   const { sequence } = method;
-  const optionCount = Number(isFollowUp) + Number(retains) + Number(namesLevel) + Number(origin !== "");
+  const optionCount =
+    Number(isFollowUp) +
+    Number(retains) +
+    Number(namesLevel) +
+    Number(origin !== "") +
+    Number(traceId !== "");
   writer.mapHeader(2 + optionCount + Number(selector !== undefined) + Number(sequence !== undefined));
   if (namesLevel) {
     writer.raw(featureLevelKey);
@@ -113,6 +123,10 @@ export function writeRequest<Q, R>(
   if (selector !== undefined) {
     writer.raw(tenantsKey);
     writer.text(selector);
+  }
+  if (traceId !== "") {
+    writer.raw(traceKey);
+    writer.text(traceId);
   }
   if (sequence !== undefined) {
     writer.raw(updateKey);

@@ -13,13 +13,14 @@ import { external } from "./external.ts";
 import { gateways } from "./gateways.ts";
 import { mesh } from "./mesh.ts";
 import { mirrors } from "./mirrors.ts";
+import { load } from "./load.ts";
 import { quorum } from "./quorum.ts";
 import { queues } from "./queues.ts";
 
 const docs = new Map<string, string>();
 const suffixes = new Set<string>();
 
-for (const section of [common, catalog, cluster, acl, mesh, external, quorum, gateways, mirrors, queues]
+for (const section of [common, catalog, cluster, acl, mesh, external, quorum, load, gateways, mirrors, queues]
   .join("")
   .split("\n[")
   .slice(1)) {

@@ -1,0 +1,35 @@
+/** `Operator.Load`. Each server checks the token and redacts its own report. */
+import { visibleLoad } from "../../acl/load/visible-load.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
+import { findToken } from "../../state/acl/tables.ts";
+import { operatorLoad } from "../../wire/load/methods.ts";
+import { endpoint, type AnyEndpoint } from "../context.ts";
+import type { CallOneServer } from "../quorum/survey.ts";
+import { gatherLoad } from "./gather.ts";
+
+const descriptionLengthMax = 256;
+
+export function loadEndpoint(call: CallOneServer): AnyEndpoint {
+  return endpoint({
+    method: operatorLoad,
+    handle: async ({ clock, pool, settings }, request, { authorizer, scope }) => {
+      const describe = (accessor: string): string => {
+        const token = accessor === "" ? undefined : findToken(scope, accessor);
+        if (token === undefined || !authorizer.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
+        return token.Description.slice(0, descriptionLengthMax);
+      };
+      const by = request.By ?? [];
+      const members = pool.members();
+      const own = visibleLoad(clock.slicer.load, {
+        table: "calls",
+        by,
+        authorizer,
+        settings,
+        members,
+        describe,
+      });
+      if (request.IsRelayed) return { Reports: [own] };
+      return gatherLoad({ clock, pool, call, datacenter: settings.datacenter }, request, own);
+    },
+  });
+}

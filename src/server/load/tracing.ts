@@ -1,0 +1,55 @@
+/** Adds a server's part to the trace of a request. */
+import type { Job } from "../../lib/scheduling/slicer.ts";
+import { operatorLoad } from "../../wire/load/methods.ts";
+import { subjectOf, waitOf, type TracedCall } from "../../wire/load/traced-calls.ts";
+import { statusReport } from "../../wire/rpc/status-methods.ts";
+import type { TokenCaller } from "../caller.ts";
+
+type Run = () => Promise<unknown>;
+
+/** Traces a call that no listener traces, such as a cache refresh. */
+export function traceOwnCall(job: Job, operation: string, run: Run): Promise<unknown> {
+  const trace = (job.trace = job.load.begin({
+    address: job.address,
+    operation,
+    isClient: false,
+    traceId: "",
+  }));
+  const reply = run();
+  if (trace === undefined) return reply;
+  trace.endStep();
+  const fail = (): void => {
+    trace.hasFailed = true;
+    trace.finish();
+  };
+  void reply.then(() => trace.finish(), fail);
+  return reply;
+}
+
+/** Names the caller to the scheduler and the trace, once its token is resolved. */
+export function identify(caller: TokenCaller, call: TracedCall): void {
+  const { job, knownAccessor: accessor } = caller;
+  const { trace } = job;
+  const { name } = call.method;
+  job.principal = accessor;
+  if (trace === undefined) return;
+  trace.addCall({ accessor, method: name, isForwarded: false });
+  trace.subject = () => subjectOf(call, caller.latestAuthorizer()?.tokenNamespace);
+  // These wait for unreachable servers, and would displace the requests that an operator looks for.
+  if (name === operatorLoad.name || name === statusReport.name) trace.mayBeSlow = false;
+}
+
+export function setForwarded({ trace }: Job, isForwarded: boolean): void {
+  if (trace?.call !== undefined) trace.call.isForwarded = isForwarded;
+}
+
+/** Opens the wait first, so that the endpoint's own waits take precedence. */
+export function traceEndpoint({ trace }: Job, call: TracedCall, run: Run): Promise<unknown> {
+  if (trace === undefined) return run();
+  const wait = waitOf(call);
+  if (wait === undefined) return trace.step(run);
+  const close = (): void => trace.close(wait);
+  const reply = trace.step(run, wait);
+  void reply.then(close, close);
+  return reply;
+}
