@@ -62,7 +62,7 @@ interface EncodedText {
 }
 
 interface Piece extends EncodedText {
-  readonly rows: readonly unknown[];
+  rows: readonly unknown[];
   readonly opensList: boolean;
 }
 
@@ -106,6 +106,8 @@ export class ListPieces {
         const cursor = list.cursorOf(rows[at] as T);
         const found = reusable(known.get(cursor), rows, at) ?? this.#renderPiece(list, known, at);
         const piece = isSliced(found) ? yield* found : found;
+        // An agent decodes each reply anew, and one old row would keep the whole old reply in memory.
+        if (piece.rows[0] !== rows[at]) piece.rows = rows.slice(at, at + piece.rows.length);
         if (key !== undefined && piece.plainSize >= lengthMin && usedBytes + costOf(piece) <= listBytesMax) {
           known.set(cursor, piece);
           used.set(cursor, piece);

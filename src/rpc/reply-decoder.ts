@@ -47,7 +47,7 @@ export class ReplyDecoder {
     const isLarge = bytes.length >= slicedDecodeBytesMin;
     if (!isLarge && candidate !== undefined && sameBytes(candidate.bytes, bytes)) return candidate.reply as R;
     const reply = isLarge
-      ? new SharedWork(decodeLarge(codec, bytes, candidate))
+      ? new SharedWork(decodeLarge(codec, bytes, [candidate]))
       : codec.decode(new MsgpackReader(bytes));
     if (last === undefined) this.#clock.after(heldMs, () => this.#held.clear());
     this.#held.set("last", { codec, bytes, reply }, 2 * bytes.length);
@@ -55,12 +55,17 @@ export class ReplyDecoder {
   }
 }
 
+/** Empties `candidates`, so that another reply is not held during the decoding. */
 function* decodeLarge<R>(
   codec: Decoder<R>,
   bytes: Uint8Array,
-  candidate: Decoded | undefined,
+  candidates: (Decoded | undefined)[],
 ): SlicedWork<R> {
-  if (candidate !== undefined && (yield* sameBytesSliced(candidate.bytes, bytes)))
-    return yield* asSliced(joinWork(candidate.reply as MaybeShared<R>));
+  const same = yield* ifSame(candidates.pop(), bytes);
+  if (same !== undefined) return yield* asSliced(joinWork(same.reply as MaybeShared<R>));
   return yield* decodeSliced(codec, new MsgpackReader(bytes));
+}
+
+function* ifSame(candidate: Decoded | undefined, bytes: Uint8Array): SlicedWork<Decoded | undefined> {
+  return candidate !== undefined && (yield* sameBytesSliced(candidate.bytes, bytes)) ? candidate : undefined;
 }

@@ -11,7 +11,7 @@ test("one consumer completes shared work for another that has paused", () => {
   }
   const shared = new SharedWork(count());
   const paused = startWork(shared.join());
-  expect(steps).toBe(1);
+  expect(steps).toBe(0);
   expect([completeWork(shared.join()), completeWork(paused), shared.join()]).toEqual([5, 5, 5]);
 });
 

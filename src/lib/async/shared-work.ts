@@ -18,7 +18,8 @@ export function joinWork<T>(shared: MaybeShared<T>): MaybeSliced<T> {
 export class SharedWork<T> {
   /** Set once the work is done. */
   now: { readonly value: T } | undefined;
-  readonly #work: SlicedWork<T>;
+  /** Dropped at its end, since a finished generator keeps its input. */
+  #work: SlicedWork<T> | undefined;
   readonly #listeners: ((value: T) => void)[] = [];
   /** Kept for the other consumers. A generator that has thrown would report that it is done. */
   #failure: { readonly error: unknown } | undefined;
@@ -32,13 +33,11 @@ export class SharedWork<T> {
     return this.now === undefined ? this.remaining() : this.now.value;
   }
 
-  /** Returns work that advances this work to its end. */
+  /** Returns work that advances this work to its end. It yields first, so that joining takes no step out of turn. */
   *remaining(): SlicedWork<T> {
-    for (;;) {
-      const now = this.#step();
-      if (now !== undefined) return now.value;
-      yield;
-    }
+    let { now } = this;
+    for (; now === undefined; now = this.#step()) yield;
+    return now.value;
   }
 
   /** Calls `use` with the result, at once or when it is complete. Advances nothing. */
@@ -50,10 +49,11 @@ export class SharedWork<T> {
   /** Runs the work up to its next yield, unless it is done. Returns `now`. */
   #step(): { readonly value: T } | undefined {
     if (this.#failure !== undefined) throw this.#failure.error;
-    if (this.now !== undefined) return this.now;
+    if (this.#work === undefined) return this.now;
     try {
       const step = this.#work.next();
       if (step.done !== true) return undefined;
+      this.#work = undefined;
       this.now = { value: step.value };
       for (const use of this.#listeners.splice(0)) use(step.value);
       return this.now;

@@ -6,6 +6,7 @@
  * the task half of the time.
  */
 import type { BaseClock } from "../clock.ts";
+import { Stretch } from "../scheduling/stretch.ts";
 
 export interface SliceBudgetDeps {
   readonly clock: BaseClock;
@@ -21,7 +22,7 @@ export class SliceBudget {
   readonly #deps: SliceBudgetDeps;
   readonly #renewed: () => void;
   #spentMs = 0;
-  #lastGapMs = 0;
+  readonly #stretch = new Stretch();
   #stretchedMs = 0;
   #isExhausted = false;
 
@@ -44,10 +45,7 @@ export class SliceBudget {
     if (!this.#isExhausted) return;
     const endMs = startMs + this.#spentMs;
     defer(() => {
-      const gapMs = clock.monotonicMs() - endMs;
-      // One long gap is a pause, such as for garbage collection, and a long slice would double it.
-      this.#stretchedMs = Math.min(gapMs, this.#lastGapMs, stretchedMsMax);
-      this.#lastGapMs = gapMs;
+      this.#stretchedMs = Math.min(this.#stretch.after(clock.monotonicMs() - endMs), stretchedMsMax);
       this.#spentMs = 0;
       this.#isExhausted = false;
       this.#renewed();

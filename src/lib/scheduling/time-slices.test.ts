@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { setImmediate } from "node:timers/promises";
 import { monotonicMs, type Clock } from "../clock.ts";
 import { ManualClock } from "../testing/manual-clock.ts";
-import type { SlicedWork } from "../async/sliced-work.ts";
+import { type SlicedWork, completeWork } from "../async/sliced-work.ts";
 import { Scheduler, withSlicer } from "./scheduler.ts";
 import { SharedWork } from "../async/shared-work.ts";
 
@@ -149,4 +149,18 @@ test("only a few long reads of one caller are built at a time", async () => {
   }
   await runSlices(100);
   expect(built).toEqual(["quiet", "noisy", "noisy"]);
+});
+
+test("long work keeps a third of the time beside a flood of small requests", async () => {
+  const { clock, work, runSlices } = eventLoop();
+  void clock.slicer.run(work());
+  await runSlices(3);
+  const lengthsMs: number[] = [];
+  for (const floodMs of [24, 24, 24, 0]) {
+    completeWork(work(floodMs));
+    const beforeMs = clock.monotonicMs();
+    await runSlices(1);
+    lengthsMs.push(clock.monotonicMs() - beforeMs);
+  }
+  expect(lengthsMs).toEqual([4, 12, 12, 4]);
 });

@@ -9,10 +9,13 @@ import type { BaseClock } from "../clock.ts";
 import type { Fifo } from "../collections/fifo.ts";
 import { FairQueue } from "./fair-queue.ts";
 import type { SlicerQueue } from "./slicer.ts";
+import { Stretch } from "./stretch.ts";
 
 /** One query of a large service takes as long as a thousand small ones, so a slice is limited in time. */
 export const sliceMs = 4;
 const turnMs = 2;
+/** A flood of small requests leaves a backlog of long work a third of the time, in slices of up to this length. */
+const stretchedMsMax = 20;
 /** Microtasks between two releases. A step that needs more is still charged, only to a later release. */
 const headStartCount = 4;
 
@@ -26,6 +29,8 @@ export class TimeSlices {
   /** The steps released since the event loop last ran its timers. */
   #slice: { readonly endMs: number; count: number } | undefined;
   #isReleasing = false;
+  readonly #stretch = new Stretch();
+  #releasedAtMs = 0;
 
   /** `stepsMax` limits a slice whose steps await something before they spend their time. */
   constructor(clock: BaseClock, stepsMax: number) {
@@ -76,13 +81,15 @@ export class TimeSlices {
       must(turn?.shift(), "each waiting step is in a queue")();
       // Lets the step get ahead, so that the clock shows its cost before many more have started.
       for (let count = 0; count < headStartCount; count += 1) await Promise.resolve();
+      this.#releasedAtMs = this.#clock.monotonicMs();
     }
     this.#isReleasing = false;
   }
 
   #beginSlice(startMs: number, isInTimer: boolean): { readonly endMs: number; count: number } {
     this.#endSliceAfterIo(isInTimer);
-    return { endMs: startMs + sliceMs, count: 0 };
+    const othersMs = this.#stretch.after(isInTimer ? startMs - this.#releasedAtMs : 0);
+    return { endMs: startMs + Math.min(Math.max(sliceMs, othersMs / 2), stretchedMsMax), count: 0 };
   }
 
   /**
