@@ -41,7 +41,12 @@ function start(name: string, host: number, overrides: object): ClusterAgent {
     token_ttl: "100ms",
     tokens,
   };
-  writeFileSync(file, JSON.stringify({ acl, limits: { http_max_conns_per_client: 2000 }, ...overrides }));
+  // The list of slow requests would name a key only on a busy machine.
+  const telemetry = { slow_request_threshold: "0s" };
+  writeFileSync(
+    file,
+    JSON.stringify({ acl, telemetry, limits: { http_max_conns_per_client: 2000 }, ...overrides }),
+  );
   return cluster.start({ name, host, args: [...fast(cluster), `-config-file=${file}`] });
 }
 
