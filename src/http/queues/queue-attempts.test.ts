@@ -230,6 +230,23 @@ describe("dead letters", () => {
   });
 });
 
+test("the oldest item is the one that has waited longest, wherever it is in the queue", async () => {
+  const world = await World.open();
+  const startMs = world.clock.wallMs();
+  const oldestMs = async (one: World) => Date.parse((await status(one)).OldestAt) - startMs;
+  await push(world, "", "&delay=8s");
+  const pushedMs = world.clock.wallMs() - startMs;
+  const waiting = await push(world);
+  await world.clock.pass(9000);
+  expect(await status(world)).toMatchObject({ Ready: 2 });
+  expect([await oldestMs(world), await oldestMs(await restored(world))]).toEqual([pushedMs, pushedMs]);
+  await claim(world);
+  await claim(world, "b");
+  expect(await oldestMs(world)).toBe(pushedMs);
+  await world.text(`PUT queue/ack/${waiting}?session=b`);
+  expect(await oldestMs(world)).toBe(8000);
+});
+
 test("the status lists queues with items or settings in pages, and dates the oldest item", async () => {
   const world = await World.open();
   const prefixes = ["a/", "a/\0", "a/\u0001", "a/b/", "q/"];

@@ -137,7 +137,7 @@ export interface QueueStats {
   readonly delayed: number;
   /** Dead letters. */
   readonly dead: number;
-  /** Time since which the first ready or claimed item has waited. */
+  /** Time since which the oldest ready or claimed item has waited. */
   readonly oldestAt: Date | undefined;
   /** `undefined` if the queue has none. */
   readonly settings: QueueConfig | undefined;

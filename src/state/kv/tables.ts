@@ -3,7 +3,7 @@ import { DirEntry } from "../../wire/kv/structs.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
 import { KvHistoryLog } from "./history-log.ts";
-import { queueGroupOf, withheldGroupOf } from "../queues/item-state.ts";
+import { ageGroupOf, queueGroupOf, withheldGroupOf } from "../queues/item-state.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 /** Fits every safe integer, so that string order equals time order. */
@@ -19,9 +19,13 @@ export const expiryOf = ({ ExpiresAt }: Pick<DirEntry, "ExpiresAt">): string =>
 
 /**
  * Keys are byte strings. `bySession` holds the locked entries, `byExpiry` those with a TTL, `byQueue` the sequence
- * keys, `withheld` the delayed items and dead letters among them, and `stalled` those that count stalls.
+ * keys. Among these, `byAge` holds the ready and claimed items, `withheld` the delayed items and dead letters, and
+ * `stalled` those that count stalls.
  */
-export const kvs = new Table<DirEntry, "bySession" | "byExpiry" | "byQueue" | "withheld" | "stalled">({
+export const kvs = new Table<
+  DirEntry,
+  "bySession" | "byExpiry" | "byQueue" | "byAge" | "withheld" | "stalled"
+>({
   name: "kvs",
   level: "scope",
   quota: { Keys: "rows", Bytes: "bytes" },
@@ -30,6 +34,7 @@ export const kvs = new Table<DirEntry, "bySession" | "byExpiry" | "byQueue" | "w
     bySession: ({ Session }) => (Session === "" ? undefined : Session.toLowerCase()),
     byExpiry: (entry) => (entry.ExpiresAt === 0 ? undefined : expiryOf(entry)),
     byQueue: queueGroupOf,
+    byAge: ageGroupOf,
     withheld: withheldGroupOf,
     stalled: ({ Item }) => (Item === undefined || Item.Stalls === 0 ? undefined : "stalled"),
   },

@@ -12,6 +12,7 @@
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { escapeKey } from "../store/escape-key.ts";
+import { keySeparator } from "../store/table.ts";
 
 export const itemStates = ["ready", "claimed", "delayed", "dead"] as const;
 export type ItemState = (typeof itemStates)[number];
@@ -39,4 +40,12 @@ export function queueGroupOf(entry: DirEntry): string | undefined {
 export function withheldGroupOf({ Item }: DirEntry): string | undefined {
   if (Item === undefined || Item.State === "") return undefined;
   return Item.State === "delayed" ? String(Item.DueAt).padStart(timeDigits, "0") : "dead";
+}
+
+/** Returns the value of the index `byAge`: the ready and claimed items of each queue, longest waiting first. */
+export function ageGroupOf({ Key, Item }: DirEntry): string | undefined {
+  if (Item === undefined || Item.State !== "" || Item.Since === 0) return undefined;
+  const prefix = parentOfSequenceKey(Key);
+  if (prefix === undefined) return undefined;
+  return escapeKey(prefix) + keySeparator + String(Item.Since).padStart(timeDigits, "0");
 }

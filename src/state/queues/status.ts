@@ -18,18 +18,18 @@ export function queueStatusOf(scope: Scope, Prefix: ByteString): QueueStatus {
   const escaped = escapeKey(Prefix);
   const groupOf = (state: ItemState): string => queueGroup(state, "") + escaped;
   const count = (state: ItemState): number => kvs.count(scope, groupOf(state));
-  const times = (["ready", "claimed"] as const).flatMap((state) => {
-    const oldest = kvs.first(scope, ["byQueue", groupOf(state)]);
-    assert((oldest === undefined) === (count(state) === 0), "a queue's count agrees with its index (WQ9)");
-    return oldest?.Item?.Since || [];
-  });
+  for (const state of ["ready", "claimed"] as const) {
+    const first = kvs.first(scope, ["byQueue", groupOf(state)]);
+    assert((first === undefined) === (count(state) === 0), "a queue's count agrees with its index (WQ9)");
+  }
   return {
     Prefix,
     Ready: count("ready"),
     Claimed: count("claimed"),
     Delayed: count("delayed"),
     Dead: count("dead"),
-    OldestAt: times.length === 0 ? 0 : Math.min(...times),
+    // The counts record the dependency: each of these items is in one of their groups.
+    OldestAt: kvs.first(scope, ["byAge", escaped])?.Item?.Since ?? 0,
     Settings: queueSettings.get(scope, Prefix) ?? null,
   };
 }

@@ -42,7 +42,7 @@ export const QueueStatus = struct("QueueStatus", {
   Claimed: uint,
   Delayed: uint,
   Dead: uint,
-  /** Time since which the first ready or claimed item has waited; 0 if there is none, or it is unknown. */
+  /** Time since which the oldest ready or claimed item has waited; 0 if there is none, or it is unknown. */
   OldestAt: field(instantMs, optional),
   Settings: field(ptr(QueueSettings), optional),
 });

@@ -24,7 +24,7 @@ export const queueStatusCommand = defineCommand({
 
     $ {program} queue status
 
-Oldest is the time for which the first ready or claimed item has waited. Requires Proconsul servers.`,
+Oldest is the time for which the oldest ready or claimed item has waited. Requires Proconsul servers.`,
   flags: listFlags,
   run: async (context) => {
     const prefix = queuePrefix(takeArgument(context.args, "at-most-one", "PREFIX"));

@@ -14,7 +14,7 @@ Ready: Number of items that wait for a worker.
 Claimed: Number of items that workers have.
 Delayed: Number of items that wait for the end of a delay or a backoff.
 Dead: Number of dead letters.
-OldestAt: Time at which the first ready or claimed item was pushed or retried, or the delay of its push ended.
+OldestAt: Time at which the oldest ready or claimed item was pushed or retried, or the delay of its push ended.
 Settings: The queue's settings; absent if it has none.
 
 [ClaimedItem]
