@@ -59,7 +59,7 @@ A site whose token cannot read all items is not compared. -timeout limits each s
     const selection = selectionOf(context);
     const isJson = isJsonWanted(context.flags);
     if (context.flags.limit < 0) throw new CommandFailure("Invalid -limit: it must not be negative");
-    const sites = await loadSites(context);
+    const sites = await loadSites(context, "read");
     const drift = await withSiteProgress(context, { doing: "Reading", sites }, (options) =>
       groupSites(sites, selection, options),
     );

@@ -25,7 +25,7 @@ sees no instance, but ACLs may hide some. The command ends within -timeout.`,
     const service = takeArgument(context.args, "one", "SERVICE");
     if (service === "") throw new CommandFailure("Missing SERVICE argument");
     const isJson = isJsonWanted(context.flags);
-    const sites = await loadSites(context);
+    const sites = await loadSites(context, "read");
     const outcomes = await withSiteProgress(context, { doing: "Asking", sites }, (options) =>
       findService(sites, service, { ...options, timeoutMs: waitWithinMs(options.timeoutMs) }),
     );

@@ -10,9 +10,13 @@ site "sin" { address = "sin:1"  token_file = "~/sin"  labels { region = "ap" } }
 const files = { "fleet/sites.hcl": file, "fleet/tokens/ams": "\ufeffams-token\r\n", "/me/sin": "sin-token" };
 const env = { PROCONSUL_SITES: "fleet/sites.hcl", LON: "lon-token", HOME: "/me" };
 
+const respond = ({ target }: { readonly target: string }) => ({
+  body: target.startsWith("/v1/status") ? '"a"' : "[]",
+});
+
 function find(flags: string, world: FakeWorld = {}): Promise<FakeOutcome> {
   return runFake(["sites", "find", ...flags.split(" ").filter(Boolean), "web"], {
-    respond: ({ target }) => ({ body: target.startsWith("/v1/status") ? '"a"' : "[]" }),
+    respond,
     files,
     env,
     ...world,
@@ -70,15 +74,6 @@ test.each<[string, FakeWorld, string]>([
   ["-label=eu", {}, 'Invalid -label "eu": use KEY=VALUE'],
   ["-label=region=us -site=ams", {}, "No site matches all of -site and -label"],
   ["-timeout=0s", {}, "Invalid -timeout: it must be positive"],
-  ["", { env: { ...env, LON: "" } }, 'site "lon": the variable LON is unset or empty'],
-  ["", { files: { "fleet/sites.hcl": file } }, 'site "ams": open fleet/tokens/ams: no such file'],
-  ["", { files: { ...files, "/me/sin": "\n" } }, 'site "sin": the token file /me/sin is empty'],
-  ["", { files: { ...files, "/me/sin": "a\nb" } }, 'site "sin": the token file /me/sin has a second line'],
-  [
-    "-sites=d/x",
-    { files: { "d/x": 'site "a" { address = "a"  ca_file = "ca.pem" }' } },
-    'Error in d/x: site "a": Error loading CA File: open d/ca.pem',
-  ],
 ])("case %#: %p asks no site", async (flags, world, message) => {
   expect(await find(flags, world)).toMatchObject({
     exit: 1,
@@ -101,4 +96,32 @@ test.each([
   });
   expect(stdout + stderr).toContain("bad header hidden");
   expect(stdout + stderr).not.toMatch(/(?:ams|lon|sin)-token/u);
+});
+
+test.each<[string, string, FakeWorld]>([
+  ["lon", "the variable LON is unset or empty", { env: { ...env, LON: "" } }],
+  ["ams", "open fleet/tokens/ams: no such file", { files: { "fleet/sites.hcl": file } }],
+  ["sin", "the token file /me/sin is empty", { files: { ...files, "/me/sin": "\n" } }],
+  ["sin", "the token file /me/sin has a second line", { files: { ...files, "/me/sin": "a\nb" } }],
+  [
+    "rio",
+    "Error loading CA File: open fleet/ca.pem",
+    { files: { ...files, "fleet/sites.hcl": `${file}site "rio" { address = "rio"  ca_file = "ca.pem" }` } },
+  ],
+])("%s alone fails a read, and no site gets a write: %s", async (name, reason, world) => {
+  const run = (line: string): Promise<FakeOutcome> =>
+    runFake(["sites", ...line.split(" ")], { respond, files, env, ...world });
+  const read = await run(`status -site=nyc,${name} -format=json`);
+  expect(read).toMatchObject({ exit: 1, opened: ["http://nyc:1"] });
+  expect(JSON.parse(read.stdout)).toMatchObject({
+    Sites: [{ Site: name }, { Site: "nyc", Leader: "a" }],
+    Failed: [{ Site: name, Error: expect.stringContaining(reason) }],
+  });
+  const each = await run(`each -site=nyc,${name} -format=json -- catalog datacenters`);
+  expect(JSON.parse(each.stdout).Failed).toMatchObject([{ Site: name }]);
+  expect(await run("each -yes -- mirror pause m")).toMatchObject({
+    exit: 1,
+    sent: [],
+    stderr: expect.stringContaining(`site "${name}": ${reason}`),
+  });
 });

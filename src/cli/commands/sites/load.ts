@@ -9,6 +9,7 @@ import { FailoverTransport } from "../../../client/sites/failover-transport.ts";
 import type { Site } from "../../../client/sites/site.ts";
 import { parseSitesFile, type SiteDefinition } from "../../../client/sites/sites-file.ts";
 import { parseToken } from "../../../domain/token-text.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
 import { hidden } from "../../../lib/text/secret-text.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
@@ -27,11 +28,18 @@ export interface LoadedSite extends Site, Pick<SiteDefinition, "addresses"> {
   readonly transport: HttpTransport;
 }
 
+type Connection = Pick<LoadedSite, "settings" | "transport">;
+
 /**
  * Returns the selected sites in the file's order. Only their credentials are read. Their connections close when the
  * command ends. Rejects with `CommandFailure`.
+ *
+ * Unusable credentials stop a command that may write. For one that only reads, they fail each request to their site.
  */
-export async function loadSites(context: LoadContext): Promise<readonly LoadedSite[]> {
+export async function loadSites(
+  context: LoadContext,
+  purpose: "read" | "write",
+): Promise<readonly LoadedSite[]> {
   const { host, flags, defer } = context;
   const path = flags.sites || host.env["PROCONSUL_SITES"] || "";
   if (path === "") throw new CommandFailure("Missing file of sites: set -sites or PROCONSUL_SITES");
@@ -42,11 +50,23 @@ export async function loadSites(context: LoadContext): Promise<readonly LoadedSi
   const sites: LoadedSite[] = [];
   for (const definition of selectSites(definitions, flags)) {
     const { name, wave, labels, address, addresses, uiUrl } = definition;
-    const settings = await orFail(
-      settingsOf(definition, sources),
+    const open = async (): Promise<Connection> => {
+      try {
+        const resolved = await settingsOf(definition, sources);
+        return { settings: resolved, transport: openTransport(context, addresses, resolved) };
+      } catch (error) {
+        if (purpose === "write" || !(error instanceof ProconsulError)) throw error;
+        const failure = new ClientSettingsError(error.message);
+        return {
+          settings: await settingsOf({ ...definition, settings: {} }, sources),
+          transport: { send: () => Promise.reject(failure), close: () => undefined },
+        };
+      }
+    };
+    const { settings, transport } = await orFail(
+      open(),
       (reason) => `Error in ${path}: site "${name}": ${reason}`,
     );
-    const transport = openTransport(context, addresses, settings);
     defer(() => transport.close());
     const { token } = settings;
     const withoutToken = (text: string): string => (token === "" ? text : text.replaceAll(token, hidden));

@@ -42,7 +42,7 @@ under _rollouts/, and do not affect a status. The command ends within -timeout.`
   run: async (context) => {
     takeArgument(context.args, "none");
     const isJson = isJsonWanted(context.flags);
-    const sites = await loadSites(context);
+    const sites = await loadSites(context, "read");
     const readings = new Map<Site, Fact<RolloutReading>>();
     const alsoRead = async (site: Site, signal: AbortSignal): Promise<void> => {
       const fact = await factOf(site, refreshRollouts(site.client, { prefix: "" }, { signal }));

@@ -44,7 +44,7 @@ keys stay in this process. The sites are polled once for all open tabs, and not 
       sitesFile: flags.sites,
       prefixes: [...new Set(parsePrefixes(flags.drift))],
     };
-    const sites = await loadSites(context);
+    const sites = await loadSites(context, "read");
     const files = await orFail(host.loadSitesPage(), (reason) => reason);
     const secret = toHex(host.randomBytes(secretBytes));
     using poller = new SitePoller(sites, options);

@@ -65,7 +65,7 @@ async function runEach(context: Context, findEntry: FindEntry): Promise<number> 
   timeoutMsOf(context.flags);
   const invocation = await parseInvocation(context.args, findEntry);
   const isWrite = invocation.kind === "write";
-  const selected = await loadSites(context);
+  const selected = await loadSites(context, isWrite ? "write" : "read");
   const skipped = skippedOf(context, invocation, selected);
   const sites = selected.filter((site) => !skipped.includes(site));
   if (sites.length === 0) throw new CommandFailure("No site is left to run the command at");

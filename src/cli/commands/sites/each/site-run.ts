@@ -1,5 +1,5 @@
 /** Runs a command in this process, with a host that reaches only one site and captures the output. */
-import { ClientUseError, TransportError } from "../../../../client/http/errors.ts";
+import { ClientSettingsError, ClientUseError, TransportError } from "../../../../client/http/errors.ts";
 import type { HttpReply, HttpRequest } from "../../../../client/http/transport.ts";
 import { statusLeader } from "../../../../client/operator/status.ts";
 import type { SiteCall } from "../../../../client/sites/ask-all.ts";
@@ -149,6 +149,7 @@ export class SiteRun {
   }
 
   #recorded(error: unknown): unknown {
+    if (error instanceof ClientSettingsError) this.#failure ??= error;
     if (!(error instanceof NetworkError)) return error;
     const { renderFailure, endpoint } = this.#site.settings;
     const reason = this.#deps.interrupted.aborted ? "interrupted" : renderFailure(endpoint, error);

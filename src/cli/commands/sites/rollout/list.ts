@@ -20,7 +20,7 @@ export async function listRollouts(context: Context): Promise<number> {
   const { args, flags } = context;
   if (args.length > 1) throw new CommandFailure(`Error! Too many arguments (expected 1, got ${args.length})`);
   const prefix = parsePrefix(args[0] ?? "");
-  const sites = (await loadSites(context)).filter(({ name }) => !skippedOf(flags).includes(name));
+  const sites = (await loadSites(context, "read")).filter(({ name }) => !skippedOf(flags).includes(name));
   const outcomes = await withSiteProgress(context, { doing: "Asking sites", sites }, (options) =>
     askAll<readonly SiteRollout[]>(
       sites,

@@ -27,7 +27,7 @@ export async function surveyPrefix(context: Context, prefix: string): Promise<Su
   const skip = skippedOf(context.flags);
   if (prefix === "" || prefix.startsWith(recordsRoot))
     throw new CommandFailure(`Error! PREFIX must not be the whole store, or lie under ${recordsRoot}`);
-  const selected = await loadSites(context);
+  const selected = await loadSites(context, "write");
   const sites = selected.filter(({ name }) => !skip.includes(name));
   if (sites.length === 0) throw new CommandFailure("Error! -skip leaves no site");
   const scope = { clock: context.host.clock, timeoutMs: timeoutMsOf(context.flags), prefix, bytes: 0 };
