@@ -3,6 +3,7 @@ import * as codes from "../domain/errors/codes.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { Authorizer } from "./authorizer.ts";
 import type { AclRecorder } from "./recorder.ts";
+import type { Meter } from "../lib/metrics.ts";
 
 /** The agent's ACL configuration. */
 export interface AccessSettings {
@@ -30,6 +31,8 @@ export interface Access {
   readonly settings: AccessSettings;
   /** Records the permission checks of tokens; absent if recording is unsupported. */
   readonly recorder?: AclRecorder;
+  /** Times the resolution of each RPC's token. */
+  readonly meter?: Meter | undefined;
   /** Resolves synchronously from local state. Returns `undefined` if an RPC or a wait is needed. */
   authorizerNow(secret: string, urgency?: Urgency): Authorizer | undefined;
   authorizer(secret: string): Promise<Authorizer>;

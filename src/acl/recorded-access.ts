@@ -14,6 +14,10 @@ export class RecordedAccess implements Access {
     this.#access = access;
   }
 
+  get meter(): Access["meter"] {
+    return this.#access.meter;
+  }
+
   authorizerNow(secret: string, urgency?: Urgency): Authorizer | undefined {
     const authorizer = this.#access.authorizerNow(secret, urgency);
     return authorizer && this.recorder.watched(authorizer);

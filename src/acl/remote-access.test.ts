@@ -33,6 +33,7 @@ class Servers {
   gate: { readonly promise: Promise<void>; resolve(): void } | undefined;
   /** If set, it is reported after a wait of 100 ms. */
   outage: Outage | undefined;
+  readonly measured: string[] = [];
   readonly access: RemoteAccess;
 
   constructor(settings: Partial<AccessSettings> = {}) {
@@ -54,7 +55,9 @@ class Servers {
       },
     };
     const { settings: defaults } = testAccess(() => mayOnly(() => false));
+    const record = (name: string): void => void this.measured.push(name);
     this.access = new RemoteAccess({
+      metrics: { count: record, gauge: record, timer: record },
       rpc,
       outages: { watch: (report) => this.clock.after(100, () => this.outage && report(this.outage)) },
       clock: this.clock,
@@ -205,4 +208,11 @@ describe("while a lookup waits", () => {
       expect(await outcome(await holding(outage, servers))).toBe("refused");
     });
   });
+});
+
+test("a lookup counts as a miss and is timed, and the next use counts as a hit", async () => {
+  const servers = new Servers({ ttlMs: { token: 1000, policy: 1000, role: 1000 } });
+  await servers.may("key:read");
+  await servers.may("key:read");
+  expect(servers.measured).toEqual(["acl.token.cache_miss", "acl.ResolveToken", "acl.token.cache_hit"]);
 });

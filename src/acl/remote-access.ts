@@ -23,6 +23,7 @@ import { TokenCache } from "./token-cache.ts";
 import { tokenExpirationMs } from "./token-expiration.ts";
 import { expandedLookup, tokenAuthorizer } from "./token-authorizer.ts";
 import type { SlicedWork } from "../lib/async/sliced-work.ts";
+import type { Metrics } from "../lib/metrics.ts";
 
 export interface RemoteAccessDeps {
   readonly rpc: Rpc;
@@ -30,6 +31,7 @@ export interface RemoteAccessDeps {
   readonly outages?: OutageSource;
   readonly clock: Clock;
   readonly log: Log;
+  readonly metrics?: Metrics | undefined;
   readonly settings: AccessSettings;
   readonly role: "client" | "server";
   /** The agent's budget. Defaults to a separate one. */
@@ -80,7 +82,7 @@ export class RemoteAccess implements Access {
     if (clock.monotonicMs() >= known.validUntilMs) {
       if (this.settings.downPolicy !== "async-cache") return undefined;
       void this.#lookUp(secret);
-    }
+    } else this.#deps.metrics?.count("acl.token.cache_hit");
     return known.authorizer;
   }
 
@@ -88,9 +90,16 @@ export class RemoteAccess implements Access {
     const cached = this.authorizerNow(given);
     if (cached !== undefined) return cached;
     const secret = normalizeSecret(given);
-    const authorizer = await this.#lookUp(secret);
-    this.#requireUnexpired(this.#cache.get(secret));
-    return authorizer;
+    const { clock, metrics, role } = this.#deps;
+    const startMs = clock.monotonicMs();
+    try {
+      const authorizer = await this.#lookUp(secret);
+      this.#requireUnexpired(this.#cache.get(secret));
+      return authorizer;
+    } finally {
+      // A server times the token of each RPC instead.
+      if (role === "client") metrics?.timer("acl.ResolveToken", clock.monotonicMs() - startMs);
+    }
   }
 
   #requireUnexpired(known: CacheEntry | undefined): void {
@@ -114,6 +123,7 @@ export class RemoteAccess implements Access {
 
   /** Concurrent callers share one lookup, and its fallback once it has timed out or the servers have stalled. */
   #lookUp(secret: string): Promise<Authorizer> {
+    this.#deps.metrics?.count("acl.token.cache_miss");
     const lookups = this.#lookups;
     const running = lookups.get(secret);
     if (running !== undefined) return running;

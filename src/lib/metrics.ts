@@ -1,3 +1,5 @@
+import type { BaseClock } from "./clock.ts";
+
 /** A label of a metric, for example `{ name: "method", value: "GET" }`. */
 export interface MetricLabel {
   readonly name: string;
@@ -13,10 +15,20 @@ export interface Metrics {
   gauge(name: string, value: number, labels?: readonly MetricLabel[]): void;
   /** Stops exporting a gauge. Sinks, which keep the last value, receive 0. */
   removeGauge?(name: string, labels: readonly MetricLabel[]): void;
-  /** Records a duration in milliseconds. */
+  /** Records a duration in milliseconds, or another sample such as a size. */
   timer(name: string, ms: number, labels?: readonly MetricLabel[]): void;
+  /** Returns false if the filter drops this timer, so that the caller can skip building its labels. */
+  wantsTimer?(name: string): boolean;
+  /** Calls `report` every ten seconds and before each scrape, until disposed. It adds no timer. */
+  addCollector?(report: () => void): Disposable;
   /** Records each count and duration that `measure` reports as `times` equal events. */
   weighted?(times: number, measure: () => void): void;
+}
+
+/** The dependencies of code that times its work. */
+export interface Meter {
+  readonly clock: BaseClock;
+  readonly metrics: Metrics;
 }
 
 const nothing = (): void => undefined;

@@ -10,6 +10,7 @@ import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { openPrivateFile } from "../runtime/data/private-file.ts";
+import type { Metrics } from "../lib/metrics.ts";
 
 /** Returns `undefined` if ACLs are disabled. */
 export function accessSettings(config: Config): AccessSettings | undefined {
@@ -43,6 +44,7 @@ export interface AccessDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly retention?: Retention | undefined;
+  readonly metrics: Metrics;
 }
 
 /** `access` is absent if ACLs are disabled. */
@@ -52,7 +54,7 @@ export interface Accessible {
 
 /** Creates a client agent's token resolver, which queries the servers. */
 export function clientAccess(
-  { config, clock, log, retention }: AccessDeps,
+  { config, clock, log, metrics, retention }: AccessDeps,
   servers: Pick<RemoteAccessDeps, "rpc" | "outages">,
 ): Accessible {
   const settings = accessSettings(config);
@@ -63,6 +65,7 @@ export function clientAccess(
       clock,
       log: log.named("acl"),
       settings,
+      metrics,
       role: "client",
       retention,
     }),

@@ -123,6 +123,7 @@ test("a plain cluster passes, and receives only reads", async () => {
   const { exit, stdout, sent } = await run({ records: [key("a", "1")] });
   expect([exit, new Set(sent.map(({ method }) => method))]).toEqual([0, new Set(["GET"])]);
   expect(stdout).toContain("Consul 1.16.4 servers in dc1: 3");
+  expect(stdout).toMatch(/boltdb\.free.*: use consul\.host\.disk\.used/u);
   expect(stdout).toContain("s2, s3, s1 (the leader, last)");
   expect(stdout).toMatch(/own gossip key[^]*snapshot restore/u);
 });
@@ -135,7 +136,10 @@ test("a certificate that peers would refuse has a finding of its own", async () 
   const config = { tls: { defaults: { cert_file: file, key_file: file } } };
   expect(await assess({ config }, "-config-dir=a")).toMatchObject({
     exit: 2,
-    Findings: [{ Code: "certificates-refused", Items: [expect.stringContaining("lacks digitalSignature")] }],
+    Findings: [
+      { Code: "certificates-refused", Items: [expect.stringContaining("lacks digitalSignature")] },
+      { Code: "metrics-absent" },
+    ],
   });
 });
 
@@ -268,7 +272,7 @@ test("settings that the agent got as flags do not block the switch", async () =>
   const config = { data_dir: undefined, bootstrap_expect: 3 };
   expect(await assess({ config }, "-config-dir=d")).toMatchObject({
     exit: 0,
-    Findings: [{ Code: "config-needs-flags", Items: ["-data-dir", "-server"] }],
+    Findings: [{ Code: "config-needs-flags", Items: ["-data-dir", "-server"] }, { Code: "metrics-absent" }],
   });
   expect((await assess({ config, isClient: true }, "-config-dir=d")).exit).toBe(3);
   expect((await assess({ config: { advertise_reconnect_timeout: "1h" } }, "-config-dir=d")).exit).toBe(0);

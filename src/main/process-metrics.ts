@@ -1,9 +1,21 @@
 /** Periodic process and host metrics. */
+import type { PlainSeries } from "../agent/metrics/prometheus-text.ts";
+import type { MetricsRegistry } from "../agent/metrics/registry.ts";
 import type { Config } from "../config/config.ts";
 import { every } from "../lib/async/pause.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import { hostUsage, processUsage } from "../runtime/host/system-facts.ts";
+import type { Scheduler } from "../lib/scheduling/scheduler.ts";
+import {
+  cpuSeconds,
+  descriptorCount,
+  hostUsage,
+  memoryUsage,
+  openFilesMax,
+  processUsage,
+  startSeconds,
+  virtualMemory,
+} from "../runtime/host/system-facts.ts";
 
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
@@ -11,7 +23,7 @@ const reportMs = 10_000;
 export interface ReportedDeps {
   readonly config: Config;
   readonly clock: Clock;
-  readonly metrics: Metrics;
+  readonly metrics: MetricsRegistry;
   /** The compatible version. */
   readonly version: string;
 }
@@ -23,6 +35,7 @@ export function reportProcess(deps: ReportedDeps): Disposable {
 }
 
 function report({ config, metrics, version }: ReportedDeps): void {
+  metrics.collect();
   metrics.gauge("version", 1, [
     { name: "version", value: version },
     { name: "pre_release", value: "" },
@@ -38,4 +51,27 @@ function report({ config, metrics, version }: ReportedDeps): void {
   const labels = [{ name: "path", value: config.dataDir ?? "/" }];
   for (const [name, value] of Object.entries(disk)) metrics.gauge(`host.disk.${name}`, value, labels);
   metrics.gauge("host.uptime", uptimeSeconds);
+}
+
+/** Measures the standard process metrics of Prometheus's client libraries. */
+export function processSeries(): readonly PlainSeries[] {
+  const virtual = virtualMemory();
+  return [
+    ["process_cpu_seconds_total", "counter", cpuSeconds()],
+    ["process_max_fds", "gauge", openFilesMax()],
+    ["process_open_fds", "gauge", descriptorCount() || undefined],
+    ["process_resident_memory_bytes", "gauge", memoryUsage().rss || undefined],
+    ["process_start_time_seconds", "gauge", startSeconds()],
+    ["process_virtual_memory_bytes", "gauge", virtual.bytes],
+    ["process_virtual_memory_max_bytes", "gauge", virtual.bytesMax],
+  ];
+}
+
+export function reportBudgets(metrics: Metrics, scheduler: Scheduler): void {
+  for (const [value, { totalBytes, heldBytes, waitingCount }] of Object.entries(scheduler.budgets())) {
+    const labels = [{ name: "budget", value }];
+    metrics.gauge("scheduler.budget_bytes", totalBytes, labels);
+    metrics.gauge("scheduler.held_bytes", heldBytes, labels);
+    metrics.gauge("scheduler.waiting_requests", waitingCount, labels);
+  }
 }

@@ -80,3 +80,21 @@ test("gauges include the hostname if metrics are exported, and a reload changes 
   alone.registry.gauge("b", 1);
   expect(names(alone.registry.json()).toSorted()).toEqual(bothNames);
 });
+
+test("a scrape measures the process and the memory budgets", async () => {
+  const { deps: given, clock } = deps(0);
+  using telemetry = await openTelemetry(given, configured({ disable_hostname: true }));
+  const read = (series: string): number =>
+    Number.parseFloat(telemetry.registry.prometheus().split(`\n${series} `)[1] ?? "");
+  for (const name of ["cpu_seconds_total", "open_fds", "resident_memory_bytes", "start_time_seconds"])
+    expect(read(`process_${name}`)).toBeGreaterThan(0);
+  const budget = (name: string): number => read(`consul_scheduler_${name}{budget="proposals"}`);
+  const bytes = budget("budget_bytes") / 8;
+  using job = clock.slicer.startJob("10.0.0.9");
+  const claims = [job.claimProposal(), job.claimProposal(), job.claimProposal()];
+  const admissions = claims.map(async (claim) => claim.acquire(bytes, undefined));
+  expect([budget("held_bytes"), budget("waiting_requests")]).toEqual([2 * bytes, 1]);
+  for (const claim of claims) claim[Symbol.dispose]();
+  await Promise.all(admissions);
+  expect([budget("held_bytes"), budget("waiting_requests")]).toEqual([0, 0]);
+});

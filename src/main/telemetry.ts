@@ -13,6 +13,8 @@ import type { Config, TelemetryConfig } from "../config/config.ts";
 import { Backoff } from "../lib/async/backoff.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { openUnixDatagrams } from "../runtime/net/unix-datagram.ts";
+import { Scheduler } from "../lib/scheduling/scheduler.ts";
+import { processSeries, reportBudgets } from "./process-metrics.ts";
 
 /** A metrics sink's address is unusable. */
 export class TelemetryError extends ProconsulError {
@@ -43,10 +45,13 @@ export async function openTelemetry(
   const registry = new MetricsRegistry(deps.clock, {
     prefix: telemetry.metricsPrefix,
     filter: filterOf(telemetry),
+    processSeries,
     ...(telemetry.disableHostname ? {} : withHost),
     ...(prometheusRetentionMs === undefined ? {} : { retentionMs: prometheusRetentionMs }),
   });
   for (const { name, labels } of knownCounters) registry.declareCounter(name, labels);
+  const { slicer } = deps.clock;
+  if (slicer instanceof Scheduler) registry.addCollector(() => reportBudgets(registry, slicer));
   const sinks: Disposable[] = [];
   const open = (address: string | undefined, flavour: StatsdFlavour): void => {
     if (address === undefined) return;

@@ -54,6 +54,8 @@ export class TokenCaller implements Caller {
   #refusal: unknown;
   /** The permissions that the endpoint has checked. */
   #firstAuthorizer: Authorizer | undefined;
+  /** Cleared once the first resolution is timed. */
+  #meter: Access["meter"];
 
   constructor(request: unknown, { access, signal, job, scope, sequence }: CallerDeps) {
     this.secret = secretOfRequest(request);
@@ -62,6 +64,7 @@ export class TokenCaller implements Caller {
     this.scope = scope;
     this.sequence = sequence;
     this.#access = access;
+    this.#meter = access?.meter;
   }
 
   get authorizer(): Authorizer {
@@ -118,6 +121,19 @@ export class TokenCaller implements Caller {
 
   /** Resolves the token without waiting. The request keeps known permissions while a later resolution is pending. */
   resolve(): Resolution {
+    const startMs = this.#meter?.clock.monotonicMs();
+    const resolution = this.#resolveNow();
+    if (resolution.kind !== "pending") this.#measureSince(startMs);
+    return resolution;
+  }
+
+  #measureSince(startMs: number | undefined): void {
+    if (this.#meter === undefined || startMs === undefined) return;
+    this.#meter.metrics.timer("acl.ResolveToken", this.#meter.clock.monotonicMs() - startMs);
+    this.#meter = undefined;
+  }
+
+  #resolveNow(): Resolution {
     if (this.#access === undefined) return withoutAcls;
     try {
       const authorizer = this.#access.authorizerNow(this.secret);
@@ -132,12 +148,14 @@ export class TokenCaller implements Caller {
 
   /** Resolves the token, remotely if needed. Never rejects: only endpoints that check permissions should fail. */
   async learn(): Promise<void> {
+    const startMs = this.#meter?.clock.monotonicMs();
     try {
       this.#lastAuthorizer = await this.#access?.authorizer(this.secret);
     } catch (error) {
       this.#lastAuthorizer = undefined;
       this.#refusal = error;
     }
+    this.#measureSince(startMs);
   }
 
   refresh(): Promise<void> | undefined {

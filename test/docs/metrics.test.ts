@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { knownCounters } from "../../src/agent/metrics/known-counters.ts";
+import { absentMetrics } from "../../src/client/migrate/absent-metrics.ts";
 import { filesBelow } from "../../tools/check/source-files.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -19,7 +20,8 @@ const listed = Array.from(
 ).flatMap(([, names = "", type = ""]) =>
   Array.from(names.matchAll(/`consul\.(.+?)`/gu), ([, name = ""]) => ({
     name,
-    type,
+    // `Metrics.timer` records both.
+    type: type === "sample" ? "timer" : type,
     pattern: new RegExp(`^${name.replaceAll(".", "\\.").replaceAll(/[A-Z]{4,}/gu, ".+")}$`, "u"),
   })),
 );
@@ -51,4 +53,13 @@ test("the sources report every metric that the page names in full", () => {
     .filter((name) => !reported.some((metric) => metric.name === name) && !isInSources(name));
   expect(listed.length).toBeGreaterThan(100);
   expect(unknown).toEqual([]);
+});
+
+test("the page names the same absent metrics as `migrate check`, and none of them is reported", () => {
+  for (const { names, replacement } of absentMetrics) {
+    const cells = [`\`${names.join("`, `")}\``, replacement === undefined ? "nothing" : `\`${replacement}\``];
+    expect(read("docs/reference/metrics.md")).toContain(`| ${cells.join(" | ")} |`);
+    const pattern = new RegExp(`^(${names.join("|").replaceAll(".", "\\.").replaceAll("*", ".*")})$`, "u");
+    expect(listed.filter(({ name }) => pattern.test(`consul.${name}`))).toEqual([]);
+  }
 });

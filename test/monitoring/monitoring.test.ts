@@ -85,11 +85,11 @@ const rare: Readonly<Record<string, readonly [file: string, text: string]>> = {
   consul_peering_healthy: ["src/server/peering/peering-work.ts", '"peering.healthy"'],
   consul_leader_replication_acl_tokens_status: [
     "src/server/acl/replication/replicator.ts",
-    "`leader.replication.acl-${kind.kind}`",
+    "`acl-${kind.kind}`",
   ],
   consul_leader_replication_acl_tokens_index: [
-    "src/server/acl/replication/replicator.ts",
-    "`${metric}.index`",
+    "src/server/leader/replication-loop.ts",
+    "`leader.replication.${kind}.index`",
   ],
 };
 
@@ -152,7 +152,8 @@ test(
       request_limits { mode = "permissive" read_rate = 1 write_rate = 1 }
     }`;
     await using server = await startAgent([program], { extra: [`-hcl=${telemetry} ${tls} ${limits}`] });
-    const atStart = await (await fetch(`${server.httpUrl}/v1/agent/metrics?format=prometheus`)).text();
+    const headers = { Accept: "application/openmetrics-text" };
+    const atStart = await (await fetch(`${server.httpUrl}/v1/agent/metrics`, { headers })).text();
     expect(atStart).toContain("\nconsul_dns_limited 0\n");
     await put(server, "/v1/operator/backup", '{"MaxAge": "2h"}');
     await put(server, "/v1/kv/jobs/?sequence");

@@ -4,6 +4,7 @@
  */
 export const lastingGauges: ReadonlySet<string> = new Set([
   "rpc.queries_blocking",
+  "raft.fsm.lastRestoreDuration",
   "grpc.server.connections",
   "grpc.server.streams",
   "xds.server.streams",

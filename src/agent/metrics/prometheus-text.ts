@@ -2,14 +2,35 @@
 import type { MetricLabel } from "../../lib/metrics.ts";
 import { quantiles, type Gauge, type Sample, type Summary } from "./series.ts";
 
+/** A series without labels. It is omitted if its value is unknown. */
+export type PlainSeries = readonly [name: string, type: "counter" | "gauge", value: number | undefined];
+
 export interface PrometheusSeries {
   readonly gauges: readonly Gauge[];
   readonly counters: readonly Sample[];
   readonly summaries: readonly Summary[];
+  readonly plain?: readonly PlainSeries[];
+}
+
+/** Tests for a scraper's `Accept` header. Consul looks for the version 0.4.0, a misspelling of 0.0.4. */
+export function acceptsPrometheus(accept: string): boolean {
+  return accept
+    .toLowerCase()
+    .split(",")
+    .some((range) => {
+      const [type, ...parameters] = range.split(";").map((part) => part.trim());
+      if (type === "application/openmetrics-text") return true;
+      return (
+        type === "text/plain" && parameters.some((one) => one === "version=0.0.4" || one === "version=0.4.0")
+      );
+    });
 }
 
 /** Renders the series, grouped by name as the format requires. */
-export function prometheusText({ gauges, counters, summaries }: PrometheusSeries, nowMs: number): string {
+export function prometheusText(
+  { gauges, counters, summaries, plain = [] }: PrometheusSeries,
+  nowMs: number,
+): string {
   const text = new Families();
   for (const { name, labels, value } of gauges) text.add({ name, type: "gauge", labels }, [["", "", value]]);
   for (const { name, labels, sum } of counters) text.add({ name, type: "counter", labels }, [["", "", sum]]);
@@ -21,6 +42,8 @@ export function prometheusText({ gauges, counters, summaries }: PrometheusSeries
       ["_count", "", count],
     ]);
   }
+  for (const [name, type, value] of plain)
+    if (value !== undefined) text.add({ name, type, labels: [] }, [["", "", value]]);
   return text.render();
 }
 

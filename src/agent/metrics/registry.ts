@@ -10,7 +10,7 @@ import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
 import { intervalMs, RecentValues, type Gauge, type Interval, type Sample, type Summary } from "./series.ts";
-import { seriesKey, prometheusText } from "./prometheus-text.ts";
+import { seriesKey, prometheusText, type PlainSeries } from "./prometheus-text.ts";
 import { MetricsRing } from "./history.ts";
 import type { MetricsHistory } from "../../wire/api/responses.ts";
 import { lastingGauges } from "./lasting-gauges.ts";
@@ -35,6 +35,8 @@ export interface RegistryOptions {
   readonly filter?: FilterRules;
   /** Time for which Prometheus still sees a gauge that is no longer set. Default: forever. */
   readonly retentionMs?: number;
+  /** Measures the series that only Prometheus gets, without the prefix and the filter. */
+  readonly processSeries?: () => readonly PlainSeries[];
 }
 
 /**
@@ -50,6 +52,7 @@ export class MetricsRegistry implements Metrics {
   readonly #options: RegistryOptions;
   #filter: FilterRules;
   readonly #sinks = new Set<MetricSink>();
+  readonly #collectors = new Set<() => void>();
   /** Caches full names by kind and name. `undefined` means filtered out. */
   readonly #names = { counter: new Map(), gauge: new Map(), sample: new Map() } as Record<
     MetricKind,
@@ -77,6 +80,19 @@ export class MetricsRegistry implements Metrics {
   addSink(sink: MetricSink): Disposable {
     this.#sinks.add(sink);
     return { [Symbol.dispose]: () => void this.#sinks.delete(sink) };
+  }
+
+  addCollector(report: () => void): Disposable {
+    this.#collectors.add(report);
+    return { [Symbol.dispose]: () => void this.#collectors.delete(report) };
+  }
+
+  collect(): void {
+    for (const report of this.#collectors) report();
+  }
+
+  wantsTimer(name: string): boolean {
+    return this.#fullName("sample", name) !== undefined;
   }
 
   setFilter(filter: FilterRules): void {
@@ -166,6 +182,7 @@ export class MetricsRegistry implements Metrics {
 
   /** Renders all series since startup in Prometheus format. */
   prometheus(): string {
+    this.collect();
     const nowMs = this.#clock.wallMs();
     const { retentionMs = Number.POSITIVE_INFINITY } = this.#options;
     const { gauges } = this.#at(nowMs);
@@ -175,7 +192,11 @@ export class MetricsRegistry implements Metrics {
     const shown = <T extends { readonly name: string }>(series: ReadonlyMap<string, T>): readonly T[] =>
       sorted(series).filter(({ name }) => isAllowedMetric(name, this.#filter));
     const counters = shown(new Map([...this.#declared, ...this.#totals.counters]));
-    return prometheusText({ gauges: shown(gauges), counters, summaries: shown(this.#totals.samples) }, nowMs);
+    const plain = this.#options.processSeries?.() ?? [];
+    return prometheusText(
+      { gauges: shown(gauges), counters, summaries: shown(this.#totals.samples), plain },
+      nowMs,
+    );
   }
 
   /** Returns the complete intervals of the last hour. */

@@ -1,4 +1,5 @@
 /** Rules for a migration from any version of Consul. */
+import { absentMetrics } from "./absent-metrics.ts";
 import { consulBetween } from "./cluster-facts.ts";
 import { describeMembers, type Rule } from "./finding.ts";
 
@@ -195,6 +196,16 @@ const notes: readonly Omit<Rule, "Severity">[] = [
     Fact: "The configuration files are valid only with these flags. The check used the running agent's values.",
     Remedy: "Start Proconsul with the same flags as Consul.",
     find: ({ config }) => config?.flags ?? [],
+  },
+  {
+    Code: "metrics-absent",
+    Fact: "These metrics do not exist, so alerts on them never fire.",
+    Remedy: "Review your alerts and dashboards.",
+    find: () =>
+      absentMetrics.map(
+        ({ names, replacement }) =>
+          `${names.join(", ")}: ${replacement === undefined ? "no replacement" : `use ${replacement}`}`,
+      ),
   },
 ];
 

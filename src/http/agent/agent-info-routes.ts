@@ -16,6 +16,7 @@ import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { whileAllowed } from "../while-allowed.ts";
 import { MetricsHistory } from "../../wire/api/responses.ts";
+import { acceptsPrometheus } from "../../agent/metrics/prometheus-text.ts";
 
 const goZeroTime = "0001-01-01T00:00:00Z";
 const logLevels: readonly string[] = ["TRACE", "DEBUG", "INFO", "WARN", "ERR", "ERROR"];
@@ -129,7 +130,9 @@ async function members(
 }
 
 function metrics(agent: Agent, request: RoutedRequest): HttpResponse {
-  if (request.query.get("format") !== "prometheus") return jsonResponse(request, agent.registry.json());
+  const isScrape =
+    request.query.get("format") === "prometheus" || acceptsPrometheus(request.header("accept") ?? "");
+  if (!isScrape) return jsonResponse(request, agent.registry.json());
   if (!agent.settings.prometheus) {
     const reason = "Prometheus is not enabled since its retention time is not positive";
     request.warnOnce(`${reason}: set telemetry.prometheus_retention_time`);

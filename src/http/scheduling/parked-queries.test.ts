@@ -38,7 +38,7 @@ async function open(given?: CoordinationWorld) {
     timer: (_, ms) => void seen.timesMs.push(ms),
   };
   const server = new Server(world.context, serverEndpoints());
-  const service = new MeteredService(server, { clock, metrics });
+  const service = new MeteredService(server, { clock, metrics, datacenter: "dc1", isLeader: () => true });
   const rpc: Rpc = {
     retain: (method, request, signal) => service.retain(method, request, signal),
     call: async (method, request, signal) => {

@@ -37,6 +37,13 @@ interface Entry {
   idleSweeps: number;
 }
 
+export interface RoomUsage {
+  readonly totalBytes: number;
+  /** May exceed the total, since claims grow without waiting. */
+  readonly heldBytes: number;
+  readonly waitingCount: number;
+}
+
 export class Room {
   readonly totalBytes: number;
   readonly #clock: BaseClock;
@@ -61,6 +68,15 @@ export class Room {
 
   get claimCount(): number {
     return this.#entries.size;
+  }
+
+  usage(): RoomUsage {
+    const usage = { totalBytes: this.totalBytes, heldBytes: 0, waitingCount: 0 };
+    for (const { heldBytes, waiting } of this.#accounts.values()) {
+      usage.heldBytes += heldBytes;
+      usage.waitingCount += waiting.size;
+    }
+    return usage;
   }
 
   /**

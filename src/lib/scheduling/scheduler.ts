@@ -1,7 +1,7 @@
 /** Shares the thread and the memory of one process among its callers. See docs/internals/scheduler.md. */
 import { monotonicMs, wallMs, type BaseClock, type Clock } from "../clock.ts";
 import { ScheduledJob, type Resources } from "./job.ts";
-import { Room } from "./room.ts";
+import { Room, type RoomUsage } from "./room.ts";
 import { TimeSlices } from "./time-slices.ts";
 import { LoadMonitor } from "../load/load-monitor.ts";
 
@@ -30,6 +30,10 @@ export class Scheduler extends ScheduledJob {
     super(resources, "", "");
     this.#resources = resources;
     this.prioritize();
+  }
+
+  budgets(): Readonly<Record<"transfers" | "proposals", RoomUsage>> {
+    return { transfers: this.#resources.transfers.usage(), proposals: this.#resources.proposals.usage() };
   }
 
   /** The claims that hold room or wait for it. */

@@ -20,7 +20,7 @@ export interface AccessSources {
 }
 
 export function serverAccess(
-  { config, clock, log }: AccessDeps,
+  { config, clock, log, metrics }: AccessDeps,
   { store, consensus, primary }: AccessSources,
 ): Pick<
   RootContext,
@@ -35,6 +35,7 @@ export function serverAccess(
       clock,
       log: log.named("acl"),
       settings,
+      metrics,
       role: "server",
       retention: store.retention,
     });
@@ -56,6 +57,7 @@ export function serverAccess(
     store,
     clock,
     settings,
+    metrics,
     hasCaughtUp: trackCatchUp(consensus),
     ...(remote === undefined ? {} : { primary: remote }),
   });

@@ -229,6 +229,7 @@ function usersSnapshots(
     consensus,
     store: context.store,
     log: context.log,
+    metrics: context.metrics,
     tools: archiveTools,
     unpackedBytesMax: unpackedBytesMax(memoryLimitBytes()),
     clock,
@@ -288,16 +289,15 @@ function meter(
   { config, clock, log, metrics }: ServerCoreDeps,
   { server, consensus }: RunningServer,
 ): { readonly service: MeteredService; readonly limiter: RequestLimiter } {
+  const isLeader = (): boolean => consensus.status().role === "leader";
   const limiter = new RequestLimiter(
-    {
-      clock,
-      log: log.named("server.rpc-rate-limit"),
-      metrics,
-      isLeader: () => consensus.status().role === "leader",
-    },
+    { clock, log: log.named("server.rpc-rate-limit"), metrics, isLeader },
     requestLimits(config),
   );
-  return { service: new MeteredService(server, { clock, metrics }), limiter };
+  return {
+    service: new MeteredService(server, { clock, metrics, isLeader, datacenter: config.datacenter }),
+    limiter,
+  };
 }
 
 /** Starts a server's background tasks. */

@@ -86,7 +86,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const gated = withFeatureGate(consensus, { pool, settings, store });
   const autopilot = openAutopilot(deps, { consensus: gated, store, pool }, () => quorum.isRestartWaiting());
   const coordinates = openCoordinates(deps, gated);
-  const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, log, index) });
+  const gc = createTombstoneGc({ clock, reap: (index) => void reapTombstones(gated, deps, index) });
   const timers = createSessionTimers({ clock, log, expire: (id) => expireSession(context, id) });
   const remoteDatacenter = otherDatacentersOf(deps);
   const primary = isPrimary(config) ? undefined : remoteDatacenter?.(config.primaryDatacenter);

@@ -20,6 +20,7 @@ import type { Commands } from "./commands.ts";
 import { configurationCodec } from "./configuration-codec.ts";
 import type { Pending, EntryWaiter } from "./pending.ts";
 import { AbortedByRestoreError, NothingToSnapshotError, RaftShutdownError } from "./refusal.ts";
+import type { BusyTime } from "./metrics/busy-time.ts";
 
 export interface ApplierDeps extends SliceBudgetDeps {
   readonly machine: StateMachine;
@@ -27,6 +28,7 @@ export interface ApplierDeps extends SliceBudgetDeps {
   readonly commands: Commands;
   readonly pending: Pending;
   readonly log: Log;
+  readonly busy: BusyTime;
   /** Called if the state machine throws. The node must stop. */
   readonly failed: (error: unknown) => void;
   /** Called when the queue becomes empty. */
@@ -130,11 +132,14 @@ export class Applier {
   /** Applies entries until the time slice ends. The rest follows in later slices. */
   run(): void {
     if (this.#isStopped || this.#work.length === 0) return;
+    this.#deps.busy.begin();
     try {
       this.#budget.run(this.#step);
     } catch (error) {
       this.#deps.failed(error);
       return;
+    } finally {
+      this.#deps.busy.end();
     }
     this.#wake();
     if (this.#work.length === 0) this.#deps.drained();

@@ -10,6 +10,7 @@ import { StorageError } from "../../lib/errors/storage-error.ts";
 import type { LogIndex } from "../../domain/log-index.ts";
 import type { LogWrite } from "../core/effects.ts";
 import type { LogCommit, LogStore } from "./log-store.ts";
+import type { RaftMeter } from "./metrics/raft-meter.ts";
 
 /** A longer append is committed in parts, since the store copies a commit several times without a break. */
 const appendBytesMax = 4 * 1024 * 1024;
@@ -39,11 +40,13 @@ export interface CommitQueueDeps {
   readonly clock: Clock;
   /** See `LogCommit`. */
   readonly mayBlock: () => boolean;
+  readonly meter?: RaftMeter;
 }
 
 export class CommitQueue {
   readonly #store: LogStore;
   readonly #clock: Clock;
+  readonly #meter: RaftMeter | undefined;
   readonly #events: CommitEvents;
   readonly #mayHoldUp: () => boolean;
   /** Start time of the commit in progress. */
@@ -61,11 +64,12 @@ export class CommitQueue {
   /** Interrupts the retry delay. */
   #wake: () => void = ignore;
 
-  constructor({ store, clock, mayBlock: mayHoldUp }: CommitQueueDeps, events: CommitEvents) {
+  constructor({ store, clock, mayBlock: mayHoldUp, meter }: CommitQueueDeps, events: CommitEvents) {
     this.#store = store;
     this.#clock = clock;
     this.#mayHoldUp = mayHoldUp;
     this.#events = events;
+    this.#meter = meter;
   }
 
   /** True while a commit is in progress. */
@@ -163,9 +167,12 @@ export class CommitQueue {
     this.#commitStartedMs = this.#clock.monotonicMs();
     // One timer covers many commits, because most finish long before it fires.
     this.#watch ??= this.#clock.after(hungMs, () => this.#checkStall());
+    this.#meter?.main.begin();
     try {
       await this.#store.commit(commit);
+      this.#meter?.stored(commit, this.#commitStartedMs);
     } finally {
+      this.#meter?.main.end();
       this.#commitStartedMs = undefined;
       if (this.#isHung && !this.#isStopped) this.#events.hangs(false);
       this.#isHung = false;

@@ -37,6 +37,8 @@ import { Snapshotter } from "./snapshotter.ts";
 import type { Transport } from "./transport/transport.ts";
 import { sliceMs } from "../../lib/scheduling/time-slices.ts";
 import { LogProgress } from "./load/log-progress.ts";
+import { RaftMeter } from "./metrics/raft-meter.ts";
+import { RpcMeter } from "./metrics/rpc-meter.ts";
 
 /** Backpressure limit: above this apply backlog, the driver schedules no step just to fetch committed entries. */
 const applyBacklogMax = 8_192;
@@ -113,6 +115,8 @@ export class Driver {
   readonly #outbound: Outbound;
   readonly #inbound: Inbound;
   readonly #progress = new LogProgress();
+  readonly #meter: RaftMeter;
+  #sampling: Disposable | undefined;
   #inputs: Input[] = [];
   /** Arrival time of the oldest proposal in `#inputs`. */
   #batchStartMs: MonotonicMs | undefined;
@@ -136,13 +140,14 @@ export class Driver {
     this.#deps = deps;
     this.#turnMs = deps.clock.monotonicMs();
     this.#lastHeardMs = this.#turnMs;
-    const { snapshots, clock, log, settings } = deps;
+    const { snapshots, clock, settings } = deps;
+    this.#meter = new RaftMeter(deps);
     this.#violations = new ViolationReporter(deps);
     const input = (one: Input): void => this.input(one);
     const failed = (error: unknown): void => this.#fail(error);
     const mayHoldUp = (): boolean => deps.core.isAlone;
     this.#commits = new CommitQueue(
-      { store: deps.store, clock, mayBlock: mayHoldUp },
+      { store: deps.store, clock, mayBlock: mayHoldUp, meter: this.#meter },
       {
         written: (token) => this.#written(token),
         full: (error) => this.#diskFull(error),
@@ -150,20 +155,20 @@ export class Driver {
         failed,
       },
     );
-    this.#inbound = new Inbound(input);
+    const meter = new RpcMeter(deps);
+    this.#inbound = new Inbound(input, meter);
     this.scrubber = this.#createScrubber();
     const snapshotMissing = (): Promise<void> => this.scrubber.checkSnapshotExists();
     const { snapshotTimeoutMs } = deps.options;
-    this.#outbound = new Outbound({ ...deps, input, snapshotMissing, snapshotTimeoutMs });
+    this.#outbound = new Outbound({ ...deps, meter, input, snapshotMissing, snapshotTimeoutMs });
     const drained = (): void => {
       this.#reportWait();
       this.#fetchCommitted();
       this.compactor.applied();
     };
-    const { machine, commands, defer } = deps;
     const { pending } = this;
     this.applier = new Applier(
-      { machine, commands, pending, clock, log, defer, sliceMs: settings.applySliceMs, failed, drained },
+      { ...deps, pending, busy: this.#meter.fsm, sliceMs: settings.applySliceMs, failed, drained },
       deps.metadata,
     );
     this.snapshotter = new Snapshotter({
@@ -210,6 +215,7 @@ export class Driver {
   /** Starts serving peers and runs the first step. */
   start(): void {
     this.#serving = this.#deps.transport.serve(this.#inbound);
+    this.#sampling = this.#deps.metrics.addCollector?.(() => this.#meter.sample());
     this.compactor.start();
     this.scrubber.start();
     this.#step();
@@ -277,6 +283,7 @@ export class Driver {
   #halt(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    this.#sampling?.[Symbol.dispose]();
     this.#serving?.[Symbol.dispose]();
     this.#timer?.handle[Symbol.dispose]();
     this.#inputs = [];
@@ -332,6 +339,7 @@ export class Driver {
     if (this.#isStopped) return;
     assert(!this.#isStepping, "a step ends before the next one begins");
     this.#isStepping = true;
+    this.#meter.main.begin();
     try {
       const inputs: Input[] = [
         { kind: "clock", nowMs: this.#deps.clock.monotonicMs(), lastHeardMs: this.#lastHeardMs },
@@ -389,6 +397,8 @@ export class Driver {
     }
     this.#wakeAt(effects.wakeAtMs);
     this.#reportWait();
+    this.#meter.main.end();
+    this.#meter.sample();
     this.applier.run();
     this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.

@@ -87,7 +87,10 @@ export class Snapshotter {
         if (present !== undefined) return this.#record(present.meta, appliedBytes);
       }
       log.info("starting snapshot up to", { index: metadata.index });
+      const capturedMs = clock.monotonicMs();
       const meta = await store.write(metadata, chunks);
+      for (const name of ["raft.snapshot.persist", "fsm.persist"])
+        metrics.timer(name, clock.monotonicMs() - capturedMs);
       this.#record(meta, appliedBytes);
       this.#takenIndex = meta.index;
       const tookMs = clock.monotonicMs() - startMs;

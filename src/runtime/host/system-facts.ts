@@ -5,9 +5,38 @@ import { pendingTimers } from "../clock.ts";
 
 /** Returns the limit on open files, if the platform reports it. */
 export function openFilesMax(): number | undefined {
+  return readProcNumber("limits", /^Max open files\s+(\d+)/m);
+}
+
+/** Returns the size of the address space and its limit, if the platform reports them. */
+export function virtualMemory(): {
+  readonly bytes: number | undefined;
+  readonly bytesMax: number | undefined;
+} {
+  const kibibytes = readProcNumber("status", /^VmSize:\s+(\d+)/m);
+  return {
+    bytes: kibibytes === undefined ? undefined : kibibytes * 1024,
+    bytesMax: readProcNumber("limits", /^Max address space\s+(\d+|unlimited)/m),
+  };
+}
+
+/** Returns the user and system time of all threads. */
+export function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
+}
+
+/** Returns the start of the process in Unix seconds. */
+export function startSeconds(): number {
+  return Math.round(performance.timeOrigin) / 1_000;
+}
+
+/** Reads "unlimited" as the kernel's RLIM_INFINITY. */
+function readProcNumber(file: string, pattern: RegExp): number | undefined {
   try {
-    const limit = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
-    return limit === undefined ? undefined : Number(limit);
+    const text = pattern.exec(readFileSync(`/proc/self/${file}`, "utf8"))?.[1];
+    if (text === "unlimited") return 2 ** 64;
+    return text === undefined ? undefined : Number(text);
   } catch {
     return undefined; // No /proc on this system.
   }
@@ -39,7 +68,7 @@ export const memoryUsage = orPrevious<Pick<NodeJS.MemoryUsage, "heapUsed" | "rss
   () => process.memoryUsage(),
   { heapUsed: 0, rss: 0 },
 );
-const descriptorCount = orPrevious(openDescriptors, 0);
+export const descriptorCount = orPrevious(openDescriptors, 0);
 
 export function processUsage(): ProcessUsage {
   const { heapUsed, rss } = memoryUsage();

@@ -39,11 +39,13 @@ import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { parseStoredRulesSliced } from "../../acl/rules/parse.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { hasLongRules, requireBoundedRules } from "../../acl/rules-limit.ts";
+import type { Meter, Metrics } from "../../lib/metrics.ts";
 
 export interface LocalAccessDeps {
   readonly store: Scope;
   readonly clock: Clock;
   readonly settings: AccessSettings;
+  readonly metrics?: Metrics | undefined;
   /** Resolver for the primary datacenter; absent in the primary itself. */
   readonly primary?: RemoteAccess;
   /** Returns true once the state is as recent as before the restart. Assumed true if absent. */
@@ -75,6 +77,7 @@ interface TokenSource {
 
 export class LocalAccess implements Access {
   readonly settings: AccessSettings;
+  readonly meter: Meter | undefined;
   readonly #deps: LocalAccessDeps;
   readonly #known: TokenCache<CacheEntry>;
   /** Tokens with long rules that are being compiled. */
@@ -87,6 +90,7 @@ export class LocalAccess implements Access {
     this.#deps = deps;
     this.#known = new TokenCache(deps.store.retention, (entry) => entry[Symbol.dispose]());
     this.settings = deps.settings;
+    this.meter = deps.metrics && { clock: deps.clock, metrics: deps.metrics };
     if (deps.primary !== undefined) this.#invalidateOnChange(deps.primary);
   }
 

@@ -27,6 +27,7 @@ import {
 } from "../../wire/snapshot/archive.ts";
 import { overflowWarning, type IndexRaise } from "../../domain/index-raise.ts";
 import type { Log } from "../../lib/log.ts";
+import type { Metrics } from "../../lib/metrics.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
 
@@ -37,6 +38,7 @@ export interface SnapshotOptions {
   readonly consensus: Consensus;
   readonly store: Scope;
   readonly log?: Log;
+  readonly metrics?: Metrics;
   readonly tools: ArchiveTools;
   readonly clock: Clock;
   readonly datacenter: string;
@@ -146,8 +148,11 @@ export class Snapshots {
     { state, index, raise }: RestorePlan,
     check: StateCheck | undefined,
   ): Promise<IndexRaise | undefined> {
-    const { consensus, log } = this.#options;
+    const { consensus, log, clock, metrics } = this.#options;
+    const startMs = clock.monotonicMs();
+    metrics?.count("raft.restore");
     await consensus.restore(state, index, check);
+    metrics?.timer("raft.restoreUserSnapshot", clock.monotonicMs() - startMs);
     if (raise === undefined) return undefined;
     log?.info("raised the index, so that fencing tokens keep rising", { ...raise });
     const warning = overflowWarning(raise);

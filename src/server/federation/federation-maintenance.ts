@@ -17,7 +17,7 @@ import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { FederationState } from "../../wire/structs/federation-state.ts";
 import type { RootContext } from "../context.ts";
-import { runReplicationLoop, type Round } from "../leader/replication-loop.ts";
+import { reportRound, runReplicationLoop, type Round } from "../leader/replication-loop.ts";
 import { leaderController } from "../leader/controller.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
@@ -99,9 +99,11 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
       if (signal.aborted) break;
       await proposeFederationState(consensus, change);
     }
+    reportRound(context.metrics, "federation-state", Index);
     return Index;
   };
   const failed = (error: unknown): void => {
+    reportRound(context.metrics, "federation-state", "failed");
     deps.observer?.recordPrimaryContact?.(false);
     log.warn("failed to replicate mesh gateways of other datacenters, will retry", {
       error: messageOf(error),

@@ -11,7 +11,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MemberPool } from "../../ports/members.ts";
-import type { Metrics } from "../../lib/metrics.ts";
+import type { Meter, Metrics } from "../../lib/metrics.ts";
 import { TombstoneRequest } from "../../wire/kv/structs.ts";
 import { tombstoneCommand } from "../../fsm/kv/commands.ts";
 import { propose, type GatedConsensus } from "../../fsm/propose.ts";
@@ -214,11 +214,17 @@ class LeaderTerm {
 }
 
 /** Reaps tombstones up to and including `index` on all servers. */
-export async function reapTombstones(consensus: GatedConsensus, log: Log, index: number): Promise<void> {
+export async function reapTombstones(
+  consensus: GatedConsensus,
+  { log, clock, metrics }: Meter & { readonly log: Log },
+  index: number,
+): Promise<void> {
+  const startMs = clock.monotonicMs();
   try {
     const body = TombstoneRequest.make({ Op: "reap", ReapIndex: index });
     await propose(consensus, tombstoneCommand, body);
   } catch (error) {
     log.error("failed to reap tombstones", { index, error: String(error) });
   }
+  metrics.timer("leader.reapTombstones", clock.monotonicMs() - startMs);
 }

@@ -7,6 +7,7 @@ import { Backoff } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { pause } from "../../lib/async/pause.ts";
+import type { Metrics } from "../../lib/metrics.ts";
 
 /** Minimum time from the start of one round to the start of the next, unless a writer waits. */
 const roundMs = 1000;
@@ -96,4 +97,10 @@ export async function runReplicationLoop(
     restMs: () => startMs + roundMs - clock.monotonicMs(),
     wait: async (delayMs) => (delayMs > 0 ? pause(clock, delayMs, interrupt.signal) : undefined),
   });
+}
+
+/** Sets the gauges of one kind of data after a round, which has reached the primary's `index` or failed. */
+export function reportRound(metrics: Metrics, kind: string, index: number | "failed"): void {
+  metrics.gauge(`leader.replication.${kind}.status`, index === "failed" ? 0 : 1);
+  if (index !== "failed") metrics.gauge(`leader.replication.${kind}.index`, index);
 }

@@ -10,7 +10,7 @@ import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces
 import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { EntryReplicationDeps } from "../mesh/config/entry-replication.ts";
-import { type Round, runReplicationLoop } from "../leader/replication-loop.ts";
+import { type Round, reportRound, runReplicationLoop } from "../leader/replication-loop.ts";
 import { unlessRefused } from "../refused.ts";
 
 /** Interval at which a primary datacenter without namespaces is asked again. */
@@ -23,9 +23,16 @@ export function namespaceReplication(deps: EntryReplicationDeps): LeaderRoutine 
       {
         clock: context.clock,
         requests: context.roundRequests?.namespaces,
-        round: async (round) => (context.access === undefined || token() !== "" ? replicate(deps, round) : 0),
-        failed: (error) =>
-          log.warn("failed to replicate namespaces, will retry", { error: messageOf(error) }),
+        round: async (round) => {
+          if (context.access !== undefined && token() === "") return 0;
+          const index = await replicate(deps, round);
+          reportRound(context.metrics, "namespaces", index);
+          return index;
+        },
+        failed: (error) => {
+          reportRound(context.metrics, "namespaces", "failed");
+          log.warn("failed to replicate namespaces, will retry", { error: messageOf(error) });
+        },
       },
       signal,
     ),

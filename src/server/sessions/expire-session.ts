@@ -25,4 +25,5 @@ export async function expireSession(root: RootContext, sessionId: QualifiedId): 
   });
   await proposeKeyWrite({ server, scope }, { command: sessionCommand, body, author: leaderAuthor });
   metrics.timer("session.apply", clock.monotonicMs() - startMs);
+  metrics.timer("session_ttl.invalidate", clock.monotonicMs() - startMs);
 }

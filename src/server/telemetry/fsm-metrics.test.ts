@@ -10,6 +10,7 @@ test("commands are timed by their kind, and by operation where it is known", () 
   const metrics = labelledMetrics(
     {
       ...noMetrics,
+      gauge: (name) => void seen.push(name),
       timer: (name, _ms, labels = []) =>
         void seen.push([name, ...labels.map(({ value }) => value)].join(" ")),
     },
@@ -28,6 +29,7 @@ test("commands are timed by their kind, and by operation where it is known", () 
   expect(measured.apply(3, Uint8Array.of(2), { Op: "set" })).toBe(6);
   measured.apply(4, Uint8Array.of(0x80 | 6));
   measured.apply(5, Uint8Array.of(99), null);
+  measured.apply(6, Uint8Array.of(20));
   completeWork(measured.prepare(new Uint8Array()))();
   expect(seen).toEqual([
     "raft.fsm.apply dc1",
@@ -35,6 +37,9 @@ test("commands are timed by their kind, and by operation where it is known", () 
     "raft.fsm.apply dc1",
     "fsm.coordinate.batch-update dc1",
     "raft.fsm.apply dc1",
+    "raft.fsm.apply dc1",
+    "fsm.acl.policy dc1 delete",
     "raft.fsm.restore dc1",
+    "raft.fsm.lastRestoreDuration",
   ]);
 });

@@ -10,6 +10,7 @@ import {
 } from "../../wire/structs/catalog.ts";
 import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
 import { MeteredService } from "./metered-service.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
 
 test("reads, blocking queries and writes are counted", async () => {
   const seen: string[] = [];
@@ -36,7 +37,12 @@ test("reads, blocking queries and writes are counted", async () => {
         dependency: { confirm: () => 0, [Symbol.dispose]: () => undefined },
       }),
   };
-  const service = new MeteredService(inner, { clock: new ManualClock(), metrics });
+  const service = new MeteredService(inner, {
+    clock: new ManualClock(),
+    metrics,
+    datacenter: "dc1",
+    isLeader: () => true,
+  });
   const taken = (): readonly string[] => seen.splice(0);
 
   await service.call(kvsGet, KeyRequest.zero);
@@ -62,4 +68,19 @@ test("reads, blocking queries and writes are counted", async () => {
     "health.service.query-tags web a b",
     "health.service.not-found web",
   ]);
+  await service.call(healthServiceNodes, { ...web, ServiceTags: null, Connect: true });
+  expect(taken()).toContain("health.connect.query web");
+
+  metrics.wantsTimer = () => true;
+  await dependency?.confirm();
+  expect(taken()).toContain("rpc.server.call KVS.Get false read net/rpc true false false dc1 local");
+  const remote = { ...RegisterRequest.zero, Datacenter: "dc2" };
+  await service.call(catalogRegister, remote);
+  expect(taken().slice(1)).toEqual([
+    "rpc.cross-dc dc2",
+    "rpc.server.call Catalog.Register false write net/rpc true dc2 forwarded",
+  ]);
+  inner.call = () => Promise.reject(new RpcError("No path to datacenter"));
+  await service.call(catalogRegister, remote).catch(String);
+  expect(taken().slice(1)).toEqual(["rpc.server.call Catalog.Register true write net/rpc true  forwarded"]);
 });

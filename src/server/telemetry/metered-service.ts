@@ -1,19 +1,15 @@
 /** RPC service wrapper that records request metrics for all transports. */
-import type { Clock } from "../../lib/clock.ts";
-import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
+import type { MetricLabel } from "../../lib/metrics.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../../wire/rpc/dependency.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
-
-export interface MeterDeps {
-  readonly clock: Clock;
-  readonly metrics: Metrics;
-}
+import { measureCall, type CallFields, type CallMeter, type EndedCall } from "./call-metrics.ts";
 
 /** The request fields that metrics use. */
-interface SeenRequest {
-  readonly MinQueryIndex?: number;
+interface SeenRequest extends CallFields {
+  readonly Connect?: boolean;
+  readonly Ingress?: boolean;
   readonly RequireConsistent?: boolean;
   readonly ServiceName?: string;
   readonly ServiceTags?: readonly string[] | null;
@@ -25,16 +21,33 @@ interface RetainedQuery {
   readonly isMissing: boolean;
 }
 
-/** Timer names by write method. */
+/** Timer names by method. */
 const timers: ReadonlyMap<string, string> = new Map([
   ["Catalog.Register", "catalog.register"],
   ["Catalog.Deregister", "catalog.deregister"],
+  ["ConfigEntry.Get", "config_entry.get"],
+  ["ConfigEntry.List", "config_entry.list"],
+  ["ConfigEntry.ListAll", "config_entry.listAll"],
+  ["ConfigEntry.ResolveServiceConfig", "config_entry.resolve_service_config"],
+  ["FederationState.Apply", "federation_state.apply"],
+  ["FederationState.Get", "federation_state.get"],
+  ["FederationState.List", "federation_state.list"],
+  ["FederationState.ListMeshGateways", "federation_state.list_mesh_gateways"],
 ]);
 
 /** Counter prefixes by service read method. */
-const serviceReads: ReadonlyMap<string, string> = new Map([
-  ["Catalog.ServiceNodes", "catalog.service"],
-  ["Health.ServiceNodes", "health.service"],
+const serviceReads: ReadonlyMap<
+  string,
+  Readonly<Record<"service" | "connect" | "ingress", string>>
+> = new Map([
+  [
+    "Catalog.ServiceNodes",
+    { service: "catalog.service", connect: "catalog.connect", ingress: "catalog.service" },
+  ],
+  [
+    "Health.ServiceNodes",
+    { service: "health.service", connect: "health.connect", ingress: "health.ingress" },
+  ],
 ]);
 
 /**
@@ -49,14 +62,14 @@ const noLabels: readonly MetricLabel[] = [];
 
 export class MeteredService implements RpcService {
   readonly #inner: RpcService;
-  readonly #deps: MeterDeps;
+  readonly #deps: CallMeter;
   #blockingCount = 0;
   #writeCount = 0;
   /** One label array per service, so that its series is found by identity. */
   readonly #labels = new Map<string, readonly MetricLabel[]>();
   #labelsSinceMs = 0;
 
-  constructor(inner: RpcService, deps: MeterDeps) {
+  constructor(inner: RpcService, deps: CallMeter) {
     this.#inner = inner;
     this.#deps = deps;
   }
@@ -88,16 +101,19 @@ export class MeteredService implements RpcService {
     if (isWrite) this.#writeCount += 1;
     if (isBlocking) this.#blocking(1);
     const startMs = clock.monotonicMs();
+    let failure: unknown;
     try {
       const reply = await this.#inner.call(method, request, signal);
       if (seen.RequireConsistent === true) metrics.timer("rpc.consistentRead", clock.monotonicMs() - startMs);
       this.#countServiceQuery(method.name, seen, isEmpty(reply));
       return reply;
+    } catch (error) {
+      failure = error;
+      throw error;
     } finally {
+      this.#measure({ method, seen, startMs, failure });
       if (isBlocking) this.#blocking(-1);
       if (isWrite) this.#writeCount -= 1;
-      const timer = timers.get(method.name);
-      if (timer !== undefined) metrics.timer(timer, clock.monotonicMs() - startMs);
     }
   }
 
@@ -106,15 +122,33 @@ export class MeteredService implements RpcService {
     if (seen.MinQueryIndex !== 0 || seen.RequireConsistent === true)
       return { reply: await this.call(method, request, signal), dependency: undefined };
     this.#deps.metrics.count("rpc.query");
-    const { reply, dependency } = await retainOrCall(this.#inner, { method, request }, signal);
-    const query = { name: method.name, seen, isMissing: isEmpty(reply) };
-    this.#countServiceQuery(query.name, seen, query.isMissing);
-    return { reply, dependency: dependency && this.#metered(dependency, query) };
+    const startMs = this.#deps.clock.monotonicMs();
+    let failure: unknown;
+    try {
+      const { reply, dependency } = await retainOrCall(this.#inner, { method, request }, signal);
+      const query = { name: method.name, seen, isMissing: isEmpty(reply) };
+      this.#countServiceQuery(query.name, seen, query.isMissing);
+      return { reply, dependency: dependency && this.#metered(dependency, query) };
+    } catch (error) {
+      failure = error;
+      throw error;
+    } finally {
+      this.#measure({ method, seen, startMs, failure });
+    }
+  }
+
+  #measure(call: Required<EndedCall>): void {
+    const { clock, metrics } = this.#deps;
+    const timer = timers.get(call.method.name);
+    if (timer !== undefined) metrics.timer(timer, clock.monotonicMs() - call.startMs);
+    measureCall(this.#deps, call);
   }
 
   /** Counts each use of a retained reply as a query. */
   #metered(dependency: Dependency, { name, seen, isMissing }: RetainedQuery): Dependency {
+    const repeated = { method: { name, kind: "read" }, seen };
     const measureUse = (): void => {
+      measureCall(this.#deps, repeated);
       this.#deps.metrics.count("rpc.query");
       this.#countServiceQuery(name, seen, isMissing);
     };
@@ -144,10 +178,11 @@ export class MeteredService implements RpcService {
   /** Counts a service query, its tags, and an empty result. */
   #countServiceQuery(
     method: string,
-    { ServiceName = "", ServiceTags }: SeenRequest,
+    { ServiceName = "", ServiceTags, Connect, Ingress }: SeenRequest,
     isMissing: boolean,
   ): void {
-    const prefix = serviceReads.get(method);
+    const kind = Ingress === true ? "ingress" : Connect === true ? "connect" : "service";
+    const prefix = serviceReads.get(method)?.[kind];
     if (prefix === undefined || ServiceName === "") return;
     const { metrics } = this.#deps;
     const labels = ServiceName.length > labelLengthMax ? noLabels : this.#labelsOf(ServiceName);

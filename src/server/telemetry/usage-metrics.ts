@@ -9,6 +9,8 @@ import { kvs } from "../../state/kv/tables.ts";
 import { peerings } from "../../state/peering/peerings.ts";
 import { reportNamespaces } from "../namespaces/metrics.ts";
 import { QueueMetrics } from "../queues/metrics.ts";
+import { configEntries } from "../../state/mesh/config-entries.ts";
+import { configKinds } from "../../wire/structs/config/entry.ts";
 
 /** Matches the metrics aggregation interval. */
 const reportMs = 10_000;
@@ -45,6 +47,11 @@ function report({ metrics, settings, store, pool, consensus, clock }: RootContex
   metrics.gauge("state.peerings", peerings.scan(store).size, labels);
   for (const [kind, count] of Object.entries(usage.ConnectServiceInstances ?? {})) {
     metrics.gauge("state.connect_instances", count, [...labels, { name: "kind", value: kind }]);
+  }
+  for (const kind of configKinds) {
+    const count =
+      configEntries.scan(store).countWithPrefix(`${kind}/`) + configEntries.groupSize(store, "byKind", kind);
+    metrics.gauge("state.config_entries", count, [...labels, { name: "kind", value: kind }]);
   }
   const backup = newestBackup(store);
   if (backup !== undefined) {

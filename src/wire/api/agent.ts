@@ -87,7 +87,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
       tenancy: "cluster",
       query: {
         format: text(
-          "`prometheus` selects the Prometheus text format; see [Monitoring](../operate/monitoring.md). Counters start at 0, except that `cache.TYPE.*` and series with an unbounded label appear on their first event. Gauges and timers appear with their first value, and quantiles cover ten seconds.",
+          "`prometheus` selects the Prometheus text format, as does the `Accept` header that Prometheus sends; see [Monitoring](../operate/monitoring.md). Counters start at 0, except that `cache.TYPE.*` and series with an unbounded label appear on their first event. Gauges and timers appear with their first value, and quantiles cover ten seconds.",
           plain("Metrics in the Prometheus text format."),
         ),
       },

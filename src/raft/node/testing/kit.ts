@@ -118,6 +118,7 @@ export interface ClusterOptions {
   readonly raft?: Partial<RaftOptions>;
   readonly settings?: Partial<NodeSettings>;
   readonly clock?: ManualClock;
+  readonly metrics?: NodeDeps["metrics"];
   readonly space?: (member: Member) => NodeDeps["space"];
   /** Overrides the in-memory network. */
   readonly transport?: (member: Member) => Transport;
@@ -167,7 +168,7 @@ export class TestCluster implements AsyncDisposable {
       clock: this.clock,
       rng: seededRng(this.members.indexOf(member) + 1),
       log: silentLog,
-      metrics: noMetrics,
+      metrics: this.#options.metrics ?? noMetrics,
       defer: (run) => setImmediate(run),
     };
     member.node = await openRaftNode(deps, {

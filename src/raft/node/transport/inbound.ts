@@ -2,6 +2,7 @@
 import type { Input, OutgoingReply } from "../../core/effects.ts";
 import type { RaftRequest } from "../../core/messages.ts";
 import type { SnapshotTransfer, TransportHandler, TransportReply } from "./transport.ts";
+import type { RpcMeter } from "../metrics/rpc-meter.ts";
 
 /** Further pending requests are rejected. Correct peers stay far below this limit. */
 const waitingMax = 4_096;
@@ -11,12 +12,14 @@ const tooMany: TransportReply = { kind: "error", error: "too many unanswered req
 
 export class Inbound implements TransportHandler {
   readonly #input: (input: Input) => void;
+  readonly #meter: RpcMeter;
   readonly #waiting = new Map<number, (reply: TransportReply) => void>();
   readonly #transfers = new Map<number, SnapshotTransfer>();
   #lastId = 0;
   #isStopped = false;
 
-  constructor(input: (input: Input) => void) {
+  constructor(input: (input: Input) => void, meter: RpcMeter) {
+    this.#meter = meter;
     this.#input = input;
   }
 
@@ -25,8 +28,12 @@ export class Inbound implements TransportHandler {
     if (this.#waiting.size >= waitingMax) return Promise.resolve(tooMany);
     this.#lastId += 1;
     const inboundId = this.#lastId;
+    const stopTimer = this.#meter.startInbound(message);
     return new Promise((resolve) => {
-      this.#waiting.set(inboundId, resolve);
+      this.#waiting.set(inboundId, (reply) => {
+        stopTimer?.();
+        resolve(reply);
+      });
       this.#input({ kind: "request", inboundId, message, from });
     });
   }

@@ -6,6 +6,7 @@ import type { Log } from "../../../lib/log.ts";
 import type { Input, OutgoingRequest, SendSnapshot } from "../../core/effects.ts";
 import type { SnapshotStore } from "../snapshot-store.ts";
 import type { Transport, TransportResult } from "./transport.ts";
+import type { RpcMeter, StopTimer } from "../metrics/rpc-meter.ts";
 
 /** Interval of the timeout sweep. A timer per request would cost more than the request itself. */
 const sweepMs = 250;
@@ -16,6 +17,7 @@ export interface OutboundDeps {
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
   readonly log: Log;
+  readonly meter: RpcMeter;
   readonly snapshotTimeoutMs: number;
   readonly input: (input: Input) => void;
   /** Called when the snapshot to send is not in the store. */
@@ -26,6 +28,7 @@ export interface OutboundDeps {
 interface PendingRequest {
   readonly requestId: number;
   readonly to?: string;
+  readonly stopTimer?: StopTimer;
 }
 
 export class Outbound {
@@ -42,13 +45,15 @@ export class Outbound {
   send(request: OutgoingRequest): void {
     const { requestId, to, address, lane, timeoutMs, message } = request;
     this.#track(requestId, timeoutMs);
+    const stopTimer = this.#deps.meter.startOutbound(to, message);
     const result = this.#deps.transport.send({ id: to, address, lane, timeoutMs }, message);
-    this.#follow({ requestId, to }, result);
+    this.#follow({ requestId, to, stopTimer }, result);
   }
 
   sendSnapshot(send: SendSnapshot): void {
     this.#track(send.requestId, this.#deps.snapshotTimeoutMs);
-    this.#follow(send, this.#streamSnapshot(send));
+    const stopTimer = this.#deps.meter.startOutbound(send.to, send.message);
+    this.#follow({ ...send, stopTimer }, this.#streamSnapshot(send));
   }
 
   stop(): void {
@@ -80,8 +85,9 @@ export class Outbound {
     );
   }
 
-  #settle({ requestId, to }: PendingRequest, result: TransportResult): void {
+  #settle({ requestId, to, stopTimer }: PendingRequest, result: TransportResult): void {
     if (!this.#inFlight.delete(requestId)) return;
+    if (result.kind === "response") stopTimer?.();
     this.#deps.input(
       result.kind === "response"
         ? { kind: "response", requestId, message: result.message, from: to }

@@ -17,7 +17,7 @@ import { reviewRound } from "../../federation/guard/guard.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import { unlessRefused } from "../../refused.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
-import { runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
+import { reportRound, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
 import { differences, type RowDigest } from "./differences.ts";
 import {
   policyReplication,
@@ -85,19 +85,18 @@ export class AclReplicator {
   /** Never rejects. */
   #run(kind: ReplicatedKind, signal: AbortSignal): Promise<void> {
     const { context, report, log } = this.#deps;
-    const metric = `leader.replication.acl-${kind.kind}`;
+    const metric = `acl-${kind.kind}`;
     const round = async (given: Round): Promise<number> => {
       if (this.#deps.token() === "") return given.seenIndex;
       const index = await this.#round(kind, given);
       report.copied(kind.kind, index);
-      context.metrics.gauge(`${metric}.status`, 1);
-      context.metrics.gauge(`${metric}.index`, index);
+      reportRound(context.metrics, metric, index);
       return index;
     };
     const failed = (error: unknown): void => {
       const text = messageOf(error);
       report.failed(text);
-      context.metrics.gauge(`${metric}.status`, 0);
+      reportRound(context.metrics, metric, "failed");
       log.warn("ACL replication error (will retry if still leader)", { kind: kind.kind, error: text });
     };
     const requests = context.roundRequests?.[kind.kind];

@@ -51,6 +51,7 @@ export class AclWorld {
     const consensus = new InstantConsensus(stateMachine(this.store));
     const access = new LocalAccess({
       store: this.store,
+      metrics: more.metrics,
       clock: this.clock,
       settings: { ...testAccess(() => allowAll).settings, ...settings },
     });

@@ -12,7 +12,7 @@ import type { Rpc } from "../../../wire/rpc/method.ts";
 import { configKinds, nameOfEntry, rowOfKind, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { ConfigEntryListAllRequest } from "../../../wire/structs/config/requests.ts";
 import type { RootContext } from "../../context.ts";
-import { runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
+import { reportRound, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
 import {
   byKey,
   directSteps,
@@ -58,10 +58,16 @@ export function configEntryReplication(deps: EntryReplicationDeps): LeaderRoutin
         clock: context.clock,
         requests: context.roundRequests?.entries,
         // Skip without a token: an anonymous listing would be nearly empty.
-        round: async (round) =>
-          context.access === undefined || token() !== "" ? replicateEntries(deps, round) : round.seenIndex,
-        failed: (error) =>
-          log.warn("failed to replicate config entries, will retry", { error: messageOf(error) }),
+        round: async (round) => {
+          if (context.access !== undefined && token() === "") return round.seenIndex;
+          const index = await replicateEntries(deps, round);
+          reportRound(context.metrics, "config-entries", index);
+          return index;
+        },
+        failed: (error) => {
+          reportRound(context.metrics, "config-entries", "failed");
+          log.warn("failed to replicate config entries, will retry", { error: messageOf(error) });
+        },
       },
       signal,
     ),
