@@ -53,6 +53,16 @@ export const absentMetrics: readonly AbsentMetrics[] = [
   { names: ["consul.rpc.rate_limit.log_dropped"], replacement: "consul.rpc.rate_limit.exceeded" },
   { names: ["consul.grpc.client.*"], replacement: "consul.grpc.server.*" },
   { names: ["consul.*.query-tag"], replacement: "consul.*.query-tags" },
+  { names: ["consul.serf.events.NAME"], replacement: "consul.serf.events" },
   { names: ["consul.consul.NAME"], replacement: "consul.NAME" },
-  { names: ["consul.envoy_extension.*", "consul.cache.bypass", "consul.host.cpu.*"] },
+  {
+    names: [
+      "consul.envoy_extension.*",
+      "consul.cache.bypass",
+      "consul.host.cpu.*",
+      "consul.host.disk.inodes_percent",
+      "consul.memberlist.size.local",
+      "consul.serf.snapshot.*",
+    ],
+  },
 ];
