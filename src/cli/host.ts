@@ -294,6 +294,8 @@ export interface CliHost {
   endBy(signal: InterruptSignal): Promise<number>;
   /** Returns the width of stderr's terminal; `undefined` if it is not a terminal or cannot redraw a line. */
   screenWidth(): number | undefined;
+  /** Returns the rows of stdout's terminal; `undefined` if it is not a terminal or cannot be redrawn. */
+  screenHeight(): number | undefined;
   /** Starts a program. Rejects with `ChildError`. */
   spawn(spec: ChildSpec): Promise<RunningChild>;
   /** Creates a named pipe that only this user can open. Rejects with a `ProconsulError`. */

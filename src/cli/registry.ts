@@ -423,6 +423,11 @@ const commands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/tls/cert-create.ts")).tlsCertCreateCommand,
   },
   {
+    name: "top",
+    synopsis: "Shows the heaviest callers and the slow requests",
+    load: async () => (await import("./commands/load/top.ts")).topCommand,
+  },
+  {
     name: "troubleshoot ports",
     synopsis: "Checks the default ports of a server",
     load: async () => (await import("./commands/troubleshoot/ports.ts")).troubleshootPortsCommand,

@@ -28,6 +28,8 @@ test(
         "TIME",
         "TIME/goroutine.prof",
         "TIME/heap.prof",
+        "TIME/load-agent.json",
+        "TIME/load-servers.json",
         "agent.json",
         "consul.log",
         "host.json",

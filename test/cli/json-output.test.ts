@@ -107,6 +107,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "snapshot decode": [snapshot],
   "snapshot diff": [`${snapshot} ${snapshot}`],
   "snapshot inspect": [snapshot],
+  top: ["", "-local", "-slow"],
   "troubleshoot ports": ["-host=127.0.0.1 -ports={port}"],
   "troubleshoot proxy": ["-envoy-admin-endpoint={envoy} -upstream-envoy-id=db"],
   "troubleshoot route": ["web"],
@@ -175,6 +176,7 @@ async function run(line: string, { isTerminal = false } = {}): Promise<CommandRe
     stdout: sink("stdout"),
     stderr: sink("stderr"),
     screenWidth: () => undefined,
+    screenHeight: () => undefined,
   });
   return { code, ...written };
 }

@@ -5,9 +5,11 @@ import { renderGoJson, toGoJson, type GoJson } from "../../client/go/go-json.ts"
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { CliFiles } from "../host.ts";
+import type { LoadView } from "./load/debug-views.ts";
+import { fetchLoad, type LoadDeps } from "./load/fetch.ts";
 
 /** Capture targets in display order. */
-export const targets = ["metrics", "logs", "pprof", "host", "agent", "members"] as const;
+export const targets = ["metrics", "logs", "pprof", "host", "agent", "members", "load"] as const;
 
 /** A capture target; `cluster` is the legacy name of `members`. */
 export type Target = (typeof targets)[number] | "cluster";
@@ -22,6 +24,7 @@ const traceSecondsMax = 30;
 export interface CapturePlan {
   readonly folder: string;
   readonly capture: readonly Target[];
+  readonly loadViews: readonly LoadView[];
   /** Total capture duration. */
   readonly seconds: number;
 }
@@ -29,12 +32,14 @@ export interface CapturePlan {
 /** Captures into one directory. Failures are returned as messages and do not stop other targets. */
 export class Capture {
   readonly #client: HttpClient;
+  readonly #clock: LoadDeps["clock"];
   readonly #files: CliFiles;
   readonly #plan: CapturePlan;
   readonly #names: string[] = [];
 
-  constructor(deps: { readonly client: HttpClient; readonly files: CliFiles }, plan: CapturePlan) {
+  constructor(deps: LoadDeps & { readonly files: CliFiles }, plan: CapturePlan) {
     this.#client = deps.client;
+    this.#clock = deps.clock;
     this.#files = deps.files;
     this.#plan = plan;
   }
@@ -56,16 +61,24 @@ export class Capture {
     return problems;
   }
 
-  /** Captures point-in-time profiles into a subdirectory. Returns error messages. */
+  /** Captures load reports and point-in-time profiles into a subdirectory. Returns error messages. */
   async interval(time: string, signal: AbortSignal): Promise<readonly string[]> {
-    if (!this.#wants("pprof")) return [];
+    const reports = this.#plan.loadViews.map((view) =>
+      problemsOf(async () => {
+        const report = await fetchLoad({ client: this.#client, clock: this.#clock }, view, signal);
+        await this.#files.makeDirectory(`${this.#plan.folder}/${time}`);
+        await this.writeJson(`${time}/${view.file}`, report);
+      }),
+    );
+    const problems = (await Promise.all(reports)).flat();
+    if (!this.#wants("pprof")) return problems;
     const one = (name: string): Promise<readonly string[]> =>
       problemsOf(async () => {
         await this.#files.makeDirectory(`${this.#plan.folder}/${time}`);
         const body = await agentProfile(this.#client, name, { signal });
         if (body !== undefined) await this.#write(`${time}/${name}.prof`, body);
       });
-    return [...(await one("heap")), ...(await one("goroutine"))];
+    return [...problems, ...(await one("heap")), ...(await one("goroutine"))];
   }
 
   /**

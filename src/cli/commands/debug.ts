@@ -14,6 +14,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { clientFlags, connect } from "../client-flags.ts";
 import { CommandFailure, defineCommand, type CommandContext } from "../command.ts";
 import { Capture, isTarget, targets, type Target } from "./debug-capture.ts";
+import { probeLoadViews, type LoadView } from "./load/debug-views.ts";
 import { boolFlag, durationFlag, listFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { Progress, withProgress } from "../output/progress.ts";
 import * as wireResponses from "../../wire/api/responses.ts";
@@ -33,7 +34,7 @@ const archiveVersion = 1;
 const flags = {
   ...clientFlags,
   capture: listFlag(`Data to capture: ${targets.join(", ")}. Defaults to all. May be given several times.`),
-  interval: durationFlag("Time between profiles.", 30n * secondNs),
+  interval: durationFlag("Time between profiles and load reports.", 30n * secondNs),
   duration: durationFlag("Duration of the capture.", 300n * secondNs),
   archive: boolFlag("Compress the output directory into a .tar.gz archive, and remove the directory.", true),
   output: stringFlag("Output directory. Defaults to consul-debug- and a timestamp."),
@@ -57,6 +58,7 @@ interface Plan {
   readonly version: string;
   readonly folder: string;
   readonly capture: readonly Target[];
+  readonly loadViews: readonly LoadView[];
 }
 
 /** Formats a time for file names as Consul does. No colons: tar would parse a host name. */
@@ -107,12 +109,17 @@ async function prepare(context: Context, client: Awaited<ReturnType<typeof conne
       capture = capture.filter((name) => name !== "pprof");
     }
   }
+  const probe = { isNamed: given.capture.length > 0, warn: (line: string) => context.err(line) };
+  const loadViews = capture.includes("load")
+    ? await probeLoadViews({ client, clock: host.clock }, probe)
+    : [];
+  if (loadViews.length === 0) capture = capture.filter((name) => name !== "load");
   const folder = given.output === "" ? `consul-debug-${fileTime(host.clock.wallMs())}` : given.output;
   if (await host.files.exists(folder)) {
     throw new CommandFailure(`output directory already exists: ${folder}`);
   }
   await host.files.makeDirectory(folder);
-  return { version, folder, capture };
+  return { version, folder, capture, loadViews };
 }
 
 /** Captures for the duration. Failures are reported and do not stop the capture. */
@@ -183,6 +190,8 @@ an archive in the working directory.
     $ {program} debug -duration=1m -interval=20s
     $ {program} debug -capture=agent -capture=metrics -output=/tmp/found -archive=false
 
+The target "load" holds the callers and slow requests that "top" shows.
+
 An interrupt stops early and keeps the data captured so far.
 
 Secrets are redacted from the configuration, but review the archive before you share it. With ACLs
@@ -212,9 +221,9 @@ enabled, the token requires operator:read.`,
     const watched = host.onInterrupt(() => stop.abort());
     context.defer(() => watched[Symbol.dispose]());
     const seconds = Number((given.duration + graceNs) / secondNs);
-    const capture = new Capture({ client, files: host.files }, { ...plan, seconds });
+    const capture = new Capture({ client, clock: host.clock, files: host.files }, { ...plan, seconds });
     for (const problem of await capture.facts()) context.err(`Static capture failed: ${problem}`);
-    if (plan.capture.some((target) => ["metrics", "logs", "pprof"].includes(target))) {
+    if (plan.capture.some((target) => ["metrics", "logs", "pprof", "load"].includes(target))) {
       await collect(context, capture, stop.signal);
     }
     const index = {

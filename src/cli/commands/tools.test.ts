@@ -298,6 +298,28 @@ describe("debug", () => {
     );
   });
 
+  test.each([
+    [200, ["agent", "servers"], /^$/u],
+    [403, ["agent"], /^\[WARN\] Unable to capture load-servers.json.*403.*\n$/u],
+    [501, ["agent"], /^\[WARN\] Unable to capture load-servers.json. It requires.*\n$/u],
+    [500, ["agent"], /^(?:.*during collection.*500.*\n){2}$/u],
+  ])("captures the load at each interval if the servers answer %d", async (status, views, warning) => {
+    const world = debugAgent({}, false);
+    const argv = "debug -output=o -archive=false -capture=load -duration=10s -interval=10s".split(" ");
+    const { exit, stderr, files } = await runFake(argv, {
+      ...world,
+      respond: (request) =>
+        request.target.includes("/load")
+          ? { status: request.target.includes("operator") ? status : 200, body: '{"Slow":[{"Key":"a/b"}]}' }
+          : (world.respond?.(request) ?? {}),
+    });
+    expect(exit).toBe(0);
+    expect(stderr).toMatch(warning);
+    expect([...files.keys()].filter((name) => text(files.get(name)).includes("a/b")).toSorted()).toEqual(
+      [20, 30].flatMap((second) => views.map((view) => `o/2023-11-14T22-13-${second}Z/load-${view}.json`)),
+    );
+  });
+
   test("reports a failed target and keeps the rest", async () => {
     const world = debugAgent({}, false);
     const { exit, stderr, files } = await runFake(

@@ -47,6 +47,8 @@ export const guesses: readonly (readonly [typed: string, ...meant: string[]])[] 
   ["stop, shutdown", "leave"],
   ["log, logs", "monitor"],
   ["agent-info, stats", "info"],
+  ["slowlog, slow, latency", "top -slow"],
+  ["client list, operator top, operator load", "top"],
   ["apply, create", "config write", "services register"],
   ["config validate, config check", "validate"],
   ["config reload", "reload"],

@@ -76,6 +76,10 @@ export interface FakeWorld {
   readonly browser?: (at: NetAddress, visit: (target: string) => Promise<Page>) => void;
   /** Width of stderr's terminal; no terminal if absent. */
   readonly screenWidth?: number;
+  /** Height of stdout's terminal; it cannot be redrawn if absent. */
+  readonly screenHeight?: number;
+  /** Presses Ctrl-C when it aborts. */
+  readonly interrupt?: AbortSignal;
   /** Standard output and error are a terminal. */
   readonly isTerminal?: boolean;
   /** Existing directories, besides those implied by `files`. */
@@ -321,6 +325,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
   );
   const modes = new Map<string, number>();
   const interrupts = new Set<(signal: InterruptSignal) => void>();
+  world.interrupt?.addEventListener("abort", () => interrupts.forEach((fn) => fn("SIGINT")));
   const host: CliHost = {
     programName: "proconsul",
     programPath: "/usr/bin/proconsul",
@@ -346,6 +351,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     },
     treatOutputAsLog: () => undefined,
     screenWidth: () => world.screenWidth,
+    screenHeight: () => world.screenHeight,
     spawn: async (spec) => {
       if (world.child === undefined) throw new ChildError(`exec: no children in this world`);
       const controls = { interrupt: (name: InterruptSignal) => interrupts.forEach((fn) => fn(name)) };
@@ -359,13 +365,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
     },
     planSalvage: () => Promise.reject(new FileError("no such directory")),
     openStoppedServer: world.openStoppedServer ?? (() => Promise.reject(new FileError("no such directory"))),
-    agent: {
-      loadHelp: async () => () => "Usage: proconsul agent [options]\n",
-      run: async (words) => {
-        stdout.write(`agent ${words.join(" ")}\n`);
-        return 3;
-      },
-    },
+    agent: fakeAgent(stdout),
     config: {
       validate: async () => ({ kind: "valid", warnings: [] }),
       services: async () => ({ kind: "valid", services: [], warnings: [] }),
@@ -376,6 +376,16 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
   const exit = await runCli(argv, host);
   await checkExitCode(argv, exit);
   return { exit, became, stdout: stdout.text(), stderr: stderr.text(), ...log, files, modes };
+}
+
+function fakeAgent(stdout: FakeSink): CliHost["agent"] {
+  return {
+    loadHelp: async () => () => "Usage: proconsul agent [options]\n",
+    run: async (words) => {
+      stdout.write(`agent ${words.join(" ")}\n`);
+      return 3;
+    },
+  };
 }
 
 function toRunningChild(child: FakeChild): RunningChild {

@@ -178,8 +178,15 @@ async function endBy(signal: InterruptSignal): Promise<number> {
 
 /** Returns `undefined` unless stderr is a terminal that can redraw a line. */
 function screenWidth(): number | undefined {
-  const { isTTY, columns } = process.stderr;
-  return isTTY && process.env["TERM"] !== "dumb" ? columns : undefined;
+  return canRedraw(process.stderr) ? process.stderr.columns : undefined;
+}
+
+function screenHeight(): number | undefined {
+  return canRedraw(process.stdout) ? process.stdout.rows : undefined;
+}
+
+function canRedraw({ isTTY }: NodeJS.WriteStream): boolean {
+  return isTTY && process.env["TERM"] !== "dumb";
 }
 
 /** Returns the path that re-executes this program: the binary, or the launcher script when an interpreter runs it. */
@@ -281,6 +288,7 @@ export function openCliHost(deps: CliDeps): CliHost {
       return endBy(signal);
     },
     screenWidth,
+    screenHeight,
     spawn: spawnLater,
     makeFifo: async (path) => (await import("../process/fifo.ts")).makeFifo(path),
     outputOf: async (argv) => (await import("./child-process.ts")).outputOf(argv),

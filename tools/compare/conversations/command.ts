@@ -46,6 +46,7 @@ async function run({ args, cwd, stdin, env }: CliCall): Promise<Answer> {
       flush: () => Promise.resolve(undefined),
       readStdin: () => Promise.resolve(Buffer.from(stdin)),
       screenWidth: () => undefined,
+      screenHeight: () => undefined,
     });
     return { kind: "cli", exit, stdout: stdout.text(), stderr: stderr.text() };
   } finally {

@@ -23,7 +23,7 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
     operator autopilot get-config, operator autopilot state, operator diagnose, operator external-checks,
     operator feature get, operator feature list, operator raft list-peers, operator security,
     operator usage instances, peering exported-services, peering list, peering read, queue dead, queue status, rtt,
-    services exported-services, services imported-services, troubleshoot route`,
+    services exported-services, services imported-services, top, troubleshoot route`,
   ),
   ["health min-healthy", { kind: "read", refusedFlags: ["percent"] }],
   ["maint", { kind: "read", refusedFlags: ["enable", "disable"] }],

@@ -86,6 +86,7 @@ export class SiteRun {
       },
       readStdin: () => Promise.reject(new ClientUseError("sites each passes no standard input")),
       screenWidth: () => undefined,
+      screenHeight: () => undefined,
       onInterrupt: () => ({ [Symbol.dispose]: () => undefined }),
     };
   }
