@@ -221,6 +221,50 @@ describeInBrowser("an agent with a past", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  test("the metrics name a caller as text, and keep the grouping and the scope in the address", async () => {
+    const noisy = await root.withNewToken({ Description: markup, Policies: [{ Name: "global-management" }] });
+    for (let count = 0; count < 7; count += 1) await noisy.json("GET catalog/nodes");
+    const page = await open("agent/metrics");
+    const table = page.getByRole("table", { name: "Top callers" });
+    await page.getByRole("button", { name: "Token", exact: true }).click();
+    await table.getByRole("columnheader", { name: "Operation" }).waitFor({ state: "detached" });
+    await table.getByRole("row").filter({ hasText: markup }).getByText("7", { exact: true }).waitFor();
+    await page.getByRole("button", { name: "Operation", exact: true }).click();
+    await page.getByRole("button", { name: "This agent" }).click();
+    await table.getByText("GET /v1/").first().waitFor();
+    expect(new URL(page.url()).search).toBe("?by=operation&scope=local");
+    expect(problems).toEqual([]);
+  });
+
+  test("the metrics explain a slow request, a server that did not answer and an older agent", async () => {
+    const page = await open("more");
+    const Phases = { RoomMs: 300, DiskMs: 2_200 };
+    const json = {
+      Agents: [
+        { Name: "s1", Busy: 0.93, SlowThresholdMs: 500 },
+        { Name: "s2", Error: "timeout" },
+      ],
+      Slow: [{ Agent: "s1", Operation: "KVS.Apply", Key: markup, Failed: true, DurationMs: 2_500, Phases }],
+    };
+    await page.route("**/v1/operator/load?*", (route) => route.fulfill({ json }));
+    await page.route("**/v1/agent/load?*", (route) => route.fulfill({ status: 404 }));
+    await followLink(page, `${agent.httpUrl}/ui/dc1/agent/metrics`);
+    await page.getByText("s2 did not answer").waitFor();
+    const row = page
+      .getByRole("table", { name: "Slow requests" })
+      .getByRole("row")
+      .filter({ hasText: markup });
+    expect(await row.textContent()).toMatch(/Failed.*2\.5 s.*disk 2\.2 s.*memory 300 ms/u);
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await page.getByRole("button", { name: "Pause" }).click();
+    await page.getByRole("button", { name: "Resume" }).waitFor();
+    await page.getByRole("button", { name: "This agent" }).click();
+    await page.getByText("This view requires Proconsul 0.5").waitFor();
+    await page.getByRole("button", { name: "Pause" }).waitFor();
+    await page.unrouteAll();
+    expect(problems).toEqual([]);
+  });
+
   test("a second namespace brings the selector, its own data and its quota, and a tenant lands in it", async () => {
     const page = await open("kv");
     expect(await page.locator(".namespace").count()).toBe(0);
@@ -296,6 +340,7 @@ describeInBrowser("an agent with a past", () => {
       "sessions/locks": "已持续",
       namespaces: "已达配额",
       "agent/metrics": "常驻",
+      "agent/metrics?scope=local": "线程耗时",
     };
     for (const [path, sign] of Object.entries(signs)) {
       await followLink(page, `${agent.httpUrl}/ui/dc1/${path}`);

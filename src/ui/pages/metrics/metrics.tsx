@@ -1,4 +1,4 @@
-/** The last hour of the agent's metrics. */
+/** The last hour of the agent's metrics, the heaviest callers and the slow requests. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMetricsHistory, type TimeSeries } from "../../../client/agent/metrics-history.ts";
@@ -19,6 +19,7 @@ import { useText } from "../../parts/ui.ts";
 import { text } from "./text.ts";
 
 const Collector = lazy(async () => (await import("./collector.ts")).Collector);
+const Load = lazy(async () => (await import("./load.tsx")).Load);
 
 const history: Source<TimeSeries> = { key: "metrics", topics: [], read: agentMetricsHistory };
 const ranges = ["5m", "15m", "1h"];
@@ -93,6 +94,7 @@ export function Page(): JSX.Element {
       ) : (
         <Loaded live={live}>{(hour) => <Charts hour={hour} note={words.kept} />}</Loaded>
       )}
+      <Load />
     </>
   );
 }
