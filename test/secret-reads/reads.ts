@@ -65,7 +65,7 @@ export const withoutSecret = words(`
   GET /v1/agent/connect/ca/callers/{service}, GET /v1/agent/connect/ca/leaf/{service},
   GET /v1/agent/connect/ca/peer/{name}, GET /v1/agent/connect/ca/roots, GET /v1/agent/diagnose,
   GET /v1/agent/host, GET /v1/agent/may-stop, GET /v1/agent/members, GET /v1/agent/metrics,
-  GET /v1/agent/ready, GET /v1/agent/load, GET /v1/operator/load,
+  GET /v1/agent/ready, GET /v1/agent/load, GET /v1/operator/load, top,
   GET /v1/agent/security, GET /v1/agent/self, GET /v1/agent/version, GET /v1/catalog/datacenters,
   GET /v1/connect/ca/configuration, GET /v1/connect/ca/roots, GET /v1/connect/intentions/check,
   GET /v1/coordinate/datacenters, GET /v1/coordinate/node/{node}, GET /v1/coordinate/nodes,
@@ -248,6 +248,7 @@ export function commandReads(ids: Ids, name: string): Readonly<Record<string, re
     "operator usage instances": [""],
     members: ["-detailed"],
     info: [""],
+    top: [""],
     maint: [""],
     watch: [...watches, `service -service=${name}`, "event"].map((one) => `-type=${one}`),
   };

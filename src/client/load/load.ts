@@ -50,7 +50,7 @@ export function subjectOf({ Key, Service, Namespace }: SlowRequest): string {
   return name === "" || Namespace === "" || Namespace === "default" ? name : `${name} (${Namespace})`;
 }
 
-/** Reports whether the row sums up the callers that fell out of an agent's table. */
+/** Reports whether the row sums up the callers that are not listed. */
 export function isRemainder({ Address }: Pick<CallerLoad, "Address">): boolean {
   return Address === "(other)";
 }
