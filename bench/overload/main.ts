@@ -6,7 +6,7 @@
  *
  * Each row starts three servers with ACLs, and prints one line of JSON. Both applications have a client agent and a
  * token of their own. `--at-leader` sends the noise straight to the leader. `topRank` is the noisy token's place in
- * `proconsul top` during the noise, or 0. The token that has loaded the data competes for it.
+ * `proconsul top` during the noise, or 0. It leaves out the management token, which has just loaded the data.
  */
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
@@ -129,7 +129,10 @@ async function rankInTop({ http }: Member, accessor: string): Promise<number> {
   await Bun.sleep(size.seconds * 900);
   // Other programs lack the route.
   const report = await jsonOf<LoadReport>(http.get("/v1/operator/load?by=token")).catch(() => undefined);
-  return (report?.Callers ?? []).findIndex(({ AccessorID }) => AccessorID === accessor) + 1;
+  const callers = (report?.Callers ?? []).filter(
+    ({ Description }) => Description !== "Initial Management Token",
+  );
+  return callers.findIndex(({ AccessorID }) => AccessorID === accessor) + 1;
 }
 
 async function measure(name: string): Promise<object> {

@@ -1,7 +1,7 @@
 /**
  * Sums the last minute's load by caller and operation, in fixed memory and without a timer.
  *
- * This is Space-Saving (Metwally et al., 2005) with batched evictions: a full table drops its lighter half, and new rows
+ * This is Space-Saving (Metwally et al., 2005) with batched evictions: a full table drops its lighter half. New rows
  * inherit the heaviest dropped weight as a credit. The credit ages like load, and only decides evictions.
  */
 import { getOrCreate } from "../collections/get-or-create.ts";

@@ -1,5 +1,5 @@
 /** Holds one process's heaviest callers and slow requests. See docs/internals/load.md. */
-import type { BaseClock } from "../clock.ts";
+import type { TimeSource } from "./time-source.ts";
 import type { Log } from "../log.ts";
 import { CallerTable } from "./caller-table.ts";
 import { LogWaits } from "./log-waits.ts";
@@ -20,13 +20,13 @@ export class LoadMonitor {
   readonly calls: CallerTable = new CallerTable();
   readonly slow: SlowLog;
   readonly logWaits: LogWaits;
-  readonly #clock: BaseClock;
+  readonly #clock: TimeSource;
   #isOn = false;
   #bucketEndMs = 0;
   /** Taken at the last two rotations, oldest first. */
   #cpuSamples: readonly CpuSample[] = [];
 
-  constructor(clock: BaseClock) {
+  constructor(clock: TimeSource) {
     this.#clock = clock;
     this.slow = new SlowLog(clock);
     this.logWaits = new LogWaits(clock);

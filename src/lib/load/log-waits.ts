@@ -3,18 +3,18 @@
  *
  * Entries are applied in order, so every write in flight waits for the same cause. Two readings divide its time.
  */
-import type { BaseClock } from "../clock.ts";
+import type { TimeSource } from "./time-source.ts";
 
 export type LogWait = "disk" | "quorum" | "applying";
 export type LogWaitTotals = Readonly<Record<LogWait, number>>;
 
 export class LogWaits {
-  readonly #clock: BaseClock;
+  readonly #clock: TimeSource;
   #totals: LogWaitTotals = { disk: 0, quorum: 0, applying: 0 };
   #cause: LogWait | undefined;
   #sinceMs = 0;
 
-  constructor(clock: BaseClock) {
+  constructor(clock: TimeSource) {
     this.#clock = clock;
   }
 

@@ -1,5 +1,5 @@
 /** Keeps the latest slow requests, and logs some of them. */
-import type { BaseClock } from "../clock.ts";
+import type { TimeSource } from "./time-source.ts";
 import { silentLog, type Log } from "../log.ts";
 
 const entriesMax = 128;
@@ -49,11 +49,11 @@ export class SlowLog {
   log: Log = silentLog;
   /** Newest first. */
   readonly entries: SlowEntry[] = [];
-  readonly #clock: BaseClock;
+  readonly #clock: TimeSource;
   #nextLineMs = -Infinity;
   #suppressedCount = 0;
 
-  constructor(clock: BaseClock) {
+  constructor(clock: TimeSource) {
     this.#clock = clock;
   }
 
