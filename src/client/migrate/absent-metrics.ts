@@ -3,7 +3,7 @@ interface AbsentMetrics {
   readonly replacement?: string;
 }
 
-/** Metrics of Consul 1.16 that agents do not report. A test compares them with docs/reference/metrics.md. */
+/** Metrics of Consul 1.16 that agents do not report. A test compares them with the metrics reference. */
 export const absentMetrics: readonly AbsentMetrics[] = [
   { names: ["consul.runtime.*gc*", "go_gc_*"], replacement: "process_cpu_seconds_total" },
   {
