@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { noPhases } from "../../lib/load/slow-log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { subjectOf } from "../../wire/load/traced-calls.ts";
+import { subjectOf, type TracedCall } from "../../wire/load/traced-calls.ts";
 import { allowAll, type Authorizer } from "../authorizer.ts";
-import { mayOnly } from "../testing/kit.ts";
+import { mayOnly, testAccess } from "../testing/kit.ts";
 import { visibleLoad } from "./visible-load.ts";
 
 /** Reads `open` in the namespace `team`, and nothing else. */
@@ -23,13 +23,39 @@ test.each<[string, string, object, string]>([
   ["KVS.Get", "team", { Key: "open", Datacenter: "dc2" }, ""],
   ["KVS.Get", "team", { Key: "open".repeat(200) }, ""],
   ["Health.ServiceNodes", "team", { ServiceName: "open", PeerName: "peer" }, ""],
+  ["PeeringService.TrustBundleListByService", "team", { ServiceName: "open", Namespace: "other" }, ""],
+  [
+    "PeeringService.TrustBundleListByService",
+    "team",
+    { ServiceName: "open", Namespace: "Team" },
+    "team open",
+  ],
   ["Internal.KeyringOperation", "team", { Key: "open" }, ""],
 ])("%s in %s shows only a readable name (%#)", (...[name, namespace, request, shown]) => {
-  const { load } = new ManualClock().slicer;
-  const subject = subjectOf({ method: { name, kind: "read", namespace }, request }, undefined);
-  const caller = { accessor: "", address: "", operation: name, traceId: "" };
-  load.slow.add({ ...caller, subject, hasFailed: false, durationMs: 1, phases: noPhases });
-  const settings = { nodeName: "s1", datacenter: "dc1" };
-  const { Slow } = visibleLoad(load, { table: "calls", by: [], authorizer, settings, members: [] });
-  expect(Slow?.map(({ Namespace, Key, Service }) => `${Namespace} ${Key}${Service}`.trim())).toEqual([shown]);
+  expect(shownOf({ method: { name, kind: "read", namespace }, request }, authorizer, false)).toEqual([shown]);
 });
+
+test.each(["", "~"])("the key list policy hides a key in '%s' that the reader may not list", (namespace) => {
+  const call: TracedCall = { method: { name: "KVS.Get", kind: "read", namespace }, request: { Key: "a" } };
+  const reader = mayOnly((permission) => permission === "key:read");
+  expect(shownOf(call, reader, true)).toEqual([""]);
+  expect(shownOf(call, reader, false)).toEqual(["a"]);
+  expect(shownOf(call, allowAll, true)).toEqual(["a"]);
+});
+
+function shownOf(call: TracedCall, reader: Authorizer, keyListPolicy: boolean): readonly string[] {
+  const { load } = new ManualClock().slicer;
+  const subject = subjectOf(call, undefined);
+  const caller = { accessor: "", address: "", operation: call.method.name, traceId: "" };
+  load.slow.add({ ...caller, subject, hasFailed: false, durationMs: 1, phases: noPhases });
+  const settings = { ...testAccess(() => reader).settings, keyListPolicy };
+  const { Slow } = visibleLoad(load, {
+    table: "calls",
+    by: [],
+    access: { settings },
+    authorizer: reader,
+    settings,
+    members: [],
+  });
+  return (Slow ?? []).map(({ Namespace, Key, Service }) => `${Namespace} ${Key}${Service}`.trim());
+}

@@ -4,8 +4,10 @@ import type { LoadMonitor } from "../../lib/load/load-monitor.ts";
 import type { SlowEntry } from "../../lib/load/slow-log.ts";
 import { sharedAddress } from "../../lib/scheduling/callers.ts";
 import type { Member } from "../../ports/members.ts";
+import type { Permission } from "../../wire/acl/permission.ts";
 import { rankCallers } from "../../wire/load/ranking.ts";
 import { CallerLoad, SlowRequest, type LoadReport } from "../../wire/load/structs.ts";
+import type { Access } from "../access.ts";
 import type { Authorizer } from "../authorizer.ts";
 
 const callersMax = 500;
@@ -14,6 +16,7 @@ interface ReportOptions {
   readonly table: "clients" | "calls";
   readonly by: readonly string[];
   readonly authorizer: Authorizer;
+  readonly access: Pick<Access, "settings"> | undefined;
   readonly settings: { readonly nodeName: string; readonly datacenter: string };
   readonly members: readonly Pick<Member, "name" | "address">[];
   /** Returns a token's description, or "" if the reader may not see it. */
@@ -86,16 +89,16 @@ function slowRequest(entry: SlowEntry, options: ReportOptions): SlowRequest {
 /** The reader's permissions in another datacenter are unknown. */
 function visibleSubject(
   { subject }: SlowEntry,
-  { authorizer, settings }: ReportOptions,
+  { access, authorizer, settings }: ReportOptions,
 ): Partial<SlowRequest> {
   if (subject === undefined || !["", settings.datacenter].includes(subject.datacenter)) return {};
   const { kind, name, namespace } = subject;
-  const permission = kind === "key" ? "key:read" : "service:read";
-  const mayRead =
+  const may = (permission: Permission): boolean =>
     namespace === undefined
       ? authorizer.mayEverywhere(permission)
       : authorizer.in(namespace).may(permission, name);
-  if (!mayRead) return {};
+  if (!may(kind === "key" ? "key:read" : "service:read")) return {};
+  if (kind === "key" && access?.settings.keyListPolicy === true && !may("key:list")) return {};
   return {
     Namespace: namespace ?? "",
     ...(kind === "key" ? { Key: displayText(name as ByteString) } : { Service: name }),

@@ -18,12 +18,19 @@ const defaultTop = "100";
 
 export function createLoadRoutes(agent: Agent): readonly Route[] {
   const local = async (request: RoutedRequest, { slicer }: HttpContext): Promise<HttpResponse> => {
-    const { settings } = agent;
+    const { access, settings } = agent;
     const authorizer = await requestAuthorizer(agent, request);
     requirePermission(authorizer, "agent:read", settings.nodeName);
     const view = viewOf(request);
     const members = agent.members().map(({ Name, Addr }) => ({ name: Name, address: Addr }));
-    const report = visibleLoad(slicer.load, { table: "clients", by: view.by, authorizer, settings, members });
+    const report = visibleLoad(slicer.load, {
+      table: "clients",
+      by: view.by,
+      access,
+      authorizer,
+      settings,
+      members,
+    });
     return jsonResponse(request, renderJson(LoadReport, mergeReports([report], view)));
   };
   return routesOf(loadApi, { "/v1/operator/load": { GET: ofServers }, "/v1/agent/load": { GET: local } });

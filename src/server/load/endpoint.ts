@@ -12,7 +12,7 @@ const descriptionLengthMax = 256;
 export function loadEndpoint(call: CallOneServer): AnyEndpoint {
   return endpoint({
     method: operatorLoad,
-    handle: async ({ clock, pool, settings }, request, { authorizer, scope }) => {
+    handle: async ({ access, clock, pool, settings }, request, { authorizer, scope }) => {
       const describe = (accessor: string): string => {
         const token = accessor === "" ? undefined : findToken(scope, accessor);
         if (token === undefined || !authorizer.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
@@ -23,6 +23,7 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
       const own = visibleLoad(clock.slicer.load, {
         table: "calls",
         by,
+        access,
         authorizer,
         settings,
         members,

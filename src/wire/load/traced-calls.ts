@@ -1,10 +1,11 @@
 /** Reads from an RPC what its trace needs. */
+import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import type { RequestTrace } from "../../lib/load/request-trace.ts";
 import type { Subject } from "../../lib/load/slow-log.ts";
 import type { Wait } from "../../lib/load/stopwatch.ts";
 import { detachString } from "../../lib/text/detach-string.ts";
 import type { RpcMethod } from "../rpc/method.ts";
-import { selectorOf, tokenNamespace } from "../rpc/namespaces.ts";
+import { tokenNamespace } from "../rpc/namespaces.ts";
 
 /** A longer name is left out, since a part of it may have other permissions. */
 const nameLengthMax = 512;
@@ -18,6 +19,8 @@ export interface TracedCall {
 
 interface Fields {
   readonly Datacenter?: string;
+  /** Some gRPC requests name it here, instead of in the method. */
+  readonly Namespace?: string;
   readonly PeerName?: string;
   readonly MinQueryIndex?: number;
   readonly RequireConsistent?: boolean;
@@ -49,16 +52,25 @@ export function traceRemote<R>(
 
 /** `home` is the namespace of the call's token, if that is known. */
 export function subjectOf({ method, request }: TracedCall, home: string | undefined): Subject | undefined {
-  const { Datacenter = "", PeerName = "", Key, Prefix, DirEnt, ServiceName } = (request ?? {}) as Fields;
+  const {
+    Datacenter = "",
+    Namespace = "",
+    PeerName = "",
+    Key,
+    Prefix,
+    DirEnt,
+    ServiceName,
+  } = (request ?? {}) as Fields;
   const kind = keyMethods.test(method.name) ? "key" : "service";
   const name = (kind === "key" ? (Key ?? Prefix ?? DirEnt?.Key) : ServiceName) ?? "";
   const { namespace = "" } = method;
   const lengthMax = Math.max(name.length, Datacenter.length, namespace.length);
   if (name === "" || lengthMax > nameLengthMax || PeerName !== "") return undefined;
-  const named = selectorOf(method) === undefined ? detachString(namespace) : undefined;
+  const addressed = namespace === tokenNamespace ? home : detachString(namespace);
+  const isKnown = addressed !== anyNamespace && (Namespace === "" || foldNamespace(Namespace) === addressed);
   return {
     datacenter: detachString(Datacenter),
-    namespace: namespace === tokenNamespace ? home : named,
+    namespace: isKnown ? addressed : undefined,
     kind,
     name: detachString(name),
   };
