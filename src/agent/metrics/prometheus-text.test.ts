@@ -1,7 +1,6 @@
 import { expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { MetricsRegistry } from "./registry.ts";
-import { acceptsPrometheus } from "./prometheus-text.ts";
 
 const seriesOf = (registry: MetricsRegistry): string[] => registry.prometheus().match(/^consul.*/gmu) ?? [];
 
@@ -23,14 +22,4 @@ test("labels that Prometheus cannot tell apart count in one series", () => {
       tags.map((value) => ({ name: "tag", value })),
     );
   expect(seriesOf(registry)).toEqual(["consul_q 2", 'consul_q{tag="a,b"} 2', 'consul_q{tag="a;tag=b"} 1']);
-});
-
-test.each([
-  ["application/json, Application/OpenMetrics-Text;version=1.0.0", true],
-  ["text/plain;version=0.0.4;q=0.5,*/*;q=0.1", true],
-  ["text/plain; version=0.4.0", true],
-  ["application/json, text/plain, */*", false],
-  ["", false],
-])("Accept: %s selects the Prometheus format: %p", (accept, isScrape) => {
-  expect(acceptsPrometheus(accept)).toBe(isScrape);
 });

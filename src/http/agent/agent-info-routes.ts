@@ -16,7 +16,7 @@ import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { whileAllowed } from "../while-allowed.ts";
 import { MetricsHistory } from "../../wire/api/responses.ts";
-import { acceptsPrometheus } from "../../agent/metrics/prometheus-text.ts";
+import { acceptsPrometheus } from "./accepts-prometheus.ts";
 
 const goZeroTime = "0001-01-01T00:00:00Z";
 const logLevels: readonly string[] = ["TRACE", "DEBUG", "INFO", "WARN", "ERR", "ERROR"];

@@ -37,6 +37,7 @@ export interface EntryReplicationDeps {
     | "clock"
     | "consensus"
     | "expiryClock"
+    | "metrics"
     | "replicationGuard"
     | "roundRequests"
     | "settings"
