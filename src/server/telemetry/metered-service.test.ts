@@ -11,6 +11,8 @@ import {
 import { IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
 import { MeteredService } from "./metered-service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
+import { discoveryChainGet } from "../../wire/rpc/discovery-chain-methods.ts";
+import { DiscoveryChainRequest } from "../../wire/structs/discovery-chain.ts";
 
 test("reads, blocking queries and writes are counted", async () => {
   const seen: string[] = [];
@@ -60,6 +62,8 @@ test("reads, blocking queries and writes are counted", async () => {
   ]);
   await service.call(catalogRegister, RegisterRequest.zero);
   expect(taken()).toEqual(["catalog.register"]);
+  await service.call(discoveryChainGet, DiscoveryChainRequest.zero);
+  expect(taken()).toEqual(["rpc.query", "discovery_chain.get"]);
   const web = ServiceSpecificRequest.make({ ServiceName: "web", ServiceTags: ["b", "a"] });
   await service.call(healthServiceNodes, web);
   expect(taken()).toEqual([

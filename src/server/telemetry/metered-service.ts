@@ -29,6 +29,7 @@ const timers: ReadonlyMap<string, string> = new Map([
   ["ConfigEntry.List", "config_entry.list"],
   ["ConfigEntry.ListAll", "config_entry.listAll"],
   ["ConfigEntry.ResolveServiceConfig", "config_entry.resolve_service_config"],
+  ["DiscoveryChain.Get", "discovery_chain.get"],
   ["FederationState.Apply", "federation_state.apply"],
   ["FederationState.Get", "federation_state.get"],
   ["FederationState.List", "federation_state.list"],
