@@ -7,6 +7,7 @@ import { testLoad } from "../config/testing/kit.ts";
 import { silentLog } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
 import { NetworkError } from "../lib/errors/network-error.ts";
+import { RoundGauges, runReplicationLoop } from "../server/leader/replication-loop.ts";
 import { openTelemetry } from "./telemetry.ts";
 
 function configured(telemetry: object) {
@@ -97,4 +98,24 @@ test("a scrape measures the process and the memory budgets", async () => {
   for (const claim of claims) claim[Symbol.dispose]();
   await Promise.all(admissions);
   expect([budget("held_bytes"), budget("waiting_requests")]).toEqual([0, 0]);
+});
+
+test("replication gauges outlast a blocking round, and expire after the leadership", async () => {
+  const { deps: given, clock } = deps(0);
+  const config = configured({ disable_hostname: true, prometheus_retention_time: "60s" });
+  using telemetry = await openTelemetry(given, config);
+  const gauges = new RoundGauges(telemetry.registry, "acl-tokens");
+  const leading = new AbortController();
+  const listing = Promise.withResolvers<number>();
+  const round = (): Promise<number> => listing.promise;
+  const loop = runReplicationLoop({ clock, gauges, round, failed: () => undefined }, leading.signal);
+  gauges.report(7);
+  clock.advance(61_000);
+  expect(telemetry.registry.prometheus()).toContain("acl_tokens_status 1");
+  expect(telemetry.registry.prometheus()).toContain("acl_tokens_index 7");
+  leading.abort();
+  listing.resolve(7);
+  await loop;
+  clock.advance(61_000);
+  expect(telemetry.registry.prometheus()).not.toContain("acl_tokens");
 });

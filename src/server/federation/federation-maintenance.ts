@@ -17,7 +17,7 @@ import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { FederationState } from "../../wire/structs/federation-state.ts";
 import type { RootContext } from "../context.ts";
-import { reportRound, runReplicationLoop, type Round } from "../leader/replication-loop.ts";
+import { RoundGauges, runReplicationLoop, type Round } from "../leader/replication-loop.ts";
 import { leaderController } from "../leader/controller.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import { proposeFederationState } from "../../fsm/federation/federation-commands.ts";
@@ -75,6 +75,7 @@ function areSame(one: FederationState["MeshGateways"], other: FederationState["M
 function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
   const { context, log } = deps;
   const { clock, consensus, settings, store } = context;
+  const gauges = new RoundGauges(context.metrics, "federation-state");
   const round = async ({ seenIndex: MinQueryIndex, signal }: Round): Promise<number> => {
     if (!hasPrimaryAccess(deps)) return MinQueryIndex;
     const query = { Datacenter: settings.primaryDatacenter, AllowStale: true, Token: deps.token() };
@@ -99,17 +100,17 @@ function copy(deps: FederationDeps, primary: Rpc): LeaderRoutine {
       if (signal.aborted) break;
       await proposeFederationState(consensus, change);
     }
-    reportRound(context.metrics, "federation-state", Index);
+    gauges.report(Index);
     return Index;
   };
   const failed = (error: unknown): void => {
-    reportRound(context.metrics, "federation-state", "failed");
+    gauges.report("failed");
     deps.observer?.recordPrimaryContact?.(false);
     log.warn("failed to replicate mesh gateways of other datacenters, will retry", {
       error: messageOf(error),
     });
   };
-  return new LeaderRoutine((signal) => runReplicationLoop({ clock, round, failed }, signal));
+  return new LeaderRoutine((signal) => runReplicationLoop({ clock, gauges, round, failed }, signal));
 }
 
 function pruning({ context, log }: FederationDeps): LeaderRoutine {

@@ -26,6 +26,7 @@ export interface Round {
 export interface ReplicationLoop {
   readonly clock: Clock;
   readonly requests?: RoundRequests | undefined;
+  readonly gauges?: RoundGauges;
   /** Replicates what changed, and returns the primary's index up to which all is replicated. */
   round(round: Round): Promise<number>;
   failed(error: unknown): void;
@@ -63,9 +64,10 @@ export class RoundRequests {
 
 /** Replicates until aborted. After a failure everything is compared again. Never rejects. */
 export async function runReplicationLoop(
-  { clock, round, failed, requests = new RoundRequests() }: ReplicationLoop,
+  { clock, round, failed, gauges, requests = new RoundRequests() }: ReplicationLoop,
   signal: AbortSignal,
 ): Promise<void> {
+  using _collector = gauges?.keepAlive();
   signal.addEventListener("abort", () => requests.close(), { once: true });
   // The loop's own count would also be reset by an interrupted round.
   const backoff = new Backoff(retryPolicy);
@@ -99,8 +101,30 @@ export async function runReplicationLoop(
   });
 }
 
-/** Sets the gauges of one kind of data after a round, which has reached the primary's `index` or failed. */
-export function reportRound(metrics: Metrics, kind: string, index: number | "failed"): void {
-  metrics.gauge(`leader.replication.${kind}.status`, index === "failed" ? 0 : 1);
-  if (index !== "failed") metrics.gauge(`leader.replication.${kind}.index`, index);
+/** The gauges of one kind of data. */
+export class RoundGauges {
+  readonly #metrics: Metrics;
+  readonly #kind: string;
+  #last: number | "failed" | undefined;
+
+  constructor(metrics: Metrics, kind: string) {
+    this.#metrics = metrics;
+    this.#kind = kind;
+  }
+
+  /** Records a round, which has reached the primary's `index` or failed. */
+  report(index: number | "failed"): void {
+    const kind = this.#kind;
+    this.#last = index;
+    this.#metrics.gauge(`leader.replication.${kind}.status`, index === "failed" ? 0 : 1);
+    if (index !== "failed") this.#metrics.gauge(`leader.replication.${kind}.index`, index);
+  }
+
+  /** Keeps the gauges from expiring until disposed: a round may block for longer than the retention time. */
+  keepAlive(): Disposable | undefined {
+    this.#last = undefined;
+    return this.#metrics.addCollector?.(() => {
+      if (this.#last !== undefined) this.report(this.#last);
+    });
+  }
 }

@@ -10,7 +10,7 @@ import { Namespace, NamespaceQuery, NamespaceQuota } from "../../wire/namespaces
 import { listNamespaces, namespaces } from "../../state/namespaces/table.ts";
 import { LeaderRoutine } from "../leader/leader-routine.ts";
 import type { EntryReplicationDeps } from "../mesh/config/entry-replication.ts";
-import { type Round, reportRound, runReplicationLoop } from "../leader/replication-loop.ts";
+import { type Round, RoundGauges, runReplicationLoop } from "../leader/replication-loop.ts";
 import { unlessRefused } from "../refused.ts";
 
 /** Interval at which a primary datacenter without namespaces is asked again. */
@@ -18,19 +18,21 @@ const unsupportedMs = 60_000;
 
 export function namespaceReplication(deps: EntryReplicationDeps): LeaderRoutine {
   const { context, log, token } = deps;
+  const gauges = new RoundGauges(context.metrics, "namespaces");
   return new LeaderRoutine((signal) =>
     runReplicationLoop(
       {
         clock: context.clock,
+        gauges,
         requests: context.roundRequests?.namespaces,
         round: async (round) => {
           if (context.access !== undefined && token() === "") return 0;
           const index = await replicate(deps, round);
-          reportRound(context.metrics, "namespaces", index);
+          gauges.report(index);
           return index;
         },
         failed: (error) => {
-          reportRound(context.metrics, "namespaces", "failed");
+          gauges.report("failed");
           log.warn("failed to replicate namespaces, will retry", { error: messageOf(error) });
         },
       },

@@ -17,7 +17,7 @@ import { reviewRound } from "../../federation/guard/guard.ts";
 import { consensusIn } from "../../namespaces/binding.ts";
 import { unlessRefused } from "../../refused.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
-import { reportRound, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
+import { RoundGauges, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
 import { differences, type RowDigest } from "./differences.ts";
 import {
   policyReplication,
@@ -85,22 +85,22 @@ export class AclReplicator {
   /** Never rejects. */
   #run(kind: ReplicatedKind, signal: AbortSignal): Promise<void> {
     const { context, report, log } = this.#deps;
-    const metric = `acl-${kind.kind}`;
+    const gauges = new RoundGauges(context.metrics, `acl-${kind.kind}`);
     const round = async (given: Round): Promise<number> => {
       if (this.#deps.token() === "") return given.seenIndex;
       const index = await this.#round(kind, given);
       report.copied(kind.kind, index);
-      reportRound(context.metrics, metric, index);
+      gauges.report(index);
       return index;
     };
     const failed = (error: unknown): void => {
       const text = messageOf(error);
       report.failed(text);
-      reportRound(context.metrics, metric, "failed");
+      gauges.report("failed");
       log.warn("ACL replication error (will retry if still leader)", { kind: kind.kind, error: text });
     };
     const requests = context.roundRequests?.[kind.kind];
-    return runReplicationLoop({ clock: context.clock, requests, round, failed }, signal);
+    return runReplicationLoop({ clock: context.clock, requests, gauges, round, failed }, signal);
   }
 
   /** Runs one round and returns the replicated index. Rejects if any write fails. */

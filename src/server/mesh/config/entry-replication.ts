@@ -12,7 +12,7 @@ import type { Rpc } from "../../../wire/rpc/method.ts";
 import { configKinds, nameOfEntry, rowOfKind, type ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { ConfigEntryListAllRequest } from "../../../wire/structs/config/requests.ts";
 import type { RootContext } from "../../context.ts";
-import { reportRound, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
+import { RoundGauges, runReplicationLoop, type Round } from "../../leader/replication-loop.ts";
 import {
   byKey,
   directSteps,
@@ -53,20 +53,22 @@ const copiedKinds: readonly string[] = configKinds.filter((kind) => rowOfKind(ki
 
 export function configEntryReplication(deps: EntryReplicationDeps): LeaderRoutine {
   const { context, log, token } = deps;
+  const gauges = new RoundGauges(context.metrics, "config-entries");
   return new LeaderRoutine((signal) =>
     runReplicationLoop(
       {
         clock: context.clock,
+        gauges,
         requests: context.roundRequests?.entries,
         // Skip without a token: an anonymous listing would be nearly empty.
         round: async (round) => {
           if (context.access !== undefined && token() === "") return round.seenIndex;
           const index = await replicateEntries(deps, round);
-          reportRound(context.metrics, "config-entries", index);
+          gauges.report(index);
           return index;
         },
         failed: (error) => {
-          reportRound(context.metrics, "config-entries", "failed");
+          gauges.report("failed");
           log.warn("failed to replicate config entries, will retry", { error: messageOf(error) });
         },
       },
