@@ -27,8 +27,10 @@ export class HttpTracer {
     );
     if (trace === undefined) return undefined;
     trace.mayBeSlow = traits.mayBeSlow;
+    // A discovery chain with overrides is read with POST.
+    const mayBlock = search !== "" && (method === "GET" || method === "POST");
     // Covers the waits within the agent, as in its cache.
-    if (traits.isStream || (search !== "" && method === "GET" && blocks.test(search))) trace.open("parked");
+    if (traits.isStream || (mayBlock && blocks.test(search))) trace.open("parked");
     return trace;
   }
 }
