@@ -56,7 +56,7 @@ interface World {
   hold: Promise<void>;
 }
 
-function world(): World {
+function world(metrics = noMetrics): World {
   const clock = new ManualClock();
   const consensus = new Led();
   const done: string[] = [];
@@ -83,7 +83,7 @@ function world(): World {
       consensus,
       clock,
       log: silentLog,
-      metrics: noMetrics,
+      metrics,
       pool,
       announce: () => done.push("announce"),
       establish: async () => {
@@ -244,4 +244,13 @@ test("a full queue drops members and reports the overflow", () => {
   let count = 1;
   while (queue.next() !== undefined) count += 1;
   expect(count).toBe(256);
+});
+
+test("the leader gauge follows a change of leadership at once", () => {
+  const gauges = new Map<string, number>();
+  const { consensus } = world({ ...noMetrics, gauge: (name, value) => void gauges.set(name, value) });
+  for (const isLeading of [true, false]) {
+    consensus.lead(isLeading);
+    expect(gauges.get("server.isLeader")).toBe(Number(isLeading));
+  }
 });

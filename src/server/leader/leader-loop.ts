@@ -49,12 +49,13 @@ export interface LeaderLoopDeps {
 /** Runs the leader loop whenever this server is the leader, until disposed. */
 export function runLeaderLoop(deps: LeaderLoopDeps): Disposable {
   let leadership: LeaderTerm | undefined;
+  const report = (): void => deps.metrics.gauge("server.isLeader", leadership === undefined ? 0 : 1);
   const listening = deps.consensus.onLeadership((leading, term) => {
     if (!leading && leadership !== undefined) deps.log.info("cluster leadership lost");
     leadership?.end();
     leadership = leading ? new LeaderTerm(deps, term) : undefined;
+    report();
   });
-  const report = (): void => deps.metrics.gauge("server.isLeader", leadership === undefined ? 0 : 1);
   report();
   const reporting = every(deps.clock, reportIntervalMs, report);
   return {

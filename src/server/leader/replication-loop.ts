@@ -120,11 +120,18 @@ export class RoundGauges {
     if (index !== "failed") this.#metrics.gauge(`leader.replication.${kind}.index`, index);
   }
 
-  /** Keeps the gauges from expiring until disposed: a round may block for longer than the retention time. */
-  keepAlive(): Disposable | undefined {
+  /** Keeps the gauges from expiring while a round blocks. Disposal removes them. */
+  keepAlive(): Disposable {
     this.#last = undefined;
-    return this.#metrics.addCollector?.(() => {
+    const collector = this.#metrics.addCollector?.(() => {
       if (this.#last !== undefined) this.report(this.#last);
     });
+    return {
+      [Symbol.dispose]: () => {
+        collector?.[Symbol.dispose]();
+        for (const name of ["status", "index"])
+          this.#metrics.removeGauge?.(`leader.replication.${this.#kind}.${name}`, []);
+      },
+    };
   }
 }
