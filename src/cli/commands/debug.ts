@@ -195,7 +195,7 @@ The target "load" holds the callers and slow requests that "top" shows.
 An interrupt stops early and keeps the data captured so far.
 
 Secrets are redacted from the configuration, but review the archive before you share it. With ACLs
-enabled, the token requires operator:read.`,
+enabled, the token requires agent:read and operator:read.`,
   flags,
   flagErrorLine: (message) => `==> Error parsing flags: ${message}`,
   run: async (context) => {

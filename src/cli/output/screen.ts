@@ -24,7 +24,8 @@ export class Screen {
     const height = this.#host.screenHeight() ?? 0;
     // The cursor rests in the last row.
     const count = (height > 1 ? height : defaultHeight) - 1;
-    const body = lines.slice(0, count).map((line) => `${eraseLine}${escapeInline(line)}\n`);
+    // A cut line shows its last character in the last column, so that is a space.
+    const body = lines.slice(0, count).map((line) => `${eraseLine}${escapeInline(line)} \n`);
     // Moves the earlier output into the scrollback, instead of overwriting it.
     const scroll = this.#isDrawn ? "" : "\n".repeat(count);
     this.#isDrawn = true;

@@ -102,7 +102,7 @@ test("a caller's uploads are read only while they fit its share", async () => {
     body: async (_, onProgress) => {
       readCount += 1;
       onProgress?.(500_000);
-      return new Uint8Array();
+      return new Uint8Array(500_000);
     },
   };
   const jobs = Array.from({ length: 100 }, () => new RequestJob(slicer, request));
@@ -156,4 +156,19 @@ test("an upload stops waiting for room when its client has gone", async () => {
   leaving.abort();
   expect(slicer.claimCount).toBe(70);
   expect(await upload).toBe("unexpected EOF");
+});
+
+test("an upload that arrives in one piece counts in full", async () => {
+  const { slicer } = new ManualClock();
+  const request: HttpRequest = {
+    method: "PUT",
+    path: "/v1/kv/k",
+    search: "",
+    remoteAddress: "",
+    signal: new AbortController().signal,
+    header: (name) => (name === "content-length" ? "300000" : undefined),
+    body: async () => new Uint8Array(300_000),
+  };
+  await new RequestJob(slicer, request).readBody({ pattern: "/v1/kv/" } as Route, Infinity, undefined);
+  expect(slicer.budgets().transfers.heldBytes).toBe(300_000);
 });

@@ -38,13 +38,20 @@ export class RequestJob {
     if (isSmall || length > bytesMax || this.#upload !== undefined) return request.body(bytesMax, onProgress);
     const upload = (this.#upload = this.job.claimUpload(pattern));
     let countedBytes = 0;
-    const read = (): Promise<Uint8Array> =>
-      request.body(bytesMax, (bytes) => {
-        upload.resize(bytes);
-        if (trace !== undefined) trace.bytes += Math.max(0, bytes - countedBytes);
-        countedBytes = bytes;
+    const count = (bytes: number): void => {
+      upload.resize(bytes);
+      if (trace !== undefined) trace.bytes += Math.max(0, bytes - countedBytes);
+      countedBytes = bytes;
+    };
+    const read = async (): Promise<Uint8Array> => {
+      const body = await request.body(bytesMax, (bytes) => {
+        count(bytes);
         onProgress?.(bytes);
       });
+      // A body that has arrived in one piece reports no progress.
+      count(body.length);
+      return body;
+    };
     if (!pacedRoutes.has(pattern)) return read();
     // Once the client has gone or closed its sending side, the body is either buffered or fails.
     return upload.acquire(smallBodyBytesMax, request.signal)?.then(read, read) ?? read();

@@ -1,4 +1,4 @@
-/** The text of `top`. Figures come first, so that a narrow terminal cuts only the names. */
+/** The text of `top`. */
 import {
   isRemainder,
   mainPhases,
@@ -13,11 +13,15 @@ import { renderByteSize } from "../../output/byte-size.ts";
 export interface TableOptions {
   readonly isSlow: boolean;
   readonly by: readonly Grouping[];
-  /** Shortens accessor IDs and times for a screen. */
+  /** For a screen: shortens tokens and times, and begins with `leadingTitles`. */
   readonly isBrief: boolean;
 }
 
 const titles: Readonly<Record<Grouping, string>> = { operation: "Operation", node: "Node", token: "Token" };
+
+/** A narrow terminal cuts the last columns, so these come first on a screen. */
+const leadingTitles = ["Thread", "Duration", "Phases", "Token", "Node", "Operation"];
+const briefDescriptionMax = 20;
 
 /** Returns the header and the rows, or nothing if there is no row. */
 export function tableOf(
@@ -31,7 +35,9 @@ export function tableOf(
   const rows = isSlow
     ? Slow.map((row) => slowCells(row, isBrief))
     : Callers.map((row) => callerCells(row, options));
-  return rows.length === 0 ? [] : [header, ...rows.map((row) => row.map((cell) => cell || "-"))];
+  const leading = isBrief ? leadingTitles.filter((title) => header.includes(title)) : [];
+  const columns = [...new Set([...leading, ...header])].map((title) => header.indexOf(title));
+  return rows.length === 0 ? [] : [header, ...rows].map((row) => columns.map((at) => row[at] || "-"));
 }
 
 function callerCells(row: CallerLoad, { by, isBrief }: TableOptions): readonly string[] {
@@ -71,7 +77,7 @@ function namesOf(row: CallerLoad | SlowRequest, isBrief: boolean): Readonly<Reco
   return {
     operation: row.Operation,
     node: row.Node || row.Address,
-    token: `${accessor} ${row.Description}`.trim(),
+    token: `${accessor} ${isBrief ? row.Description.slice(0, briefDescriptionMax) : row.Description}`.trim(),
   };
 }
 

@@ -115,7 +115,7 @@ test("refreshes within the screen, and keeps the last report while the agent fai
   const { exit, frames } = await watch([reply, { status: 500 }, undefined, { body: "{}" }]);
   expect(exit).toBe(0);
   expect(frames).toHaveLength(4);
-  expect(frames[0]).toMatch(/s2 did not answer.*3f2a9c1e billing/su);
+  expect(frames[0]).toMatch(/s2 did not answer.*41\.2s +3f2a9c1e billing +app-7/su);
   expect(frames[0]?.split("\n")).toHaveLength(terminal.screenHeight);
   expect(frames[1]).toMatch(/Out of date.*500.*s1 93%/su);
   expect(frames[2]).toContain("did not answer within 15s");
