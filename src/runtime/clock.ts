@@ -8,7 +8,9 @@ const time: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   cpuMs: () => {
-    const { user, system } = process.threadCpuUsage();
+    // Node 20 measures only the whole process.
+    const { user, system } =
+      typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
     return (user + system) / 1000;
   },
   utcOffsetMinutes,

@@ -105,6 +105,11 @@ describe.each(ways)("$way", ({ command }) => {
     slowMs,
   );
 
+  test("measures its own load", async () => {
+    const report: unknown = await (await fetch(`${agent.httpUrl}/v1/agent/load`)).json();
+    expect(report).toMatchObject({ Agents: [{ Error: "", Busy: expect.any(Number) as unknown }] });
+  });
+
   test(
     "serves the page for all sites",
     async () => {
