@@ -94,18 +94,18 @@ function* validate(ops: readonly KVBatchOp[]): SlicedWork<number> {
   return bytes + (ops.length + 1) * batchOpBytesMax;
 }
 
-/** Runs the checks of a transaction in time slices, and stops after the first slice with an error. */
+/** Runs the checks of a transaction in time slices, and stops once it has the errors for a reply. */
 function* preApply(
   tenant: Tenant,
   ops: readonly KVBatchOp[],
 ): SlicedWork<{ readonly Ops: readonly TxnOp[]; readonly errors: readonly TxnError[] }> {
   const Ops: TxnOp[] = [];
-  let errors: readonly TxnError[] = [];
-  for (let at = 0; at < ops.length && errors.length === 0; at += stepsPerYield) {
+  const errors: TxnError[] = [];
+  for (let at = 0; at < ops.length && errors.length < batchErrorsMax; at += stepsPerYield) {
     if (at > 0) yield;
     const chunk = ops.slice(at, at + stepsPerYield);
     const checked = txnPreApply(bindTxn(tenant, { Ops: chunk.map(toTxnOp), Branches: null }));
-    errors = checked.errors.map(({ OpIndex, What }) => ({ OpIndex: Ops.length + OpIndex, What }));
+    errors.push(...checked.errors.map(({ OpIndex, What }) => ({ OpIndex: at + OpIndex, What })));
     Ops.push(...checked.ops);
   }
   return { Ops, errors };
