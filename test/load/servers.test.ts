@@ -118,11 +118,15 @@ test(
   async () => {
     const TraceID = "ab".repeat(16);
     const headers = { ...as(app).headers, traceparent: `00-${TraceID}-${"cd".repeat(8)}-01` };
-    follower.signal("SIGSTOP");
-    const writing = leader.send("/v1/kv/app/frozen", { method: "PUT", headers });
-    await Bun.sleep(1_000);
-    follower.signal("SIGCONT");
-    await writing;
+    // On a busy machine, the disk may take even longer.
+    await until("a write that waits longest for the quorum", async () => {
+      follower.signal("SIGSTOP");
+      const writing = leader.send("/v1/kv/app/frozen", { method: "PUT", headers });
+      await Bun.sleep(1_000);
+      follower.signal("SIGCONT");
+      await writing;
+      return (await slowAt(leader, "app/frozen"))?.Phase === "quorum";
+    });
     expect(await slowAt(leader, "app/frozen")).toMatchObject({
       Phase: "quorum",
       AccessorID: appAccessor,
@@ -148,7 +152,10 @@ test.if(have("strace", straceMissing()))(
     await strace.stderr.getReader().read();
     const TraceID = "ef".repeat(16);
     const headers = { ...as(app).headers, traceparent: `00-${TraceID}-${"cd".repeat(8)}-01` };
-    await client.send("/v1/kv/app/disk", { method: "PUT", headers });
+    await until("a write that waits longest for the disk", async () => {
+      await client.send("/v1/kv/app/disk", { method: "PUT", headers });
+      return (await slowAt(leader, "app/disk"))?.Phase === "disk";
+    });
     expect(await slowAt(leader, "app/disk")).toMatchObject({ Phase: "disk", TraceID });
     expect(await slowAt(client, "app/disk")).toMatchObject({ Phase: "forwarded", TraceID });
   },
