@@ -32,6 +32,7 @@ import { StateStore } from "../../src/state/store/store.ts";
 import type { Rpc } from "../../src/wire/rpc/method.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import type { Scope } from "../../src/state/store/scope.ts";
+import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
 
 export interface Answer {
   readonly status: number;
@@ -94,8 +95,8 @@ export class World {
   readonly #authority: ReturnType<typeof openAuthority>;
 
   /** With a running `time`, long work is sliced as in production. */
-  constructor(time: Partial<Pick<Clock, "monotonicMs" | "cpuMs">> = {}) {
-    const clock = { ...yieldingClock, ...time };
+  constructor(time?: Partial<Pick<Clock, "monotonicMs" | "cpuMs">>) {
+    const clock = time === undefined ? yieldingClock : withSlicer({ ...yieldingClock, ...time });
     const store = new StateStore();
     const consensus = new InstantConsensus(stateMachine(store));
     let count = 0;
