@@ -28,6 +28,9 @@ export function forbidRepeat({ repeat }: HttpRequest): void {
   repeat.isWanted = false;
 }
 
+/** The servers vouch for no such reply. */
+const consistent = /(?:^|&)consistent=?(?:&|$)/u;
+
 export interface RetainedResponsesDeps {
   readonly context: HttpContext;
   /** Lets listeners repeat responses. */
@@ -63,7 +66,7 @@ export class RetainedResponses {
   respond(caller: Caller): Responding {
     const { request, handle, job } = caller;
     // Each blocking query has another index, and must not displace the requests that recur.
-    const isPlain = request.method === "GET" && !isBlockingRead(request);
+    const isPlain = request.method === "GET" && !isBlockingRead(request) && !consistent.test(request.search);
     const key = isPlain ? requestKey(request, this.#deps.context) : undefined;
     if (key === undefined) return handle();
     const entry = this.#entries.get(key);

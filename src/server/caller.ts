@@ -11,6 +11,7 @@ import type { Scope } from "../state/store/scope.ts";
 import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
 import type { UpdateSequence } from "../wire/rpc/method.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
+import type { Wait } from "../lib/load/stopwatch.ts";
 
 /** The state of a token at one moment. A `pending` one needs a leader, a remote call or a compilation of its rules. */
 export type Resolution =
@@ -54,6 +55,8 @@ export class TokenCaller implements Caller {
   #refusal: unknown;
   /** The permissions that the endpoint has checked. */
   #firstAuthorizer: Authorizer | undefined;
+  /** The wait that the trace has open while the endpoint runs. */
+  endpointWait: Wait | undefined;
   /** Cleared once the first resolution is timed. */
   #meter: Access["meter"];
 

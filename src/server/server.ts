@@ -32,7 +32,7 @@ import { HoldTime, type ForwardedCall, type Forwarder, type LeaderAddress } from
 import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
-import { identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
+import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -156,7 +156,16 @@ export class Server implements RpcService {
     return this.#services.has(name);
   }
 
-  async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
+  call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
+    // Not `async`, which would add a promise to each request.
+    try {
+      return this.#call(method, request, signal);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal: AbortSignal | undefined): Promise<R> {
     const endpoint = this.#endpoints.get(method.name);
     if (endpoint === undefined) throw new RpcError(`${codes.unknownMethod.text} ${method.name}`);
     const datacenter = datacenterOf(request);
@@ -168,11 +177,8 @@ export class Server implements RpcService {
       return traceRemote(method.job?.trace, { method, request }, reply);
     }
     const caller = this.#callerOf(method, request, { signal });
-    return (await this.#serve(
-      endpoint,
-      { method: addressedLike(endpoint.method, method), request: this.#withinMaxStale(request) },
-      caller,
-    )) as R;
+    const call = { method, request: this.#withinMaxStale(request) } as ForwardedCall<unknown, unknown>;
+    return this.#serve(endpoint, call, caller) as Promise<R>;
   }
 
   /** Agents check the `LastContact` of a reply, but some reads that cannot block have none. */
@@ -200,7 +206,7 @@ export class Server implements RpcService {
     const onDependency = (dependency: Dependency): void => void (forwarded = dependency);
     const reply = (await this.#serve(
       endpoint,
-      { method: addressedLike(endpoint.method, method), request, onDependency },
+      { method, request, onDependency } as ForwardedCall<unknown, unknown>,
       caller,
     )) as R;
     if (forwarded !== undefined) return { reply, dependency: this.#whileFollowing(leader, forwarded) };
@@ -264,9 +270,15 @@ export class Server implements RpcService {
         const isRepeatable = error instanceof LeadershipLostError && isIdempotent(endpoint.method);
         if (!isEarly && !isRepeatable && !isTransferring(error)) throw error;
         this.#isReady &&= this.#context.consensus.status().role === "leader";
+      } finally {
+        endEndpoint(caller);
       }
     }
-    return this.#callLeader(endpoint, call, caller);
+    return this.#callLeader(
+      endpoint,
+      { ...call, method: addressedLike(endpoint.method, call.method) },
+      caller,
+    );
   }
 
   #handle(
@@ -284,16 +296,17 @@ export class Server implements RpcService {
 
   #dispatch(
     endpoint: Endpoint<unknown, unknown>,
-    { method, request }: ForwardedCall<unknown, unknown>,
+    call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
   ): Promise<unknown> {
+    const { method, request } = call;
     assert(method.name === endpoint.method.name, "a call runs at the endpoint of its method");
     assert(caller.scope.namespace === "", "only the dispatcher binds a caller to a namespace");
     assert(
       endpoint.readsPeers === true || caller.scope.peerName === "",
       "only an endpoint that reads peers gets a peer's scope",
     );
-    return traceEndpoint(caller.job, { method, request }, () =>
+    return traceEndpoint(caller, call, () =>
       this.#namespaces.handle({ endpoint, request, caller, isFollowUp: method.isFollowUp }, method.namespace),
     );
   }
@@ -381,6 +394,8 @@ export class Server implements RpcService {
           throw error;
         failure = error;
         setForwarded(caller.job, false);
+      } finally {
+        endEndpoint(caller);
       }
       // A successor has been elected.
       if (failure instanceof RpcAbandonedError) {

@@ -1,5 +1,4 @@
 /** Begins the traces of HTTP requests. */
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { RequestSource, RequestTrace } from "../../lib/load/request-trace.ts";
 import { traceIdOf } from "../../lib/load/traceparent.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
@@ -21,7 +20,7 @@ export class HttpTracer {
 
   begin({ load, address }: Job, request: HttpRequest, route: Route): RequestTrace | undefined {
     const { method, search } = request;
-    const traits = getOrCreate(this.#traits, route, () => traitsOf(route));
+    const traits = this.#traits.get(route) ?? this.#addTraits(route);
     const trace = load.begin(
       new HttpSource(request, address, traits.operations.get(method) ?? route.pattern),
     );
@@ -32,6 +31,12 @@ export class HttpTracer {
     // Covers the waits within the agent, as in its cache.
     if (traits.isStream || (mayBlock && blocks.test(search))) trace.open("parked");
     return trace;
+  }
+
+  #addTraits(route: Route): Traits {
+    const traits = traitsOf(route);
+    this.#traits.set(route, traits);
+    return traits;
   }
 }
 

@@ -115,8 +115,7 @@ export class SharedQuery implements Disposable {
     const leave = (): void => void this.#settle(this.#remove([waiter]));
     waiter.signal.addEventListener("abort", leave);
     this.#waiters.set(waiter, leave);
-    waiter.trace?.addCall(this.#serverCall);
-    waiter.trace?.flush();
+    waiter.trace?.joinCall(this.#serverCall);
     this.#report();
     if (this.#run === undefined) void this.#serve((this.#run = new AbortController()).signal);
   }

@@ -73,6 +73,12 @@ export class RequestTrace {
     this.#uncountedCalls = 1;
   }
 
+  /** Counts the wait for a shared RPC as a watch of its caller. */
+  joinCall(call: ServerCall | undefined): void {
+    this.addCall(call);
+    if (!this.#isInStep) this.flush();
+  }
+
   /** Counts a part of a streamed response at once. */
   addPart(bytes: number): void {
     this.#sinks.nowMs();
@@ -91,12 +97,10 @@ export class RequestTrace {
 
   /** Runs synchronous work, and counts it as thread time. Opens `wait` before it. */
   step<T>(work: () => T, wait?: Wait): T {
-    if (this.#isInStep) {
-      if (wait !== undefined) this.open(wait);
-      return work();
-    }
-    this.beginStep();
-    if (wait !== undefined) this.open(wait, this.#stepStartMs);
+    const isNested = this.#isInStep;
+    if (!isNested) this.beginStep();
+    if (wait !== undefined) this.open(wait);
+    if (isNested) return work();
     try {
       return work();
     } finally {
@@ -110,19 +114,21 @@ export class RequestTrace {
   }
 
   endStep(): void {
-    if (this.#isInStep) this.#endStepAt(this.#sinks.nowMs());
+    if (!this.#isInStep) return;
+    this.#endStepAt(this.#sinks.nowMs());
+    if (this.#parkedCount > 0 || this.#isFinished) this.flush();
   }
 
   /** Opens a wait, which lasts until `close` or the end of the request. A parked request counts as a watch. */
-  open(wait: Wait, nowMs: number = this.#sinks.nowMs()): void {
-    this.#advance(nowMs).open(wait);
+  open(wait: Wait): void {
+    this.#advance(this.#waitBoundaryMs()).open(wait);
     if (wait !== "parked") return;
     this.#parkedCount += 1;
     if (!this.#isInStep) this.flush();
   }
 
   close(wait: Wait): void {
-    this.#advance(this.#sinks.nowMs()).close(wait);
+    this.#advance(this.#waitBoundaryMs()).close(wait);
     if (wait === "parked") this.#parkedCount -= 1;
   }
 
@@ -170,16 +176,24 @@ export class RequestTrace {
     this.subject = undefined;
   }
 
+  /** A step's time counts as thread time, whichever waits it opens or closes, so these need no reading of the clock. */
+  #waitBoundaryMs(): number {
+    return this.#isInStep ? this.#stepStartMs : this.#sinks.nowMs();
+  }
+
   #endStepAt(nowMs: number): void {
     const lengthMs = nowMs - this.#stepStartMs;
     if (lengthMs >= intervalMsMin) this.#advance(nowMs);
     this.#threadMs += lengthMs;
     this.#isInStep = false;
-    if (this.#parkedCount > 0 || this.#isFinished) this.flush();
   }
 
   #advance(nowMs: number): Stopwatch {
-    const stopwatch = (this.#stopwatch ??= new Stopwatch(this.#sinks.logWaits, this.#startMs));
+    const stopwatch = (this.#stopwatch ??= new Stopwatch(
+      this.#sinks.logWaits,
+      this.#startMs,
+      this.#sinks.slow.thresholdMs,
+    ));
     stopwatch.advance(nowMs, this.#isInStep ? this.#stepStartMs : nowMs);
     return stopwatch;
   }

@@ -5,32 +5,39 @@ import { noPhases, type Phase } from "./slow-log.ts";
 /** `parked` is a wait that the caller has asked for. The log's own waits divide `commit` and `read-index`. */
 export type Wait = Phase | "parked" | "commit" | "read-index";
 
-/** Shorter intervals count as `other`, so that a quick request allocates no totals. */
+/** Shorter intervals count as `other`. */
 export const intervalMsMin = 1;
+/** So do those that end within this share of the threshold, so that a quick request allocates no totals. */
+const earlyShare = 1 / 25;
 
 export class Stopwatch {
   parkedMs = 0;
   readonly #log: LogWaits;
-  readonly #open: Wait[] = [];
+  #latest: Wait | undefined;
+  /** Allocated only for nested waits. */
+  #earlier: Wait[] | undefined;
+  readonly #lateMs: number;
   #sinceMs: number;
   #logSince: LogWaitTotals | undefined;
   #phases: Record<Phase, number> | undefined;
 
-  constructor(log: LogWaits, startMs: number) {
+  constructor(log: LogWaits, startMs: number, thresholdMs: number) {
+    this.#lateMs = startMs + thresholdMs * earlyShare;
     this.#log = log;
     this.#sinceMs = startMs;
   }
 
   /** Call `advance` first. */
   open(wait: Wait): void {
-    this.#open.push(wait);
+    if (this.#latest !== undefined) (this.#earlier ??= []).push(this.#latest);
+    this.#latest = wait;
     if (wait === "commit" || wait === "read-index") this.#logSince = this.#log.read(this.#sinceMs);
   }
 
   /** Call `advance` first. */
   close(wait: Wait): void {
-    if (this.#open.at(-1) === wait) this.#open.pop();
-    else this.#open.splice(this.#open.lastIndexOf(wait), 1);
+    if (this.#latest === wait) this.#latest = this.#earlier?.pop();
+    else this.#earlier?.splice(this.#earlier.lastIndexOf(wait), 1);
   }
 
   /** Assigns the time up to `nowMs`. The request has run on the thread since `stepStartMs`. */
@@ -38,14 +45,19 @@ export class Stopwatch {
     const lengthMs = nowMs - this.#sinceMs;
     this.#sinceMs = nowMs;
     if (lengthMs < intervalMsMin) return;
-    const phases = (this.#phases ??= { ...noPhases });
     const waitedMs = Math.max(0, lengthMs - (nowMs - stepStartMs));
-    const wait = this.#open.at(-1) ?? "other";
+    if (this.#latest === "parked") this.parkedMs += waitedMs;
+    if (nowMs - this.parkedMs >= this.#lateMs) this.#assign(lengthMs, waitedMs);
+  }
+
+  #assign(lengthMs: number, waitedMs: number): void {
+    const phases = (this.#phases ??= { ...noPhases });
+    const wait = this.#latest ?? "other";
     const before = this.#logSince;
-    const after = (this.#logSince &&= this.#log.read(nowMs));
+    const after = (this.#logSince &&= this.#log.read(this.#sinceMs));
     phases.thread += lengthMs - waitedMs;
-    if (wait === "parked") this.parkedMs += waitedMs;
-    else if (wait !== "commit" && wait !== "read-index") phases[wait] += waitedMs;
+    if (wait === "parked") return;
+    if (wait !== "commit" && wait !== "read-index") phases[wait] += waitedMs;
     else if (before !== undefined && after !== undefined) {
       const applyingMs = Math.min(waitedMs, after.applying - before.applying);
       const diskMs = wait === "commit" ? Math.min(waitedMs - applyingMs, after.disk - before.disk) : 0;

@@ -23,7 +23,7 @@ import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
-import { entryType, serverId, type Configuration, type SnapshotMetadata } from "../core/entry.ts";
+import { entryType, serverId, type SnapshotMetadata } from "../core/entry.ts";
 import { checkOptions, type RaftOptions } from "../core/options.ts";
 import type { RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
@@ -36,6 +36,7 @@ import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from
 import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
+import { fromServers, toServers } from "./status/servers.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
@@ -476,20 +477,6 @@ const emptySnapshotMetadata: SnapshotMetadata = {
   configuration: { servers: [] },
   configurationIndex: logIndex(0),
 };
-
-function toServers({ servers }: Configuration): readonly ConsensusServer[] {
-  return servers.map(({ id, address, suffrage }) => ({ id, address, voter: suffrage === "voter" }));
-}
-
-function fromServers(servers: readonly ConsensusServer[]): Configuration {
-  return {
-    servers: servers.map(({ id, address, voter }) => ({
-      id: serverId(id),
-      address,
-      suffrage: voter ? "voter" : "nonvoter",
-    })),
-  };
-}
 
 function toConsensusMetadata(meta: SnapshotMeta): Omit<ConsensusSnapshot, "state"> {
   const { id, index, configuration, configurationIndex } = meta;

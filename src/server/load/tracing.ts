@@ -43,13 +43,13 @@ export function setForwarded({ trace }: Job, isForwarded: boolean): void {
   if (trace?.call !== undefined) trace.call.isForwarded = isForwarded;
 }
 
-/** Opens the wait first, so that the endpoint's own waits take precedence. */
-export function traceEndpoint({ trace }: Job, call: TracedCall, run: Run): Promise<unknown> {
-  if (trace === undefined) return run();
-  const wait = waitOf(call);
-  if (wait === undefined) return trace.step(run);
-  const close = (): void => trace.close(wait);
-  const reply = trace.step(run, wait);
-  void reply.then(close, close);
-  return reply;
+/** Opens the wait first, so that the endpoint's own waits take precedence. It lasts until `endEndpoint`. */
+export function traceEndpoint(caller: TokenCaller, call: TracedCall, run: Run): Promise<unknown> {
+  const { trace } = caller.job;
+  return trace === undefined ? run() : trace.step(run, (caller.endpointWait = waitOf(call)));
+}
+
+export function endEndpoint(caller: TokenCaller): void {
+  if (caller.endpointWait !== undefined) caller.job.trace?.close(caller.endpointWait);
+  caller.endpointWait = undefined;
 }
