@@ -20,10 +20,13 @@ const rareCollectionSettings = {
   BUN_JSC_largeHeapSize: String(64 * 1024 * 1024),
 };
 /** These assert an agent's peak memory, so they keep the collector's defaults. */
-const memoryTests = /\/(?:request-bounds|unread-connections)\.test\.ts$/u;
+const memoryTests = /(?:request-bounds|unread-connections)\.test\.ts$/u;
+/** These run on a simulated clock, so the collector cannot change their outcome. */
+const simulations = /^(?:sim|test\/wake-ups)\//u;
 
 export function settingsFor(paths: readonly string[], isEndToEnd: boolean): Readonly<Record<string, string>> {
-  const collectsRarely = isEndToEnd && !paths.some((path) => memoryTests.test(path));
+  const isSimulated = paths.every((path) => simulations.test(path));
+  const collectsRarely = (isEndToEnd || isSimulated) && !paths.some((path) => memoryTests.test(path));
   return {
     ...runtimeSettings,
     ...(isEndToEnd && shortLifeSettings),
