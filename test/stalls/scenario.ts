@@ -9,6 +9,8 @@ export interface Scenario {
   readonly run?: (world: World) => Promise<unknown>;
   /** Throws if the result of `run` is wrong. Not measured. */
   readonly verify?: () => void;
+  /** Replaces the value of its group. */
+  readonly batchSteps?: number;
 }
 
 /** The synchronous first turn of a computation and one slice, each rounded up to a whole batch of rows. */

@@ -101,6 +101,9 @@ const keyReads: readonly Scenario[] = [
   ),
 ];
 
+/** One full batch of a history trim, which the smaller size does not reach. */
+const trimSteps = 4_120;
+
 function keyWrites(): readonly Scenario[] {
   const made = { batch: "", session: "", index: "", archive: "" as unknown };
   const limits = (MaxAge: string): object => ({
@@ -142,6 +145,7 @@ function keyWrites(): readonly Scenario[] {
     withBody("PUT kv-history/limits", limits("5m")),
     {
       name: "the history trim",
+      batchSteps: trimSteps,
       run: (world) => world.until(() => kvHistoryLog.read(world.store).length === 0),
     },
     {
@@ -154,6 +158,7 @@ function keyWrites(): readonly Scenario[] {
     },
     {
       name: "the reaping of tombstones",
+      batchSteps: trimSteps,
       run: (world) => world.until(() => tombstones.read(world.store).peak("s/") === 0),
     },
     { name: "PUT snapshot", run: (world) => world.send("PUT snapshot", made.archive) },

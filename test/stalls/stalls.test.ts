@@ -19,11 +19,9 @@ const names = Object.values(groups).flatMap(({ scenarios }) => scenarios.map(({ 
 const routeName = ({ method, path }: { method: string; path: string }): string =>
   `${method} ${path.replace(/^\/v1\//u, "")}`;
 
-function problemOf(
-  { name, smallSteps, large }: Measurement,
-  { size, batchSteps = 0 }: Group,
-): string | undefined {
-  const perRow = large.steps / (sizeFactor * size);
+function problemOf({ name, smallSteps, large }: Measurement, group: Group): string | undefined {
+  const batchSteps = group.scenarios.find((one) => one.name === name)?.batchSteps ?? group.batchSteps ?? 0;
+  const perRow = large.steps / (sizeFactor * group.size);
   const text = `${name}: ${smallSteps} steps, then ${large.steps} (${perRow.toFixed(1)} per row)`;
   // The slack covers a slice that ends one batch later.
   const isGrowing = large.steps > Math.max(1.5 * smallSteps + 250, batchSteps);
