@@ -57,7 +57,7 @@ async function restart(
   return await until(
     `a start after ${what}`,
     async () => {
-      if (!agent.isRunning) return agent.process.exitCode === 1 && agent.output;
+      if (!agent.isRunning) return agent.process.exitCode === 1 && (await agent.finalOutput);
       if (!isCorrected && changedId.test(agent.output)) return agent.output;
       const response = await fetch(`${host.url}/v1/kv/?recurse&consistent`);
       if (response.status === 404) return [];

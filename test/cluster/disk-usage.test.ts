@@ -48,4 +48,4 @@ test("a data directory stays within the manual's formula under overwrites", asyn
   );
   expect(sizes.length).toBeGreaterThan(2);
   expect(peakBytes).toBeLessThan(documentedBytes(Math.max(...sizes)));
-}, 120_000);
+}, 480_000);

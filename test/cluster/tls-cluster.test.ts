@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority, type IssuedFiles } from "../../src/runtime/tls/testing/authority.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
+import { eventually } from "../../tools/harness/programs.ts";
 import { get, outputs, put, voters } from "../../tools/harness/server-cluster.ts";
 import { loopbackNetwork } from "../../tools/harness/test-network.ts";
 import { jwtIssuer } from "../support/jwt-issuer.ts";
@@ -270,7 +271,7 @@ test.concurrent(
       for (const one of agents.all)
         await until("a snapshot", async () => (await one.send("/v1/snapshot")).status === 200, waitOptions);
     };
-    const findings = async (): Promise<unknown> => {
+    const findings = async (): Promise<readonly string[] | undefined> => {
       const found = await agents.all[1]?.json<{ Findings: { Kind: string; Fact: string }[] }>(
         "/v1/agent/diagnose",
       );
@@ -280,7 +281,8 @@ test.concurrent(
     for (const one of agents.all) await until("a write", () => put(one, "a", "b"), waitOptions);
 
     await apply("reload", renewed, caFile);
-    expect(await findings()).toEqual([
+    // A diagnosis leaves out a server that responds late.
+    expect(await eventually(findings, (facts = []) => facts.length > 1)).toEqual([
       expect.stringMatching(/of this agent, .* configured CA/u),
       expect.stringMatching(/of s1, .* configured CA/u),
     ]);

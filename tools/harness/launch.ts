@@ -25,6 +25,8 @@ export class LaunchedAgent implements AsyncDisposable {
   /** `performance.now()` just before the exec. */
   readonly startedMs = performance.now();
   readonly process: Pick<ChildProcess, "pid" | "exitCode" | "signalCode" | "kill">;
+  /** Resolves with the whole output once the pipes have closed. At the exit, its end may still be unread. */
+  readonly finalOutput: Promise<string>;
   readonly #ended: Promise<void>;
   #isRunning = true;
   #output = "";
@@ -40,6 +42,7 @@ export class LaunchedAgent implements AsyncDisposable {
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding("utf8").on("data", (piece: string) => (this.#output += piece));
     this.process = child;
+    this.finalOutput = new Promise((resolve) => void child.once("close", () => resolve(this.#output)));
     this.#ended = new Promise((resolve) => {
       const end = (): void => {
         this.#isRunning = false;

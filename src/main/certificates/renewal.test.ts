@@ -141,7 +141,7 @@ test("the stored response names the servers that have replaced the first ones", 
   const member = server("10.0.0.2", "alive");
   members = [server("10.0.0.1", "left"), member];
   notify({ kind: "join", member });
-  await until("the new address", () => stored().includes("10.0.0.2:8301"), { timeoutMs: 20_000 });
+  await until("the new address", () => stored().includes("10.0.0.2:8301"));
   expect(stored()).not.toContain("10.0.0.1");
   rmSync(folder, { recursive: true, force: true });
 });
