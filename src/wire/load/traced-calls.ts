@@ -6,6 +6,7 @@ import type { Wait } from "../../lib/load/stopwatch.ts";
 import { detachString } from "../../lib/text/detach-string.ts";
 import type { RpcMethod } from "../rpc/method.ts";
 import { tokenNamespace } from "../rpc/namespaces.ts";
+import { operatorLoad } from "./methods.ts";
 
 /** A longer name is left out, since a part of it may have other permissions. */
 const nameLengthMax = 512;
@@ -45,6 +46,8 @@ export function traceRemote<R>(
   reply: Promise<R>,
 ): Promise<R> {
   if (trace === undefined) return reply;
+  // The other datacenter waits for its unreachable servers.
+  if (call.method.name === operatorLoad.name) trace.mayBeSlow = false;
   trace.subject ??= () => subjectOf(call, undefined);
   trace.during(waitOf(call) === "parked" ? "parked" : "forwarded", reply);
   return reply;
