@@ -50,3 +50,10 @@ test("a snapshot of the other datacenter", async () => {
   expect(response.status).toBe(200);
   expect((await response.arrayBuffer()).byteLength).toBeGreaterThan(1_000);
 });
+
+test("the load of the other datacenter", async () => {
+  await send("/v1/kv/counted?dc=dc2", "");
+  const report = await send("/v1/operator/load?dc=dc2");
+  expect(JSON.parse(report)).toMatchObject({ Agents: [{ Name: "n2", Error: "" }] });
+  expect(report).toContain('"KVS.Apply"');
+});

@@ -1,7 +1,9 @@
 /** Finds callers and the causes of slow requests on two real servers and a client, with ACLs. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { CallerLoad, LoadReport, SlowRequest } from "../../src/wire/load/structs.ts";
@@ -163,18 +165,39 @@ test.if(have("strace", straceMissing()))(
 );
 
 test(
+  "a caller that does not read shows as sending",
+  async () => {
+    for (let at = 0; at < 30; at += 1) await put(`kv/large/${at}`, "x".repeat(400_000));
+    const { hostname, port } = new URL(leader.url);
+    await until("a read that waits longest for its caller", async () => {
+      const socket = connect(Number(port), hostname).pause();
+      socket.write(`GET /v1/kv/large/?recurse HTTP/1.0\r\nX-Consul-Token: ${root}\r\n\r\n`);
+      await Bun.sleep(1_500);
+      await once(socket.resume(), "close");
+      return (await slowAt(leader, "large/"))?.Phase === "sending";
+    });
+    expect((await slowAt(leader, "large/"))?.Operation).toBe("KVS.List");
+  },
+  slowMs,
+);
+
+test(
   "a long deletion shows as applying, after a reload has lowered the threshold",
   async () => {
-    for (let part = 0; part < 3; part += 1)
-      await put(
-        "txn",
-        Array.from({ length: 2_000 }, (_, at) => ({ KV: { Verb: "set", Key: `tree/${part}/${at}` } })),
-      );
     configure("1ms");
     await put("agent/reload");
-    await leader.send("/v1/kv/tree/?recurse", { method: "DELETE", ...as(root) });
-    // On a busy machine, the disk may take even longer.
-    expect((await slowAt(leader, "tree/"))?.Phases.ApplyingMs).toBeGreaterThan(2);
+    let partCount = 0;
+    await until("a tree that is large enough for this machine", async () => {
+      partCount += 3;
+      for (let part = 0; part < partCount; part += 1)
+        await put(
+          "txn",
+          Array.from({ length: 2_000 }, (_, at) => ({ KV: { Verb: "set", Key: `tree/${part}/${at}` } })),
+        );
+      await leader.send("/v1/kv/tree/?recurse", { method: "DELETE", ...as(root) });
+      return ((await slowAt(leader, "tree/"))?.Phases.ApplyingMs ?? 0) > 2;
+    });
+    expect((await report(leader, "agent/load")).Agents).toMatchObject([{ SlowThresholdMs: 1 }]);
   },
   slowMs,
 );

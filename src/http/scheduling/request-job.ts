@@ -4,6 +4,7 @@ import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
 import type { HttpRequest, HttpResponse, Route } from "../types.ts";
 import type { RequestTrace } from "../../lib/load/request-trace.ts";
 import { callerAddress } from "../../lib/scheduling/callers.ts";
+import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
 
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
@@ -68,7 +69,7 @@ export class RequestJob {
       trace.hasFailed = response.status >= 400 && response.status !== 404;
       if (isWhole) trace.bytes += body.length;
     }
-    if ((isWhole && !job.hasRoom) || this.#request.signal.aborted) {
+    if ((isWhole && !job.hasRoom && body.length <= smallReplyBytesMax) || this.#request.signal.aborted) {
       job[Symbol.dispose]();
       trace?.finish();
       return response;
@@ -82,7 +83,7 @@ export class RequestJob {
     signal.addEventListener("abort", end);
     trace?.open("sending");
     if (!isWhole) return { ...response, body: withEnd(body, end, trace) };
-    void job.reserve(body.length);
+    if (job.hasRoom) void job.reserve(body.length);
     if (this.#request.onSent?.(end) !== true) end();
     return response;
   }
