@@ -1,5 +1,5 @@
 /** The loop behind every watch: shared queries with backoff and deduplication. */
-import type { RetryPolicy } from "../client/http/retry.ts";
+import type { WatchRetry } from "../client/http/retry.ts";
 import { pollMs } from "../client/watch/watch.ts";
 import { pause } from "../lib/async/pause.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
@@ -9,7 +9,7 @@ import type { Query, Result, SharedQueries } from "./watches/shared-queries.ts";
 
 interface WatchDeps {
   readonly call: Call;
-  readonly retry: RetryPolicy;
+  readonly retry: WatchRetry;
   readonly queries: SharedQueries;
 }
 

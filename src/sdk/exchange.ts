@@ -1,26 +1,24 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
-import type { RoutePrefix } from "../client/http/route.ts";
 import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
 import { RequestTimeout } from "../client/http/request-timeout.ts";
-import { isTransient, problemOf } from "../client/http/problem.ts";
-import { Retry, type RetryPolicy } from "../client/http/retry.ts";
+import { isTransientError } from "../client/http/problem.ts";
+import { Retry, type WatchRetry } from "../client/http/retry.ts";
 import { sendWithRotation } from "../client/http/token-rotation.ts";
-import type { HttpReply, HttpRequest, HttpTransport } from "../client/http/transport.ts";
+import type { HttpReply, HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
 import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { backoffMs } from "../lib/async/backoff.ts";
 import { toBase64 } from "../lib/bytes/base64.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { parseGoDurationMs } from "../lib/go/duration.ts";
-import { pause } from "../lib/async/pause.ts";
 import { watchChanges } from "./changes.ts";
 import { addressesOf } from "./connection/addresses.ts";
 import { AgentLink } from "./connection/agent-link.ts";
 import { AgentPool } from "./connection/agent-pool.ts";
 import { Credentials } from "./connection/credentials.ts";
-import { Delivery, retriesDefault } from "./connection/delivery.ts";
+import { Delivery, retriesDefault } from "../client/http/delivery.ts";
 import { withIdempotencyKey } from "./connection/idempotency.ts";
 import { Scheduler } from "./connection/scheduler.ts";
 import { agentWaitMs } from "./connection/waits.ts";
@@ -32,6 +30,8 @@ import { toRequest, type RouteCall } from "./route-call.ts";
 import { backgroundClock, callerSignal, clock, timerMsMax, variable } from "./runtime.ts";
 import { SharedQueries, type Query } from "./watches/shared-queries.ts";
 import type { StreamTopic } from "./watches/shared-streams.ts";
+import { classify, traitsOf, type ClassifiedRequest } from "../client/http/request-traits.ts";
+import { retry } from "../lib/async/retry.ts";
 
 /** A decoded response and its source text. */
 interface Read extends Reply<unknown> {
@@ -54,7 +54,7 @@ interface Watched<T> extends Omit<Query<T>, "topic"> {
 /** Passed to the work of a call. */
 interface Attempt {
   readonly signal: AbortSignal;
-  readonly track: (request: HttpRequest) => Delivery;
+  readonly track: (request: ClassifiedRequest) => Delivery;
 }
 
 /** A call as `#within` runs it. */
@@ -95,14 +95,14 @@ export class Exchange {
     return { name, host: this.agents.hosts };
   }
 
-  /** Returns the delay before a retry; `retry` counts from 0. */
-  retryMs(retry: number): number {
+  /** Returns the delay before a retry; `count` starts at 0. */
+  retryMs(count: number): number {
     const { initialMs: firstMs = backoff.firstMs, maxMs = backoff.maxMs } = this.#defaults.backoff ?? {};
-    return backoffMs({ firstMs, maxMs }, retry, (delayMs) => Math.ceil(delayMs * (1 - Math.random() / 2)));
+    return backoffMs({ firstMs, maxMs }, count, (delayMs) => Math.ceil(delayMs * (1 - Math.random() / 2)));
   }
 
   /** Returns the retry state of one watch or stream. */
-  retryPolicy(): RetryPolicy {
+  retryPolicy(): WatchRetry {
     const classifier = new Retry();
     let failureCount = 0;
     return {
@@ -132,7 +132,8 @@ export class Exchange {
   describe(path: string, options: CallDefaults): PlainRequest | undefined {
     const { namespace, partition } = this.#defaults;
     const target = `${escapePath(path)}?${renderQuery({ ns: options.namespace ?? namespace, partition })}`;
-    return this.agents.linkFor(target).describe(target, this.#credentials.headers(options.token));
+    const link = this.agents.linkFor(traitsOf("PUT", { path, query: {} }));
+    return link.describe(target, this.#credentials.headers(options.token));
   }
 
   /**
@@ -150,8 +151,8 @@ export class Exchange {
         const target = request.target.startsWith(pathPrefix)
           ? request.target.slice(pathPrefix.length)
           : request.target;
-        const keyed = withIdempotencyKey({ ...request, target }, options.idempotencyKey);
-        return this.#deliver({ ...request, target: keyed, signal }, options);
+        const keyed = withIdempotencyKey(classify({ ...request, target }), options.idempotencyKey);
+        return this.#deliver({ ...keyed, signal }, options);
       },
       close: () => {},
     };
@@ -279,7 +280,7 @@ export class Exchange {
   }
 
   async #deliver(
-    given: HttpRequest & { readonly signal: AbortSignal },
+    given: ClassifiedRequest & { readonly signal: AbortSignal },
     options: SendOptions,
   ): Promise<HttpReply> {
     const { signal, body } = given;
@@ -292,7 +293,7 @@ export class Exchange {
         // Added per attempt, since a lock keeps its client while the token file changes.
         { ...request, headers: { ...request.headers, ...this.#credentials.headers(options.token) } },
         {
-          send: (one) => this.#scheduler.send({ ...one, signal, delivery }, options.isStreamed),
+          send: ({ headers }) => this.#scheduler.send({ ...request, headers, delivery }, options.isStreamed),
           reloadToken: () => this.#credentials.reload(options.token),
         },
       );
@@ -308,24 +309,21 @@ export class Exchange {
     const retries = options.retries ?? this.#defaults.retries;
     const timeMs = this.timeoutMs(options) + waitMs;
     const endMs = clock.monotonicMs() + timeMs;
-    const policy = { clock, retries, endMs, retryMs: (retry: number) => this.retryMs(retry) };
+    const policy = { clock, retries, retryMs: (count: number) => this.retryMs(count) };
     let delivery: Delivery | undefined;
-    const track = (request: HttpRequest): Delivery => (delivery = new Delivery(request, policy));
+    const track = (request: ClassifiedRequest): Delivery =>
+      (delivery = new Delivery(request, { ...policy, endMs }));
     using deadline = new RequestTimeout(clock, signal, timeMs);
-    for (let failureCount = 0; ; failureCount += 1) {
+    const attempt = (): Promise<T> => work({ signal: deadline.signal, track });
+    signal.throwIfAborted();
+    try {
+      if (!isRead) return await attempt();
+      const limits = { retries: retries ?? retriesDefault, signal: deadline.signal };
+      return await retry({ ...policy, ...limits, isRetryable: isTransientError }, attempt);
+    } catch (error) {
       signal.throwIfAborted();
-      try {
-        return await work({ signal: deadline.signal, track });
-      } catch (error) {
-        signal.throwIfAborted();
-        const call = { ...this.call(name), idempotencyKey: delivery?.pendingKey };
-        if (deadline.signal.aborted) throw timeoutError(call, timeMs, error);
-        const problem = problemOf(error);
-        const mayHelp = problem !== undefined && isTransient(problem) && isRead;
-        if (!mayHelp || failureCount >= (retries ?? retriesDefault)) throw toConsulError(error, call);
-        await pause(clock, this.retryMs(failureCount), deadline.signal);
-        if (deadline.signal.aborted && !signal.aborted) throw timeoutError(call, timeMs, error);
-      }
+      const call = { ...this.call(name), idempotencyKey: delivery?.pendingKey };
+      throw deadline.signal.aborted ? timeoutError(call, timeMs, error) : toConsulError(error, call);
     }
   }
 }
@@ -386,7 +384,7 @@ function waitMsOf({ hash, index = hash, wait }: RouteCall["parameters"]): number
 /** Returns the time that a write may wait for a lock, a queue item or a barrier. */
 function writeWaitMs(path: string, { queue, wait = queue }: RouteCall["parameters"]): number {
   if (typeof wait === "string") return parseGoDurationMs(wait);
-  return path.startsWith("/v1/barrier/" satisfies RoutePrefix) ? agentWaitMs : 0;
+  return traitsOf("PUT", { path, query: {} }).waitsFor === "barrier" ? agentWaitMs : 0;
 }
 
 /** Returns "" for invalid UTF-8. Agents label every raw value as text. */

@@ -1,6 +1,4 @@
 /** Converts the errors of the underlying client to `ConsulError`. */
-import * as codes from "../domain/errors/codes.ts";
-import { hasCode } from "../domain/errors/match.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { isTransient, problemOf, type Problem } from "../client/http/problem.ts";
 import { ProconsulError } from "../lib/errors.ts";
@@ -32,7 +30,7 @@ export function toConsulError(error: unknown, call: Call): unknown {
 export function consulErrorOf(error: ProconsulError, { name, host, idempotencyKey }: Call): ConsulError {
   // A lock error wraps the failed request as its cause.
   const causes = causesOf(error);
-  const problem = withTrueStatus(causes.map(problemOf).find((one) => one !== undefined));
+  const problem = causes.map(problemOf).find((one) => one !== undefined);
   const details = {
     idempotencyKey,
     retryable: problem !== undefined && isTransient(problem),
@@ -58,19 +56,12 @@ export function systemErrorOf(error: unknown): ConsulErrorCode | undefined {
   return systemErrors.find(([, pattern]) => pattern.test(text))?.[0];
 }
 
-/** Agents reject these inputs with status 500, which would count as transient. An election would retry forever. */
-function withTrueStatus(problem: Problem | undefined): Problem | undefined {
-  const isInvalid =
-    problem?.kind === "refused" && hasCode(problem.text, codes.invalidSessionTtl, codes.invalidQuery);
-  return isInvalid ? { ...problem, status: 400 } : problem;
-}
-
 function codeOf(problem: Problem | undefined): ConsulErrorCode {
   if (problem === undefined) return "LOCK_INVALID";
   if (problem.kind !== "refused") return codeOfKind(problem.kind);
   if (problem.status === 200) return "INVALID_RESPONSE";
   if (problem.status === 429) return "RATE_LIMITED";
-  return problem.status >= 500 ? "SERVER_ERROR" : "BAD_REQUEST";
+  return isTransient(problem) ? "SERVER_ERROR" : "BAD_REQUEST";
 }
 
 /** Returns an error and its chain of causes. */

@@ -4,14 +4,14 @@
  */
 import { call } from "../../client/http/api.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
-import { isTransient, problemOf } from "../../client/http/problem.ts";
+import { isTransientError } from "../../client/http/problem.ts";
 import { toRecord } from "../../client/json/shape.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { pause } from "../../lib/async/pause.ts";
 import type { MeshPeer } from "../host.ts";
 import type { L4Upstream, Target } from "./plan.ts";
 import { resolvePeerTargets } from "./peer-targets.ts";
 import { targetsOf } from "./targets.ts";
+import { retry } from "../../lib/async/retry.ts";
 
 export interface AgentQueriesDeps {
   readonly client: HttpClient;
@@ -53,18 +53,12 @@ export class AgentQueries {
   async refusal(service: string, { uri, serial }: MeshPeer, timeoutMs: number): Promise<string | undefined> {
     const { client, clock, signal } = this.#deps;
     const json = { Target: service, ClientCertURI: uri, ClientCertSerial: serial };
-    const deadlineMs = clock.monotonicMs() + timeoutMs;
-    for (;;) {
-      try {
-        const send = (): Promise<unknown> =>
-          call(client, "POST /v1/agent/connect/authorize", { json, to: (reply) => reply });
-        const response = toRecord(await this.#shared(`${uri} ${serial}`, send));
-        return response["Authorized"] === true ? undefined : String(response["Reason"]);
-      } catch (error) {
-        if (!isTransientError(error) || signal.aborted || clock.monotonicMs() > deadlineMs) throw error;
-        await pause(clock, retryMs, signal);
-      }
-    }
+    const endMs = clock.monotonicMs() + timeoutMs;
+    const policy = { clock, signal, endMs, isRetryable: isTransientError, retryMs: () => retryMs };
+    const send = (): Promise<unknown> =>
+      call(client, "POST /v1/agent/connect/authorize", { json, to: (reply) => reply });
+    const response = toRecord(await retry(policy, () => this.#shared(`${uri} ${serial}`, send)));
+    return response["Authorized"] === true ? undefined : String(response["Reason"]);
   }
 
   #shared<T>(key: string, send: () => Promise<T>): Promise<T> {
@@ -74,9 +68,4 @@ export class AgentQueries {
     this.#open.set(key, pending);
     return pending;
   }
-}
-
-function isTransientError(error: unknown): boolean {
-  const problem = problemOf(error);
-  return problem !== undefined && isTransient(problem);
 }

@@ -3,12 +3,13 @@ import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import { keyLock } from "../../client/locks/key-lock.ts";
 import type { SharedLock } from "../../client/locks/shared-lock.ts";
 
-import { Backoff } from "../../lib/async/backoff.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { attempt, type AgentDeps } from "./deps.ts";
 import type { Registration, SavingState } from "./registration.ts";
 import { Rounds } from "./rounds.ts";
+import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 
 const firstRetryMs = 1_000;
 const retryMsMax = 30_000;
@@ -60,16 +61,17 @@ export class Daemon {
   /** Returns `undefined` if the agent stops first. */
   async #acquire(): Promise<HeldLock | undefined> {
     const { clock, log, stop } = this.#deps;
-    const backoff = new Backoff({ firstMs: firstRetryMs, maxMs: retryMsMax });
+    const policy: RetryPolicy = {
+      clock,
+      signal: stop,
+      isRetryable: (error) => error instanceof ProconsulError,
+      retryMs: (count) => backoffMs({ firstMs: firstRetryMs, maxMs: retryMsMax }, count),
+      onRetry: (error) => log.error("Failed to obtain leadership", { error: messageOf(error) }),
+    };
     while (!stop.aborted) {
-      const held = await attempt(this.#contend());
-      if (held instanceof ProconsulError) {
-        if (!stop.aborted) log.error("Failed to obtain leadership", { error: held.message });
-        await pause(clock, backoff.nextMs(), stop);
-        continue;
-      }
+      const held = await attempt(retry(policy, () => this.#contend()));
+      if (held instanceof ProconsulError) return undefined;
       if (held !== undefined) return held;
-      backoff.reset();
       // Another instance leads, and answers for the backups.
       this.#freshAtMs = undefined;
       await this.#registration.setSaving(undefined);

@@ -15,7 +15,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { StatusError, TransportError } from "./errors.ts";
 import type { ClientSettings } from "./settings.ts";
 import type { HttpEndpoint, HttpReply, HttpTransport } from "./transport.ts";
-import { escapePath, renderQuery, type QueryParameters } from "./url.ts";
+import { type QueryParameters, renderTarget } from "./url.ts";
 
 /** An API request. `apiRoute` supplies the method and the path. */
 export interface ApiRequest extends ApiRoute {
@@ -149,20 +149,23 @@ export class HttpClient {
       request.body === undefined || request.json === undefined,
       "a request must have only one kind of body",
     );
-    let target = this.#target(request);
-    let reply = await this.#exchange(request, target);
+    const { datacenter, namespace, partition, pathPrefix } = this.#settings;
+    const query = { dc: datacenter, ns: namespace, partition, ...request.query };
+    let reply = await this.#exchange(request, renderTarget(pathPrefix + request.path, query), query);
     for (let hops = 0; hops < redirectsMax; hops += 1) {
       const next = redirectTarget(request, reply);
       if (next === undefined) break;
       await readAll(reply.body, errorBodyBytesMax);
-      target = next;
-      reply = await this.#exchange(request, target);
+      reply = await this.#exchange(
+        request,
+        next,
+        Object.fromEntries(new URLSearchParams(next.split("?")[1])),
+      );
     }
     const indexText = indexOf(reply);
     // The web UI and the login pages of proxies answer any path with 200. Raw values have an index.
     if (reply.status === 200 && indexText === undefined && isWebPage(reply)) {
       await readAll(reply.body, errorBodyBytesMax);
-      const { pathPrefix } = this.#settings;
       const cause = uiPath.test(pathPrefix)
         ? uiAdvice
         : `${this.#url(pathPrefix)} is not the address of the API`;
@@ -212,7 +215,7 @@ export class HttpClient {
       : `the path has the unprintable character ${describeCharacter(unprintable[0])}`;
   }
 
-  async #exchange(request: ApiRequest, target: string): Promise<HttpReply> {
+  async #exchange(request: ApiRequest, target: string, query: QueryParameters): Promise<HttpReply> {
     const body =
       request.json === undefined
         ? request.body
@@ -221,6 +224,7 @@ export class HttpClient {
       return await this.#transport.send({
         method: request.method,
         target,
+        route: { path: request.path, query },
         headers: this.#headers(request),
         body,
         signal: request.signal,
@@ -246,13 +250,6 @@ export class HttpClient {
       if (!(cause instanceof NetworkError)) throw cause;
       throw new TransportError(this.#settings.renderFailure(this.#settings.endpoint, cause), { cause });
     }
-  }
-
-  #target(request: ApiRequest): string {
-    const { datacenter, namespace, partition, pathPrefix } = this.#settings;
-    const query = renderQuery({ dc: datacenter, ns: namespace, partition, ...request.query });
-    const path = escapePath(pathPrefix + request.path);
-    return query === "" ? path : `${path}?${query}`;
   }
 
   #headers(request: ApiRequest): Readonly<Record<string, string>> {

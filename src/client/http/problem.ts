@@ -1,8 +1,9 @@
 /** Classification of a failed request, for display and retry decisions. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, isBareCode } from "../../domain/errors/match.ts";
-import { DecodeError } from "../../lib/errors.ts";
+import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { ClientUseError, StatusError, TransportError, UnsupportedError } from "./errors.ts";
+import { isTransientResponse } from "../../domain/errors/transience.ts";
 
 export type Problem =
   /** No response from the agent. */
@@ -43,6 +44,13 @@ export function problemOf(error: unknown): Problem | undefined {
 
 /** Reports whether a problem is transient, so that a retry may succeed. */
 export function isTransient(problem: Problem): boolean {
-  if (problem.kind === "refused") return problem.status === 429 || problem.status >= 500;
+  if (problem.kind === "refused") return isTransientResponse(problem.status, problem.text);
   return problem.kind === "silent" || problem.kind === "leaderless";
+}
+
+/** Like `isTransient`, for the error of a request or one that wraps it. */
+export function isTransientError(error: unknown): error is ProconsulError {
+  if (!(error instanceof ProconsulError)) return false;
+  const problem = problemOf(error);
+  return problem === undefined ? isTransientError(error.cause) : isTransient(problem);
 }

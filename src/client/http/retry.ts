@@ -12,7 +12,7 @@ export interface TransientFailure {
 }
 
 /** Decides whether and when a watch or stream retries. */
-export type RetryPolicy = Pick<Retry, "succeeded" | "recordFailure">;
+export type WatchRetry = Pick<Retry, "succeeded" | "recordFailure">;
 
 /** Exponential backoff: 1, 2, 4, 8, 15, 15 … seconds. */
 export class Retry {

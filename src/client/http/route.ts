@@ -16,8 +16,8 @@ type FoldersOf<Path, Done extends string = ""> = Path extends `${infer Segment}/
 
 /** The path template of a route. The client library checks its paths with `satisfies`. */
 export type RoutePath = PathOf<RouteName>;
-/** The start of a request's target: a folder of routes, or a path with its `?`. */
-export type RoutePrefix = FoldersOf<RoutePath> | `${RoutePath}?`;
+/** A folder of routes. */
+export type RoutePrefix = FoldersOf<RoutePath>;
 
 /** Method and unescaped path of a request. */
 export interface ApiRoute<Method = MethodOf<RouteName>> {

@@ -1,4 +1,5 @@
 /** HTTP transport interface. `runtime` implements it over TCP, TLS and Unix sockets; tests use an object literal. */
+import type { Repeat } from "../../wire/api/traits.ts";
 
 /** The agent's address. `authority` is `host:port` or `host`, as the user wrote it. */
 export type HttpEndpoint =
@@ -26,10 +27,20 @@ export interface TlsMaterial {
   readonly verify: boolean;
 }
 
+/** The unescaped parts of a target, without the agent's path prefix. */
+export interface RequestRoute {
+  readonly path: string;
+  readonly query: Readonly<Record<string, string | readonly string[] | undefined>>;
+}
+
 /** One request. `target` is path and query, already escaped; it goes onto the wire as it is. */
 export interface HttpRequest {
   readonly method: string;
   readonly target: string;
+  /** Set by `HttpClient`. Decisions about a request read this, since `target` mixes it with the user's text. */
+  readonly route?: RequestRoute;
+  /** Set by `classify`. Without it, only a `GET` may be repeated. */
+  readonly repeat?: Repeat;
   readonly headers: Readonly<Record<string, string>>;
   /** A stream is sent in chunks. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array> | undefined;

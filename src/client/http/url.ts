@@ -49,3 +49,15 @@ export function renderQuery(parameters: QueryParameters): string {
   }
   return parts.join("&");
 }
+
+export function renderTarget(path: string, parameters: QueryParameters): string {
+  const query = renderQuery(parameters);
+  return escapePath(path) + (query === "" ? "" : `?${query}`);
+}
+
+/** Sets a parameter of an escaped target, in which only the query can begin with `?`. */
+export function withParameter(target: string, name: ApiParameter, value: string): string {
+  const [path, query] = target.split("?");
+  const others = query?.split("&").filter((pair) => !pair.startsWith(`${name}=`)) ?? [];
+  return `${path}?${[...others, `${name}=${escapeQuery(value)}`].join("&")}`;
+}

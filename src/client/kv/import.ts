@@ -11,6 +11,7 @@ import { apiRoute } from "../http/route.ts";
 import { kvPut, type KvWrite, type WithheldItem } from "./kv.ts";
 import { markCounters } from "./counter-marks.ts";
 import { restoreMembers } from "./changes.ts";
+import { isRefusal } from "../http/receipts.ts";
 
 /** An entry without conditions. */
 export type KvEntry = Omit<KvWrite, "condition" | "ttlMs"> & {
@@ -118,7 +119,8 @@ async function* write(client: HttpClient, part: Part, options: Options): AsyncGe
     await markCounters(client, part, options);
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    if (others.length === 0 || !isRefusal(error)) throw new KvImportError(part, error);
+    const isRefused = error instanceof StatusError && isRefusal(error.status);
+    if (others.length === 0 || !isRefused) throw new KvImportError(part, error);
     const half = Math.ceil(part.length / 2);
     yield* write(client, [first, ...part.slice(1, half)], options);
     const [next, ...rest] = part.slice(half);
@@ -138,9 +140,4 @@ async function transact(
   const { namespace } = part[0];
   const query = namespace === undefined ? {} : { ns: namespace };
   await client.send({ ...apiRoute("PUT /v1/txn"), query, body, ...readRequest(options) });
-}
-
-/** Reports whether the request itself was rejected (4xx), so nothing was applied. */
-function isRefusal(error: ProconsulError): boolean {
-  return error instanceof StatusError && error.status >= 400 && error.status < 500;
 }

@@ -13,6 +13,7 @@ import { blockingWaitMs, LockSessions, responseMs } from "./lock-sessions.ts";
 import { isInvalidSession, isOutage } from "./outage.ts";
 import { type RenewedSession, unlessItFails } from "../sessions/session.ts";
 import { LockError, type LockOptions, type LockProtocol, type SharedLock } from "./shared-lock.ts";
+import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 
 /** Poll intervals during a lock delay, whose end triggers no notification. */
 const lockDelayBackoff = { firstMs: 25, maxMs: 2_000 };
@@ -151,16 +152,17 @@ export class SessionLock implements SharedLock {
   async #release(session: RenewedSession, retryForMs: number): Promise<void> {
     const { clock, outages } = this.#options;
     const endMs = clock.monotonicMs() + retryForMs;
-    for (let retry = 0; !session.gone.aborted; retry += 1) {
-      try {
-        using timeout = this.#timeout();
-        return await this.#protocol.release(session.id, timeout.signal);
-      } catch (error) {
-        const leftMs = endMs - clock.monotonicMs();
-        if (outages === undefined || !isOutage(error) || leftMs <= 0) throw error;
-        await pause(clock, Math.min(outages.retryMs(retry), leftMs));
-      }
-    }
+    const leftMs = (): number => endMs - clock.monotonicMs();
+    const policy: RetryPolicy = {
+      clock,
+      isRetryable: (error) => outages !== undefined && isOutage(error) && leftMs() > 0,
+      retryMs: (count) => Math.min(outages?.retryMs(count) ?? 0, leftMs()),
+    };
+    await retry(policy, async () => {
+      if (session.gone.aborted) return;
+      using timeout = this.#timeout();
+      await this.#protocol.release(session.id, timeout.signal);
+    });
   }
 
   #timeout(stop = new AbortController().signal, waitMs = 0): RequestTimeout {

@@ -39,6 +39,7 @@ interface Attempt {
   result?: Result;
 }
 
+const leaderRoute = apiRoute("GET /v1/status/leader");
 const bufferedBytesMax = 1024 * 1024;
 const degradedStatuses = [500, 502, 503, 504];
 
@@ -54,7 +55,7 @@ export class FailoverTransport implements HttpTransport {
     this.#agents = agents;
     this.#clock = clock;
     this.#hedgeMs = timeoutMs / 2 / agents.length;
-    this.#leaderPath = escapePath(pathPrefix + apiRoute("GET /v1/status/leader").path);
+    this.#leaderPath = escapePath(pathPrefix + leaderRoute.path);
     this.#preferred = must(agents[0], "a site has an address");
   }
 
@@ -64,6 +65,7 @@ export class FailoverTransport implements HttpTransport {
       ...request,
       method: "GET",
       target: this.#leaderPath,
+      route: { path: leaderRoute.path, query: {} },
       body: undefined,
     });
     return sendTo(agent, request);
@@ -127,7 +129,7 @@ export class FailoverTransport implements HttpTransport {
     const reply = await sendTo(agent, request);
     const { status } = reply;
     const isError = degradedStatuses.includes(status);
-    if (!isError && request.target.split("?")[0] !== this.#leaderPath) return { kind: "good", reply };
+    if (!isError && request.route?.path !== leaderRoute.path) return { kind: "good", reply };
     const bytes = await readAll(reply.body, bufferedBytesMax);
     const isDegraded = isError || new TextDecoder().decode(bytes).trim() === '""';
     const buffered = { status, header: (name: string) => reply.header(name), body: replay([bytes]) };

@@ -13,7 +13,7 @@ import { TransportError } from "../http/errors.ts";
 import { parseExactJson } from "../json/exact-json.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
-import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
+import { Retry, type WatchRetry, type TransientFailure } from "../http/retry.ts";
 import { serverEvents, type ServerEvent } from "../http/server-events.ts";
 import { numberField, textField, toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
@@ -50,7 +50,7 @@ export interface FollowOptions extends Pick<ReadOptions, "stale" | "consistent">
   /** Reads from the leader. By default, any server that has contact with it responds. */
   readonly leader?: boolean;
   readonly clock: BaseClock;
-  readonly retry?: RetryPolicy;
+  readonly retry?: WatchRetry;
   /** Bounds the memory of one event. No bound by default. */
   readonly eventBytesMax?: number;
   /** Aborting ends it. */

@@ -9,7 +9,7 @@ import { must } from "../../lib/assert.ts";
 import { blockingQueries, nextIndex } from "../../lib/async/blocking-queries.ts";
 import type { BaseClock } from "../../lib/clock.ts";
 import type { Reading, ReadOptions } from "../http/http-client.ts";
-import { Retry, type RetryPolicy, type TransientFailure } from "../http/retry.ts";
+import { Retry, type WatchRetry, type TransientFailure } from "../http/retry.ts";
 
 export interface WatchOptions {
   readonly clock: BaseClock;
@@ -19,7 +19,7 @@ export interface WatchOptions {
   readonly restMs?: number;
   /** Poll interval for endpoints without blocking queries; defaults to 5 s. */
   readonly pollIntervalMs?: number;
-  readonly retry?: RetryPolicy;
+  readonly retry?: WatchRetry;
 }
 
 export type WatchEvent<T> =

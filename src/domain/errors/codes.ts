@@ -126,6 +126,7 @@ export const unknownService: ErrorCode = { text: "Unknown service" };
 export const unknownCheck: ErrorCode = { text: "Unknown check" };
 export const queryNotFound: StatusCode = { text: "Query not found", status: 404 };
 export const invalidQuery: ErrorCode = { text: "Invalid prepared query" };
+export const invalidFilter: ErrorCode = { text: "Failed to create boolean expression evaluator" };
 export const invalidFloor: StatusCode = { text: "Invalid minimum healthy share", status: 400 };
 export const invalidLease: StatusCode = { text: "Invalid lease", status: 400 };
 export const unknownLease: StatusCode = { text: "Unknown lease", status: 404 };

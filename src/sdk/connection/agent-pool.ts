@@ -5,12 +5,12 @@
  * request is sent to the next agent only if it is repeatable or was certainly not received. `Delivery`
  * repeats the writes that leave a receipt.
  */
-import type { RoutePath } from "../../client/http/route.ts";
+import { type RoutePath, apiRoute } from "../../client/http/route.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { UnsupportedError } from "../../client/http/errors.ts";
 import { readAll, replay } from "../../client/http/http-client.ts";
-import { coverageOf, isOutageResponse, isRefusal } from "../../client/http/receipts.ts";
+import { coverageOf, isRefusal } from "../../client/http/receipts.ts";
 import { RequestTimeout } from "../../client/http/request-timeout.ts";
 import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
 import { noDelaysText } from "../../client/queues/support.ts";
@@ -24,8 +24,11 @@ import type { ConnectionEvents } from "../options.ts";
 import { notify } from "../runtime.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { endingWith } from "./bodies.ts";
-import type { TrackedRequest } from "./delivery.ts";
-import { delayProbeOf, isNodeBound, isRepeatable, isUnsent, needsCoordination } from "./request-kinds.ts";
+import type { TrackedRequest } from "../../client/http/delivery.ts";
+import { isRepeatable, isUnsent } from "./request-kinds.ts";
+import { classify, parameterOf } from "../../client/http/request-traits.ts";
+import { renderTarget, type QueryParameters } from "../../client/http/url.ts";
+import { isOutageResponse } from "../../domain/errors/transience.ts";
 
 interface Agent {
   readonly link: AgentLink;
@@ -35,8 +38,8 @@ interface Agent {
   readonly pending: Map<HttpRequest, (() => void) | undefined>;
   /** Set from the scheduling of a ping to its outcome. */
   isPinging: boolean;
-  /** The latest probe, by its target. */
-  readonly probes: Map<string, Probe>;
+  /** The latest probe, by datacenter. */
+  readonly probes: Map<string | undefined, Probe>;
   /** Time at which the agent last showed that it knows the delays of queues. */
   delaysProbedMs: number;
 }
@@ -91,16 +94,15 @@ export class AgentPool {
     return this.#agents.map(({ link }) => link.address.host).join(", ");
   }
 
-  linkFor(target: string): AgentLink {
-    return isNodeBound(target) ? this.#at(0).link : this.current;
+  linkFor(traits: { readonly isNodeBound: boolean }): AgentLink {
+    return traits.isNodeBound ? this.#at(0).link : this.current;
   }
 
   /** Tries each agent at most once. Rejects like `HttpTransport.send`, `UnsupportedError` or `recordAttempt`. */
   async send(request: TrackedRequest): Promise<HttpReply> {
     const { signal, delivery } = request;
-    const isBound = isNodeBound(request.target);
+    const isBound = request.traits.isNodeBound;
     const first = isBound ? 0 : this.#current;
-    const delayProbe = delayProbeOf(request);
     for (let tried = 1; ; tried += 1) {
       const agent = this.#at(first + tried - 1);
       let isSent = false;
@@ -108,10 +110,9 @@ export class AgentPool {
       try {
         const probe = await this.#probe(agent, request);
         if (probe !== undefined && "status" in probe) return probe;
-        const refusal =
-          delayProbe === undefined
-            ? undefined
-            : await this.#probeDelays(agent, { ...request, target: delayProbe });
+        const refusal = request.traits.features.includes("delays")
+          ? await this.#probeDelays(agent, request)
+          : undefined;
         if (refusal !== undefined) return refusal;
         takeBack = delivery?.recordAttempt(probe?.coverage);
         isSent = true;
@@ -133,17 +134,16 @@ export class AgentPool {
    */
   async #probe(agent: Agent, request: TrackedRequest): Promise<Probe | HttpReply | undefined> {
     const { delivery } = request;
-    const isRequired = needsCoordination(request);
+    const isRequired = request.traits.features.includes("coordination");
     if (!isRequired && delivery?.needs === undefined) return undefined;
     const atMs = this.#clock.monotonicMs();
-    const datacenter = /[?&](dc=[^&]*)/u.exec(request.target)?.[1];
-    const path = "/v1/status/coordination" satisfies RoutePath;
-    const target = datacenter === undefined ? path : `${path}?${datacenter}`;
+    const dc = parameterOf(request.route, "dc");
     const isRepetition = delivery?.mayBeApplied === true;
-    const cached = isRepetition ? undefined : agent.probes.get(target);
+    const cached = isRepetition ? undefined : agent.probes.get(dc);
     if (cached !== undefined && atMs - cached.atMs < probeCacheMs && (cached.hasCoordination || !isRequired))
       return cached;
-    const reply = await this.#exchange(agent, { ...request, method: "GET", target, body: undefined });
+    const { path } = apiRoute("GET /v1/status/coordination");
+    const reply = await this.#exchange(agent, probeOf(request, path, { dc }));
     const bytes = await readAll(reply.body, errorBytesMax);
     const text = new TextDecoder().decode(bytes).trim();
     const isAnswer = [200, 404, 501].includes(reply.status);
@@ -153,7 +153,7 @@ export class AgentPool {
     // A current agent refuses by itself what the servers lack.
     const hasCoordination = reply.status === 501 || text === "true";
     const probe = { atMs, hasCoordination, coverage: coverageOf(reply) };
-    agent.probes.set(target, probe);
+    agent.probes.set(dc, probe);
     if (isRequired && !hasCoordination && delivery?.isRecorded !== true)
       throw new UnsupportedError(
         `the agent at ${agent.link.address.host} lacks this feature: it requires a current Proconsul`,
@@ -161,11 +161,13 @@ export class AgentPool {
     return probe;
   }
 
-  /** Returns the response to the target of `delayProbeOf` if it is an error. */
-  async #probeDelays(agent: Agent, probe: HttpRequest): Promise<HttpReply | undefined> {
+  /** Reads a route that is missing in the agents that ignore delays. Returns the response if it is an error. */
+  async #probeDelays(agent: Agent, request: TrackedRequest): Promise<HttpReply | undefined> {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - agent.delaysProbedMs < probeCacheMs) return undefined;
-    const reply = await this.#exchange(agent, { ...probe, method: "GET", body: undefined });
+    const { dc, ns, partition } = request.route.query;
+    const { path } = apiRoute("GET /v1/queue/status/{key}", { key: request.traits.variable });
+    const reply = await this.#exchange(agent, probeOf(request, path, { dc, ns, partition }));
     if (reply.status !== 200 && reply.status !== 404) return reply;
     await readAll(reply.body);
     if (reply.status === 404) throw new UnsupportedError(noDelaysText);
@@ -173,7 +175,7 @@ export class AgentPool {
     return undefined;
   }
 
-  async #exchange(agent: Agent, request: HttpRequest): Promise<HttpReply> {
+  async #exchange(agent: Agent, request: TrackedRequest): Promise<HttpReply> {
     try {
       const reply = await (this.hasFailover ? this.#supervised(agent, request) : agent.link.send(request));
       this.#markUp(agent);
@@ -188,7 +190,7 @@ export class AgentPool {
   async #supervised(agent: Agent, request: TrackedRequest): Promise<HttpReply> {
     const link = new RequestTimeout(this.#clock, request.signal ?? new AbortController().signal);
     const isSafe = isRepeatable(request) || request.delivery?.isRecorded === true;
-    const canMove = isSafe && !isNodeBound(request.target);
+    const canMove = isSafe && !request.traits.isNodeBound;
     agent.pending.set(request, canMove ? link.end : undefined);
     this.#schedulePing(agent);
     try {
@@ -271,4 +273,10 @@ export class AgentPool {
   #at(position: number): Agent {
     return must(this.#agents[position % this.#agents.length], "a pool has an agent");
   }
+}
+
+/** Builds a read with the credentials and the signal of `request`. */
+function probeOf(request: HttpRequest, path: string, query: QueryParameters): TrackedRequest {
+  const target = renderTarget(path, query);
+  return classify({ ...request, method: "GET", target, route: { path, query }, body: undefined });
 }

@@ -89,6 +89,29 @@ test("a lock operation is not repeated, since it ignores the key", async () => {
   expect([sent.length, error.code, error.idempotencyKey]).toEqual([1, "ECONNRESET", undefined]);
 });
 
+test.each(["jobs?a=1&queue=mail", "users?page=1&limit=10", "a&add=1", "a&renew=1"])(
+  "a write of the key %s is sent once, also to Consul",
+  async (key) => {
+    const { consul, keys } = scripted([[404, ""]], ["lost", [200, "true"]], { address: ["a:1", "b:1"] });
+    expect([(await failure(consul.kv.put(key, "1"))).code, keys()]).toEqual(["ECONNRESET", [null]]);
+  },
+);
+
+test("a path without a template is treated like its route", async () => {
+  const { consul, keys } = scripted([all], ["lost", [200, "7"]]);
+  const put = consul.put as unknown as (path: string, parameters: object) => Promise<unknown>;
+  await put("/v1/kv/n", { add: 1 });
+  expect([keys().length, new Set(keys()).size, keys().includes(null)]).toEqual([2, 1, false]);
+});
+
+test("a filter's syntax error is not retried, and ends a watch", async () => {
+  const invalid = [500, "rpc error making call: Failed to create boolean expression evaluator: EOF"] as const;
+  const final = { code: "BAD_REQUEST", retryable: false, status: 500 };
+  const client = () => scripted([invalid, all], []).consul;
+  expect(await failure(client().get("/v1/catalog/nodes", { filter: "(" }))).toMatchObject(final);
+  expect(await failure(client().watch("/v1/catalog/nodes", { filter: "(" }).next())).toMatchObject(final);
+});
+
 test("any write is repeated while it is unsent", async () => {
   const { consul, sent } = scripted([], ["refused", "refused", "lost", [200, "true"]]);
   expect([(await failure(consul.kv.put("a", "1"))).code, sent.length]).toEqual(["ECONNRESET", 3]);

@@ -9,6 +9,7 @@ import { Consul } from "../consul.ts";
 import { replay } from "../../client/http/http-client.ts";
 import { ConnectionBudget } from "./budget.ts";
 import { Scheduler } from "./scheduler.ts";
+import { classify } from "../../client/http/request-traits.ts";
 
 /** An agent behind a proxy with a timeout of 60 s. Calls take a second, and waits end at `changeAtMs`. */
 class World {
@@ -37,9 +38,11 @@ class World {
 
   start(line: string, signal = new AbortController().signal): { text?: string } {
     const [method = "", target = ""] = line.split(" ");
+    const [path = "", query] = target.split("?");
+    const route = { path, query: Object.fromEntries(new URLSearchParams(query)) };
     const pending: { text?: string } = {};
     void this.#scheduler
-      .send({ method, target, signal, headers: {}, body: undefined })
+      .send({ ...classify({ method, target, route, signal, headers: {}, body: undefined }), signal })
       .then(
         ({ body }) => readText(body),
         () => "rejected",

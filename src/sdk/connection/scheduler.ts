@@ -4,11 +4,10 @@
  * Short requests queue. A request that waits keeps a connection if one is left, and polls otherwise, so that any number
  * of watches and streams stay live.
  */
-import type { RoutePrefix } from "../../client/http/route.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { TransportError } from "../../client/http/errors.ts";
-import { readAll, replay } from "../../client/http/http-client.ts";
+import { TransportError, StatusError } from "../../client/http/errors.ts";
+import { replay } from "../../client/http/http-client.ts";
 import { RequestTimeout, requestWaitMsMax } from "../../client/http/request-timeout.ts";
 import type { HttpReply } from "../../client/http/transport.ts";
 import { assert } from "../../lib/assert.ts";
@@ -18,20 +17,22 @@ import type { BaseClock } from "../../lib/clock.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { endingWith } from "./bodies.ts";
 import type { ConnectionBudget } from "./budget.ts";
-import type { TrackedRequest } from "./delivery.ts";
-import { isRenewal } from "./request-kinds.ts";
+import type { TrackedRequest } from "../../client/http/delivery.ts";
 import { parseWait, type Wait } from "./waits.ts";
+import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
+import { bufferReply, type BufferedReply } from "../../client/http/buffered-reply.ts";
 
 type Request = TrackedRequest & { readonly signal: AbortSignal };
-type BufferedReply = HttpReply & { readonly bytes: Uint8Array };
 
 interface Agents {
   send(request: TrackedRequest): Promise<HttpReply>;
-  linkFor(target: string): { readonly budget: ConnectionBudget };
+  linkFor(traits: TrackedRequest["traits"]): { readonly budget: ConnectionBudget };
 }
 
 /** Ends a change stream that has no connection of its own. The subscriber resumes it, and reports no error. */
 export class StreamPolledError extends TransportError {}
+
+class ConnectionLimitError extends StatusError {}
 
 const pollIntervalMs = 1_000;
 /** Time for which a polled stream stays open after its first resume position. */
@@ -50,13 +51,13 @@ export class Scheduler {
 
   /** Rejects like `AgentPool.send`. A streamed response may never end, so it counts only until its headers arrive. */
   async send(request: Request, isStreamed = false): Promise<HttpReply> {
-    const { target, signal, body } = request;
+    const { traits, signal, body } = request;
     assert(body === undefined || body instanceof Uint8Array, "a request that may be repeated is buffered");
-    const isSubscription = target.startsWith("/v1/stream?" satisfies RoutePrefix);
+    const isSubscription = traits.waitsFor === "events";
     if (isSubscription && !isStreamed) return this.#subscribe(request);
     const wait = isSubscription ? undefined : parseWait(request);
     if (wait !== undefined) return this.#wait(request, wait);
-    return this.#budget(request).run(isRenewal(target) ? "renewal" : "call", signal, () =>
+    return this.#budget(request).run(traits.isRenewal === true ? "renewal" : "call", signal, () =>
       isStreamed ? this.#exchange(request) : this.#read(request),
     );
   }
@@ -154,29 +155,31 @@ export class Scheduler {
   }
 
   async #read(request: Request): Promise<BufferedReply> {
-    return buffer(await this.#exchange(request));
+    return bufferReply(await this.#exchange(request));
   }
 
   /** Repeats a request whose connection exceeded the agent's limit. The agent has not read it. */
-  async #exchange(request: Request): Promise<HttpReply> {
-    for (let retry = 0; ; retry += 1) {
+  #exchange(request: Request): Promise<HttpReply> {
+    const policy: RetryPolicy = {
+      clock: this.#clock,
+      signal: request.signal,
+      isRetryable: (error) => error instanceof ConnectionLimitError,
+      retryMs: (count) => backoffMs(refusalBackoff, count),
+      onRetry: () => this.#budget(request).recordRefusal(this.#clock.monotonicMs()),
+    };
+    return retry(policy, async () => {
       const reply = await this.#agents.send(request);
       if (reply.status !== 429 || request.signal.aborted) return reply;
-      const refusal = await buffer(reply);
-      if (!hasCode(decoder.decode(refusal.bytes), codes.tooManyConnections)) return refusal;
-      this.#budget(request).recordRefusal(this.#clock.monotonicMs());
-      await pause(this.#clock, backoffMs(refusalBackoff, retry), request.signal);
-    }
+      const refusal = await bufferReply(reply);
+      const text = decoder.decode(refusal.bytes).trim();
+      if (hasCode(text, codes.tooManyConnections)) throw new ConnectionLimitError(reply.status, text);
+      return refusal;
+    });
   }
 
-  #budget({ target }: Request): ConnectionBudget {
-    return this.#agents.linkFor(target).budget;
+  #budget({ traits }: Request): ConnectionBudget {
+    return this.#agents.linkFor(traits).budget;
   }
-}
-
-async function buffer(reply: HttpReply): Promise<BufferedReply> {
-  const bytes = await readAll(reply.body);
-  return { ...reply, bytes, body: replay([bytes]) };
 }
 
 function differs(last: Uint8Array | undefined, bytes: Uint8Array): boolean {

@@ -1,8 +1,9 @@
 /** Recognizes the requests that wait at the agent, and divides each into shorter ones with the same outcome. */
-import type { RoutePrefix } from "../../client/http/route.ts";
-import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
+import type { HttpReply, RequestRoute } from "../../client/http/transport.ts";
 import { coordinationWaitMsMax } from "../../domain/kv-limits.ts";
 import { millisecondNs, parseDuration } from "../../lib/duration.ts";
+import { parameterOf, type ClassifiedRequest } from "../../client/http/request-traits.ts";
+import { withParameter } from "../../client/http/url.ts";
 
 export interface Wait {
   readonly totalMs: number;
@@ -18,19 +19,17 @@ export const agentWaitMs = 300_000;
 const betweenRequestsMs = 10_000;
 
 /** Returns `undefined` if the agent responds at once, as it does to an invalid duration. */
-export function parseWait({ method, target }: HttpRequest): Wait | undefined {
-  const at = target.indexOf("?");
-  if (at < 0) return undefined;
-  const query = new URLSearchParams(target.slice(at));
-  const wait = method === "GET" ? parseRead(target, query) : parseWrite(target, query);
+export function parseWait(request: ClassifiedRequest): Wait | undefined {
+  const wait = request.method === "GET" ? parseRead(request) : parseWrite(request);
   return wait !== undefined && wait.totalMs > 0 ? wait : undefined;
 }
 
-function parseRead(target: string, query: URLSearchParams): Wait | undefined {
-  const position = query.get("hash") ?? query.get("index") ?? "";
+function parseRead({ target, route }: ClassifiedRequest): Wait | undefined {
+  const hash = parameterOf(route, "hash");
+  const position = hash ?? parameterOf(route, "index") ?? "";
   if (position === "" || position === "0") return undefined;
-  const header = query.has("hash") ? "x-consul-contenthash" : "x-consul-index";
-  const givenMs = durationMs(query, "wait") ?? 0;
+  const header = hash === undefined ? "x-consul-index" : "x-consul-contenthash";
+  const givenMs = durationMs(route, "wait") ?? 0;
   return {
     totalMs: givenMs === 0 ? agentWaitMs : givenMs,
     target: (waitMs) => withDuration(target, "wait", Math.max(1, waitMs)),
@@ -38,18 +37,17 @@ function parseRead(target: string, query: URLSearchParams): Wait | undefined {
   };
 }
 
-function parseWrite(target: string, query: URLSearchParams): Wait | undefined {
-  const [givenMs, queueMs] = [durationMs(query, "wait"), durationMs(query, "queue")];
+function parseWrite({ target, route, traits: { waitsFor } }: ClassifiedRequest): Wait | undefined {
+  if (waitsFor === undefined) return undefined;
+  const [givenMs, queueMs] = [durationMs(route, "wait"), durationMs(route, "queue")];
   if ((queueMs ?? givenMs ?? 0) > coordinationWaitMsMax) return undefined;
-  if (target.startsWith("/v1/queue/claim/" satisfies RoutePrefix))
+  if (waitsFor === "item")
     return {
       totalMs: givenMs ?? 0,
       target: (waitMs) => withDuration(target, "wait", waitMs),
       isPending: hasBody("[]"),
     };
-  if (!/^\/v1\/(?:kv|barrier)\//u.test(target)) return undefined;
-  const stayMs =
-    queueMs ?? (target.startsWith("/v1/kv/" satisfies RoutePrefix) ? 0 : (givenMs ?? agentWaitMs));
+  const stayMs = queueMs ?? givenMs ?? agentWaitMs;
   const totalMs = Math.min(stayMs, givenMs ?? stayMs);
   return {
     totalMs,
@@ -66,13 +64,11 @@ function hasBody(text: string): Wait["isPending"] {
 }
 
 /** Returns `NaN` for an invalid duration. */
-function durationMs(query: URLSearchParams, name: string): number | undefined {
-  const text = query.get(name);
-  return text === null ? undefined : Math.ceil((parseDuration(text) ?? Number.NaN) / millisecondNs);
+function durationMs(route: RequestRoute, name: string): number | undefined {
+  const text = parameterOf(route, name);
+  return text === undefined ? undefined : Math.ceil((parseDuration(text) ?? Number.NaN) / millisecondNs);
 }
 
-function withDuration(target: string, name: string, ms: number): string {
-  const [path, query = ""] = target.split("?");
-  const others = query.split("&").filter((pair) => !pair.startsWith(`${name}=`));
-  return `${path}?${[...others, `${name}=${ms}ms`].join("&")}`;
+function withDuration(target: string, name: "wait" | "queue", ms: number): string {
+  return withParameter(target, name, `${ms}ms`);
 }

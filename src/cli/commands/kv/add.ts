@@ -26,7 +26,7 @@ A missing key counts as 0. Requires Proconsul servers.`,
     const target = { key: key.replace(/^\//u, ""), ttlMs: optionalMs(context.flags.ttl) };
     const sum = await writeOnce(context, {
       client,
-      send: (idempotencyKey) => kvAdd(client, { ...target, idempotencyKey }, BigInt(delta)),
+      send: (repeating, idempotencyKey) => kvAdd(repeating, { ...target, idempotencyKey }, BigInt(delta)),
       explain: (reason) => `Error! Failed adding to ${key}: ${reason}`,
     });
     context.out(String(sum));

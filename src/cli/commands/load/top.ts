@@ -1,6 +1,6 @@
 /** Shows the heaviest callers or the slow requests. */
 import { StatusError } from "../../../client/http/errors.ts";
-import { isTransient, problemOf } from "../../../client/http/problem.ts";
+import { isTransientError } from "../../../client/http/problem.ts";
 import { groupings, type LoadReport, type LoadSelector } from "../../../client/load/load.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
@@ -125,8 +125,7 @@ async function refresh(
       screen.draw(frame);
     } catch (error) {
       if (stop.signal.aborted) return;
-      const problem = problemOf(error);
-      if (!(error instanceof ProconsulError) || problem === undefined || !isTransient(problem)) throw error;
+      if (!isTransientError(error)) throw error;
       screen.draw([`Out of date, retrying: ${error.message}`, ...frame]);
     }
   }

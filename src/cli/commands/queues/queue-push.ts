@@ -1,6 +1,5 @@
 /** `queue push`. */
 import { kvSequence } from "../../../client/kv/counters.ts";
-import { requireDelays } from "../../../client/queues/support.ts";
 import { queuePrefix } from "../../../client/queues/queue-claim.ts";
 import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { durationFlag } from "../../../lib/go/flag-table.ts";
@@ -36,9 +35,12 @@ DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul
       delayMs: optionalMs(delay),
     };
     const explain = (reason: string): string => `Error appending the item: ${reason}`;
-    const check = delay > 0n ? () => requireDelays(client, target.key) : undefined;
-    const send = (idempotencyKey: string) => kvSequence(client, { ...target, idempotencyKey }, value);
-    context.out(await writeOnce(context, { client, check, send, explain }));
+    const key = await writeOnce(context, {
+      client,
+      send: (repeating, idempotencyKey) => kvSequence(repeating, { ...target, idempotencyKey }, value),
+      explain,
+    });
+    context.out(key);
     const hint = optionHint(pushFlags, data);
     if (hint !== undefined) context.err(`Warning: the item looks like an option.\n${hint}`);
     return 0;

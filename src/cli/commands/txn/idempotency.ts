@@ -1,14 +1,18 @@
-import { StatusError, TransportError } from "../../../client/http/errors.ts";
+import { StatusError, UnsupportedError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { coverageOf, covers, isOutageResponse, isRefusal } from "../../../client/http/receipts.ts";
+import { coverageOf, isRefusal } from "../../../client/http/receipts.ts";
 import { noFeatureText, probeCoordination } from "../../../client/locks/support.ts";
 import { backoffMs } from "../../../lib/async/backoff.ts";
-import { pause } from "../../../lib/async/pause.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { CommandFailure } from "../../command.ts";
 import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
+import { Delivery } from "../../../client/http/delivery.ts";
+import { classify, type ClassifiedRequest } from "../../../client/http/request-traits.ts";
+import type { HttpReply, HttpTransport } from "../../../client/http/transport.ts";
+import { requireDelays } from "../../../client/queues/support.ts";
+import { bufferReply } from "../../../client/http/buffered-reply.ts";
 
 const keyBytes = 18;
 /** Time for which a write is repeated. Outlasts an election or an agent's restart. */
@@ -28,9 +32,8 @@ interface KeyContext {
 
 interface KeyedWrite<Result> {
   readonly client: HttpClient;
-  /** Rejects if the agent lacks a further feature that the write needs. */
-  readonly check?: (() => Promise<void>) | undefined;
-  send(idempotencyKey: string): Promise<Result>;
+  /** Sends one request through this client, which repeats it. */
+  send(client: HttpClient, idempotencyKey: string): Promise<Result>;
   explain(reason: string): string;
 }
 
@@ -45,45 +48,45 @@ export async function writeOnce<Result>(
   const given = flags["idempotency-key"];
   const key = given || toBase64(host.randomBytes(keyBytes));
   const { clock } = host;
-  const endMs = clock.monotonicMs() + repeatMs;
-  /** The failure of the last attempt whose outcome is unknown. */
-  let pending: ProconsulError | undefined;
-  for (let retry = 0; ; retry += 1) {
-    let support: Support | undefined;
-    let isSent = false;
-    try {
-      // Asked before each attempt, since an agent that has restarted may be another release.
-      support = await readSupport(write.client);
-      if (pending !== undefined && support !== "receipts")
-        throw unknownOutcome(write.explain(pending.message), given, key);
-      if (support === "none") throw new CommandFailure(explainQuery(noFeatureText));
-      await write.check?.();
-      isSent = true;
-      return await write.send(key);
-    } catch (error) {
-      if (!(error instanceof ProconsulError) || error instanceof CommandFailure) throw error;
-      const isStatus = error instanceof StatusError;
-      if (isSent && !(isStatus && isRefusal(error.status))) pending = error;
-      // An agent that never responded is more likely a wrong address than a restart.
-      const mayRestart = error instanceof TransportError && (retry > 0 || support !== undefined);
-      const isPassing = isStatus ? isOutageResponse(error.status, error.body) : mayRestart;
-      if (isPassing && (!isSent || support === "receipts")) {
-        await pause(clock, backoffMs(backoff, retry));
-        if (clock.monotonicMs() < endMs) continue;
-      }
-      const message = support === undefined ? explainQuery(error.message) : write.explain(error.message);
-      throw pending === undefined ? new CommandFailure(message) : unknownOutcome(message, given, key);
-    }
+  const progress = { hasResponded: false, isProbing: false };
+  const policy = {
+    clock,
+    endMs: clock.monotonicMs() + repeatMs,
+    retryMs: (count: number) => backoffMs(backoff, count),
+    // An agent that never responded is more likely a wrong address than a restart.
+    isRetryable: (error: unknown) => (progress.hasResponded ||= error instanceof StatusError),
+  };
+  let tracked: Delivery | undefined;
+  const deliver = (transport: HttpTransport, request: ClassifiedRequest): Promise<HttpReply> => {
+    const delivery = (tracked ??= new Delivery(request, policy));
+    const { features, variable } = request.traits;
+    return delivery.run(request.signal, async () => {
+      progress.isProbing = true;
+      // Precedes each attempt, since an agent that has restarted may be another release.
+      const probe = await probeCoordination(write.client);
+      progress.hasResponded = true;
+      if (features.includes("coordination") && !probe.isSupported && !delivery.mayBeApplied)
+        throw new UnsupportedError(noFeatureText);
+      progress.isProbing = false;
+      if (features.includes("delays")) await requireDelays(write.client, variable);
+      const takeBack = delivery.recordAttempt(probe.isSupported ? coverageOf(probe) : undefined);
+      const reply = await transport.send(request);
+      if (isRefusal(reply.status)) takeBack();
+      // A response that breaks off is repeated like a lost one.
+      return bufferReply(reply);
+    });
+  };
+  const client = write.client.through((transport) => ({
+    send: (request) => deliver(transport, classify(request)),
+    close: () => transport.close(),
+  }));
+  try {
+    return await write.send(client, key);
+  } catch (error) {
+    if (!(error instanceof ProconsulError) || error instanceof CommandFailure) throw error;
+    const message = progress.isProbing ? explainQuery(error.message) : write.explain(error.message);
+    throw tracked?.mayBeApplied === true ? unknownOutcome(message, given, key) : new CommandFailure(message);
   }
-}
-
-type Support = "none" | "coordination" | "receipts";
-
-/** An agent without the coordination API would overwrite the key instead. */
-async function readSupport(client: HttpClient): Promise<Support> {
-  const reply = await probeCoordination(client);
-  if (!reply.isSupported) return "none";
-  return covers(coverageOf(reply), "partial") ? "receipts" : "coordination";
 }
 
 function explainQuery(reason: string): string {

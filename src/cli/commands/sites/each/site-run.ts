@@ -10,6 +10,7 @@ import { withoutUrlSecrets } from "../../../../lib/text/secret-text.ts";
 import type { CliHost, OutputSink } from "../../../host.ts";
 import type { LoadedSite } from "../load.ts";
 import type { Invocation } from "./invocation.ts";
+import { isRefusal } from "../../../../client/http/receipts.ts";
 
 export interface SiteOutput {
   readonly exitCode: number;
@@ -26,8 +27,6 @@ export interface RunDeps {
   readonly bytesMax: number;
   readonly interrupted: AbortSignal;
 }
-
-const notImplemented = 501;
 
 export class SiteRun {
   readonly #site: LoadedSite;
@@ -162,5 +161,5 @@ export class SiteRun {
 /** A server error may come from a leader that lost its leadership after the append, or from a proxy's timeout. */
 function writeOutcomeOf(status: number): WriteOutcome {
   if (status < 300) return "applied";
-  return status < 500 || status === notImplemented ? "not-applied" : "unknown";
+  return isRefusal(status) ? "not-applied" : "unknown";
 }
