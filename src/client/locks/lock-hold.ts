@@ -2,9 +2,9 @@
 import { pause } from "../../lib/async/pause.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { RequestTimeout, requestWaitMsMax } from "../http/request-timeout.ts";
-import { isOutage } from "./outage.ts";
 import type { RenewedSession } from "../sessions/session.ts";
 import { LockError, type LockOptions, type LockProtocol } from "./shared-lock.ts";
+import { isTransientError } from "../http/problem.ts";
 
 export interface Acquisition {
   readonly session: RenewedSession;
@@ -84,7 +84,7 @@ export class LockHold {
         failureCount = 0;
       } catch (error) {
         if (!(error instanceof ProconsulError)) throw error;
-        if (failureCount >= monitorRetryCount || !isOutage(error))
+        if (failureCount >= monitorRetryCount || !isTransientError(error))
           return this.#lose(`failed to monitor it: ${error.message}`, error);
         failureCount += 1;
         // A non-blocking query returns immediately, which resets the count.

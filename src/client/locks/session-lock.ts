@@ -10,10 +10,11 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { LockHold, type Acquisition } from "./lock-hold.ts";
 import { blockingWaitMs, LockSessions, responseMs } from "./lock-sessions.ts";
-import { isInvalidSession, isOutage } from "./outage.ts";
+import { isInvalidSession } from "./outage.ts";
 import { type RenewedSession, unlessItFails } from "../sessions/session.ts";
 import { LockError, type LockOptions, type LockProtocol, type SharedLock } from "./shared-lock.ts";
 import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
+import { isTransientError } from "../http/problem.ts";
 
 /** Poll intervals during a lock delay, whose end triggers no notification. */
 const lockDelayBackoff = { firstMs: 25, maxMs: 2_000 };
@@ -103,7 +104,7 @@ export class SessionLock implements SharedLock {
         if (stop.aborted && error instanceof ProconsulError) return undefined;
         if (outages === undefined || !(error instanceof ProconsulError)) throw error;
         if (isInvalidSession(error)) await this.#dropSession(contention);
-        else if (!isOutage(error) || leftMs() <= 0) throw error;
+        else if (!isTransientError(error) || leftMs() <= 0) throw error;
         else if (contention.session?.gone.aborted !== true) outages.onRetry?.(error);
         contention.index = "0";
         delayMs = outages.retryMs(failureCount);
@@ -155,7 +156,7 @@ export class SessionLock implements SharedLock {
     const leftMs = (): number => endMs - clock.monotonicMs();
     const policy: RetryPolicy = {
       clock,
-      isRetryable: (error) => outages !== undefined && isOutage(error) && leftMs() > 0,
+      isRetryable: (error) => outages !== undefined && isTransientError(error) && leftMs() > 0,
       retryMs: (count) => Math.min(outages?.retryMs(count) ?? 0, leftMs()),
     };
     await retry(policy, async () => {

@@ -6,9 +6,9 @@ import { RequestTimeout } from "../http/request-timeout.ts";
 import { claimEndedReason, ClaimEnding, claimItem, type ClaimedItem, type Failure } from "./item-requests.ts";
 import { noDelaysText } from "./support.ts";
 import { kvRead } from "../kv/kv.ts";
-import { isOutage } from "../locks/outage.ts";
 import type { SessionDeps } from "../sessions/session.ts";
 import type { Attempt, AttemptOptions, HoldCheck, LockProtocol } from "../locks/shared-lock.ts";
+import { isTransientError } from "../http/problem.ts";
 
 const releaseTimeoutMs = 10_000;
 
@@ -66,7 +66,7 @@ export class QueueClaim implements LockProtocol {
       this.#earlyRelease = "done";
     } catch (error) {
       // The lock's `release` retries.
-      if (isOutage(error)) return;
+      if (isTransientError(error)) return;
       this.#failure = { reason };
       this.#earlyRelease = "none";
       throw error;

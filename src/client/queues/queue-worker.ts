@@ -8,7 +8,6 @@ import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { limitTransport } from "../http/limited-transport.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { responseMs } from "../locks/lock-sessions.ts";
-import { isOutage } from "../locks/outage.ts";
 import type { LockOptions, OutagePolicy } from "../locks/shared-lock.ts";
 import { unlessItFails } from "../sessions/session.ts";
 import { claimEndedReason, findEndedClaims, type ClaimedItem } from "./item-requests.ts";
@@ -24,6 +23,7 @@ import {
   type WorkerEvent,
 } from "./worker-machine.ts";
 import { WorkerSlot, type SlotOptions } from "./worker-slot.ts";
+import { isTransientError } from "../http/problem.ts";
 
 export interface WorkerOptions {
   readonly prefix: string;
@@ -69,7 +69,7 @@ export async function runWorker(options: WorkerOptions): Promise<WorkerSummary> 
 
 /** Agents refuse a session's TTL with status 500. */
 function isTransient(error: unknown): error is ProconsulError {
-  return isOutage(error) && !hasCode(error, codes.invalidSessionTtl);
+  return isTransientError(error) && !hasCode(error, codes.invalidSessionTtl);
 }
 
 async function storeSettings({ prefix, settings = {}, lock, stop }: WorkerOptions): Promise<void> {
