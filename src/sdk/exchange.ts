@@ -317,9 +317,12 @@ export class Exchange {
     const attempt = (): Promise<T> => work({ signal: deadline.signal, track });
     signal.throwIfAborted();
     try {
-      if (!isRead) return await attempt();
       const limits = { retries: retries ?? retriesDefault, signal: deadline.signal };
-      return await retry({ ...policy, ...limits, isRetryable: isTransientError }, attempt);
+      const result = await (isRead
+        ? retry({ ...policy, ...limits, isRetryable: isTransientError }, attempt)
+        : attempt());
+      deadline.release();
+      return result;
     } catch (error) {
       signal.throwIfAborted();
       const call = { ...this.call(name), idempotencyKey: delivery?.pendingKey };

@@ -75,6 +75,40 @@ describe.each([
   ["node", "node"],
   ["bun", process.execPath],
 ])("%s", (name, runtime) => {
+  test(
+    "keeps connections, sends a write once, and yields to a modified fetch",
+    async () => {
+      const {
+        authority,
+        leaf: { cert, key },
+      } = httpsCertificates();
+      const env = { PATH: process.env["PATH"], NODE_EXTRA_CA_CERTS: join(folder, "extra-ca.pem") };
+      writeFileSync(env.NODE_EXTRA_CA_CERTS, authority.cert);
+      const given = JSON.stringify({ bundle: join(folder, "sdk/client.js"), pair: { cert, key } });
+      const script = join(import.meta.dirname, "kept-connections.mjs");
+      expect((await run(runtime, [script, given], { env, timeout: slowMs })).stdout).toBe("ok\n");
+    },
+    slowMs,
+  );
+
+  test(
+    "idle connections do not keep the process alive",
+    async () => {
+      const script = join(folder, "idle.mjs");
+      const clients = Object.values(transports).map((options) => options());
+      // With both clocks stopped, no connection expires.
+      writeFileSync(
+        script,
+        `import { Consul } from "./sdk/client.js";
+      Date.now = performance.now = () => 1;
+      for (const options of ${JSON.stringify(clients)}) await new Consul(options).kv.put("idle", "");
+      console.log("ok");`,
+      );
+      expect((await run(runtime, [script], { timeout: slowMs / 3 })).stdout).toBe("ok\n");
+    },
+    slowMs,
+  );
+
   test.each(Object.entries(transports))(
     "%s",
     async (transport, options) => {

@@ -20,7 +20,7 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 export function fetchTransport(origin: string, fetchImpl: Fetch = fetch): HttpTransport {
   return {
     send: async (request) => {
-      const url = origin + preserveNamePath(preserveKeyPath(request.target));
+      const url = urlOf(origin, request.target);
       const init = await initOf(request);
       const reply = await exchange(fetchImpl, url, { ...init, redirect: "manual" });
       if (reply.type !== "opaqueredirect" || request.method !== "GET") return toReply(reply);
@@ -29,6 +29,11 @@ export function fetchTransport(origin: string, fetchImpl: Fetch = fetch): HttpTr
     },
     close: () => {},
   };
+}
+
+/** Returns a URL whose key or name survives normalization. Throws `ClientUseError`. */
+export function urlOf(origin: string, target: string): string {
+  return origin + preserveNamePath(preserveKeyPath(target));
 }
 
 /**
@@ -54,8 +59,7 @@ function preserveNamePath(target: string): string {
 }
 
 async function initOf({ method, headers, body, signal }: HttpRequest): Promise<RequestInit> {
-  const sent = Object.entries(headers).filter(([name]) => !forbiddenHeaders.has(name.toLowerCase()));
-  for (const [name, value] of sent) checkHeader(name, value);
+  const sent = headersOf(headers);
   // Browsers stream request bodies only over HTTP/2.
   const bytes = body === undefined || body instanceof Uint8Array ? body : await readAll(body);
   return {
@@ -68,12 +72,21 @@ async function initOf({ method, headers, body, signal }: HttpRequest): Promise<R
   };
 }
 
+/** Returns the trimmed headers, except those that the transport sets. Throws `ClientUseError`. */
+export function headersOf(headers: HttpRequest["headers"]): (readonly [string, string])[] {
+  return Object.entries(headers)
+    .filter(([name]) => !forbiddenHeaders.has(name.toLowerCase()))
+    .map(([name, value]) => [name, headerValue(name, value)]);
+}
+
 /** Throws `ClientUseError` where `fetch` would report a network error that quotes the value, such as a token. */
-function checkHeader(name: string, value: string): void {
+function headerValue(name: string, value: string): string {
   // `fetch` trims this white space.
-  const invalid = /[^\t -~\u0080-\u00FF]/u.exec(value.replaceAll(/^[\t\n\r ]+|[\t\n\r ]+$/gu, ""));
+  const trimmed = value.replaceAll(/^[\t\n\r ]+|[\t\n\r ]+$/gu, "");
+  const invalid = /[^\t -~\u0080-\u00FF]/u.exec(trimmed);
   if (invalid !== null)
     throw new ClientUseError(`Invalid character ${describeCharacter(invalid[0])} in the header ${name}`);
+  return trimmed;
 }
 
 async function exchange(fetchImpl: Fetch, url: string, init: RequestInit): Promise<Response> {
@@ -110,6 +123,6 @@ async function* chunksOf(body: ReadableStream<Uint8Array> | null): AsyncGenerato
   }
 }
 
-function networkError(cause: unknown): NetworkError {
+export function networkError(cause: unknown): NetworkError {
   return new NetworkError(messageOf(cause), { errno: "", address: undefined, cause });
 }

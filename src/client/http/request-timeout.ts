@@ -10,6 +10,7 @@ export class RequestTimeout implements Disposable {
   readonly #controller = new AbortController();
   readonly #caller: AbortSignal;
   #timer: Disposable | undefined;
+  #isReleased = false;
 
   /** Without a timeout, only the caller's signal or `end` aborts it. */
   constructor(clock: BaseClock, caller: AbortSignal, atMostMs?: number) {
@@ -27,13 +28,19 @@ export class RequestTimeout implements Disposable {
     this.#timer = this.#clock.after(atMostMs, this.end);
   }
 
-  readonly end = (): void => {
+  /** Stops the timeout without an abort, which is costly, now or on disposal. No response may be left unread. */
+  release(): void {
+    this.#isReleased = true;
     this.#timer?.[Symbol.dispose]();
     this.#caller.removeEventListener("abort", this.end);
+  }
+
+  readonly end = (): void => {
+    this.release();
     this.#controller.abort();
   };
 
   [Symbol.dispose](): void {
-    this.end();
+    if (!this.#isReleased) this.end();
   }
 }

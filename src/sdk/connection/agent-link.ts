@@ -1,20 +1,25 @@
+import { DirectTransport } from "../../client/http/direct/direct-transport.ts";
 import { fetchTransport, type Fetch } from "../../client/http/fetch-transport.ts";
-import type { HttpReply, HttpRequest } from "../../client/http/transport.ts";
+import type { HttpReply, HttpRequest, HttpTransport } from "../../client/http/transport.ts";
 import type { ConsulOptions } from "../options.ts";
 import type { PlainRequest } from "../put-sync.ts";
 import type { AgentAddress } from "./addresses.ts";
 import { budgetOf, type ConnectionBudget } from "./budget.ts";
 import { isRepeatable } from "./request-kinds.ts";
-import { socketFetch } from "./socket-fetch.ts";
 import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
+import { socketsOf } from "./sockets.ts";
+import { isStockFetch } from "./stock-fetch.ts";
 
 /** Sends requests to one agent. Their targets lack the agent's path prefix. */
 export class AgentLink {
   readonly address: AgentAddress;
   readonly budget: ConnectionBudget;
   readonly #options: ConsulOptions;
-  #fetch: Promise<Fetch> | undefined;
-  /** The latest socket options; `undefined` with the runtime's `fetch`. */
+  /** The outcome of `#open`, until a request fails. */
+  #opening: Promise<DirectTransport | undefined> | undefined;
+  #direct: DirectTransport | undefined;
+  #isClosed = false;
+  /** The latest socket options; `undefined` if `fetch` can reach the agent. */
   #socket: object | undefined;
 
   /** Throws `TypeError` for settings that the caller's `fetch` would ignore. */
@@ -30,16 +35,20 @@ export class AgentLink {
 
   async send(request: HttpRequest): Promise<HttpReply> {
     try {
-      const send = await (this.#fetch ??= this.#open());
-      // Bun's `fetch` sends a PUT or DELETE again if a reused connection breaks. Other runtimes ignore this option.
-      const sendOnce: Fetch = (url, init) => send(url, { ...init, keepalive: false });
-      const transport = fetchTransport(this.address.origin, isRepeatable(request) ? send : sendOnce);
+      const required = await (this.#opening ??= this.#open());
+      const transport = required ?? this.#choose(request);
       return await transport.send({ ...request, target: this.address.pathPrefix + request.target });
     } catch (error) {
       // The certificates may have been replaced.
-      if (request.signal?.aborted !== true) this.#fetch = undefined;
+      if (request.signal?.aborted !== true) this.#opening = undefined;
       throw error;
     }
+  }
+
+  /** Closes idle connections, and the others when they finish. Later requests keep no connection. */
+  close(): void {
+    this.#isClosed = true;
+    this.#direct?.close();
   }
 
   /** Returns `undefined` if requests need the caller's `fetch`. */
@@ -49,11 +58,27 @@ export class AgentLink {
     return { url: origin + pathPrefix + target, headers, socket: this.#socket };
   }
 
-  async #open(): Promise<Fetch> {
-    const { address } = this;
+  /** Returns the transport for a Unix socket or TLS settings, which `fetch` cannot take. */
+  async #open(): Promise<DirectTransport | undefined> {
     const { fetch, tls } = this.#options;
-    if (fetch !== undefined || !needsSocketOptions(address, tls)) return fetch ?? globalThis.fetch;
-    this.#socket = await loadSocketOptions(address, tls);
-    return socketFetch(address.endpoint.secure, this.#socket);
+    if (fetch !== undefined || !needsSocketOptions(this.address, tls)) return undefined;
+    this.#socket = await loadSocketOptions(this.address, tls);
+    return this.#replaceDirect();
+  }
+
+  #choose(request: HttpRequest): HttpTransport {
+    const { fetch } = this.#options;
+    if (fetch === undefined && isStockFetch()) return this.#direct ?? this.#replaceDirect();
+    const send: Fetch = fetch ?? globalThis.fetch;
+    // Bun's `fetch` sends a PUT or DELETE again if a reused connection breaks. Other runtimes ignore this option.
+    const sendOnce: Fetch = (url, init) => send(url, { ...init, keepalive: false });
+    return fetchTransport(this.address.origin, isRepeatable(request) ? send : sendOnce);
+  }
+
+  #replaceDirect(): DirectTransport {
+    this.#direct?.close();
+    this.#direct = new DirectTransport(this.budget.pool, socketsOf(this.address, this.#socket));
+    if (this.#isClosed) this.#direct.close();
+    return this.#direct;
   }
 }

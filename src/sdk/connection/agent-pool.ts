@@ -195,7 +195,7 @@ export class AgentPool {
     this.#schedulePing(agent);
     try {
       const reply = await agent.link.send({ ...request, signal: link.signal });
-      return { ...reply, body: endingWith(reply.body, link) };
+      return { ...reply, body: endingWith(reply.body, { [Symbol.dispose]: () => link.release() }) };
     } catch (error) {
       link.end();
       throw error;

@@ -1,9 +1,10 @@
 /** Divides the connections to an agent, which accepts 200 per client address by default. */
+import { ConnectionPool } from "../../client/http/direct/connection-pool.ts";
 import { orAborted } from "../../lib/async/or-aborted.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { ConsulOptions } from "../options.ts";
-import { hostProcess } from "../runtime.ts";
+import { backgroundClock, hostProcess } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
 
 /** Short requests queue only behind those of their own kind. */
@@ -16,7 +17,7 @@ interface Waiter {
   preempt(): void;
 }
 
-/** Leaves room for idle connections, and for other programs on the host. */
+/** Leaves room for other programs on the host. */
 const connectionsDefault = 128;
 /** A browser's limit per origin without HTTP/2. */
 const browserConnections = 6;
@@ -26,7 +27,7 @@ const reductionMs = 60_000;
 /** Refusals within this time count as one. */
 const burstMs = 1_000;
 
-/** The agent counts by address, so the clients of a process share a budget, as they share the pool of `fetch`. */
+/** The agent counts by address, so the clients of a process share a budget and its connections. */
 const budgets = new Map<string, ConnectionBudget>();
 
 /** Throws `TypeError` for an invalid `maxConnections`. */
@@ -41,12 +42,14 @@ export function budgetOf({ text, endpoint }: AgentAddress, options: ConsulOption
 }
 
 export class ConnectionBudget {
+  readonly pool: ConnectionPool;
   readonly #queues: Readonly<Record<RequestKind, Semaphore>>;
   readonly #waitsMax: number;
   readonly #waits = new Set<Waiter>();
   #reduction = { waitsMax: 0, atMs: -Infinity };
 
   constructor(total: number) {
+    this.pool = new ConnectionPool(backgroundClock, total);
     const share = (divisor: number): Semaphore => new Semaphore(Math.max(1, Math.floor(total / divisor)));
     this.#queues = { call: share(4), poll: share(16), renewal: share(16) };
     this.#waitsMax = Object.values(this.#queues).reduce((left, { limit }) => left - limit, total);

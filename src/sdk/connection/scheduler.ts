@@ -95,7 +95,9 @@ export class Scheduler {
     using reservation = this.#budget(request).reserve(this.#clock.monotonicMs(), waiter);
     if (reservation === undefined) return undefined;
     try {
-      return await this.#read({ ...request, signal: link.signal });
+      const reply = await this.#read({ ...request, signal: link.signal });
+      link.release();
+      return reply;
     } catch (error) {
       if (link.signal.aborted && !request.signal.aborted) return undefined;
       throw error;

@@ -1,4 +1,4 @@
-/** Resolves the options of `node:http` and `node:https` for connections that `fetch` cannot make portably. */
+/** Resolves Node's socket options for connections that `fetch` cannot make portably. */
 import { ClientSettingsError, ClientUseError } from "../../client/http/errors.ts";
 import { readTls } from "../../client/http/settings.ts";
 import type { TlsOptions } from "../options.ts";

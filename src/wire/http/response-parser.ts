@@ -1,7 +1,8 @@
 /**
  * Parses an HTTP/1 response as leniently as Go's net/http: health endpoints are often shell scripts.
  *
- * Each connection carries one response, so lenient framing cannot smuggle a second one. Source: RFC 9112.
+ * A connection carries another response only after `isReusable`, so lenient framing cannot smuggle one.
+ * Source: RFC 9112.
  */
 import { unreachable } from "../../lib/assert.ts";
 import { byteString, displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
@@ -15,6 +16,7 @@ const chunkLineBytesMax = 4_096;
 /** Further names, values of one name, and continuation lines are checked but not kept, which bounds memory. */
 const retainedMax = { names: 1_000, values: 32, foldedBytes: 65_536 };
 const alwaysRetained: ReadonlySet<string> = new Set([
+  "connection",
   "content-encoding",
   "content-length",
   "location",
@@ -23,6 +25,8 @@ const alwaysRetained: ReadonlySet<string> = new Set([
 /** Transfer codings that the reader of the body removes. */
 const compressions: ReadonlySet<string> = new Set(["gzip", "x-gzip", "deflate"]);
 const quotedBytesMax = 200;
+/** Enough to tell an empty line from anything longer. */
+const tailBytesMax = 3;
 const lineFeed = 0x0a;
 
 export interface ResponseHead {
@@ -47,6 +51,8 @@ export class ResponseParser {
   /** Bytes left of the body or the chunk; infinite if the body ends with the connection. */
   #left = 0;
   #head: ResponseHead | undefined;
+  /** The first bytes after the body or the last chunk. */
+  #tail = "";
 
   /** `onBody` receives views of the pushed bytes. */
   constructor(method: string, onBody: (bytes: Uint8Array) => void) {
@@ -63,6 +69,19 @@ export class ResponseParser {
     return this.#phase === "done";
   }
 
+  get endsWithConnection(): boolean {
+    return this.#left === Number.POSITIVE_INFINITY;
+  }
+
+  /** True if the connection is persistent, the framing was unambiguous, and the pushed bytes end with the response. */
+  get isReusable(): boolean {
+    const { isHttp10, status } = this.#statusLine;
+    if (!this.isDone || this.endsWithConnection || isHttp10 || status === 101) return false;
+    if (this.#fields.get("connection")?.some((value) => /\bclose\b/iu.test(value)) === true) return false;
+    if (!this.#fields.has("transfer-encoding")) return this.#tail === "";
+    return this.#tail === "\r\n" && !this.#fields.has("content-length");
+  }
+
   /** Ignores bytes after the response. Throws `DecodeError`. */
   push(bytes: Uint8Array): void {
     let at = 0;
@@ -70,11 +89,13 @@ export class ResponseParser {
       const isData = this.#phase === "data" || this.#phase === "chunk data";
       at += isData ? this.#takeData(bytes.subarray(at)) : this.#takeLine(bytes.subarray(at));
     }
+    if (at < bytes.length)
+      this.#tail += byteString(bytes.subarray(at, at + tailBytesMax - this.#tail.length));
   }
 
   /** Reports the end of the connection. Throws `DecodeError` if the response is incomplete. */
   end(): void {
-    if (this.#left === Number.POSITIVE_INFINITY) this.#phase = "done";
+    if (this.endsWithConnection) this.#phase = "done";
     if (this.#phase === "status" && this.#line !== "") parseStatusLine(this.#line);
     if (this.#phase !== "done") throw new DecodeError(this.#headBytes === 0 ? "EOF" : "unexpected EOF");
   }

@@ -1,0 +1,22 @@
+import { headersOf, urlOf } from "../fetch-transport.ts";
+import type { HttpRequest } from "../transport.ts";
+
+/** Encodes an HTTP/1.1 request with the path and headers that `fetchTransport` sends. Throws `ClientUseError`. */
+export function encodeRequest(
+  { method, target, headers }: HttpRequest,
+  body: Uint8Array | undefined,
+  { origin, acceptsGzip }: { readonly origin: string; readonly acceptsGzip: boolean },
+): Uint8Array {
+  const { host, pathname, search } = new URL(urlOf(origin, target));
+  let head = `${method} ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: proconsul-client\r\n`;
+  for (const [name, value] of headersOf(headers)) head += `${name}: ${value}\r\n`;
+  if (acceptsGzip) head += "Accept-Encoding: gzip\r\n";
+  if (method === "GET") head += "Cache-Control: no-cache\r\n";
+  const length = body?.length ?? 0;
+  if (length > 0 || method === "PUT" || method === "POST") head += `Content-Length: ${length}\r\n`;
+  head += "\r\n";
+  const bytes = new Uint8Array(head.length + length);
+  for (let at = 0; at < head.length; at += 1) bytes[at] = head.charCodeAt(at);
+  if (body !== undefined) bytes.set(body, head.length);
+  return bytes;
+}

@@ -1,0 +1,94 @@
+/** Connects the direct transport to `node:net`, `node:tls` and `node:zlib`. */
+import type { Socket } from "../../client/http/direct/connection.ts";
+import type { Sockets } from "../../client/http/direct/direct-transport.ts";
+import { backgroundClock, builtinModule, hostProcess } from "../runtime.ts";
+import type { AgentAddress } from "./addresses.ts";
+
+interface NodeSocket extends Socket {
+  setNoDelay(isOn: boolean): void;
+  setKeepAlive(isOn: boolean, delayMs: number): void;
+}
+
+interface Connector {
+  connect(options: object, onReady: () => void): NodeSocket;
+}
+
+interface Modules {
+  readonly net: Connector & { isIP(host: string): number };
+  readonly tls: Connector;
+  readonly stream: { pipeline(source: object, sink: object, onEnd: () => void): void };
+  readonly zlib: {
+    readonly constants: { readonly Z_SYNC_FLUSH: number };
+    createUnzip(options: object): AsyncIterable<Uint8Array>;
+  };
+}
+
+/** Both are the same as in Node's `fetch`. */
+const connectTimeoutMs = 10_000;
+const tcpKeepAliveMs = 60_000;
+
+/** Captured on import, because an application's tests may install fake timers. */
+const { setImmediate: immediately = queueMicrotask } = (hostProcess?.getBuiltinModule?.("node:timers") ??
+  {}) as {
+  readonly setImmediate?: (callback: () => void) => void;
+};
+
+/** `settings` come from `loadSocketOptions`. Throws `ClientUseError` if the runtime lacks the modules. */
+export function socketsOf({ origin, endpoint }: AgentAddress, settings: object = {}): Sockets {
+  const connector = load(endpoint.secure ? "tls" : "net");
+  const isTcp = endpoint.kind === "tcp";
+  const host = isTcp ? endpoint.host : "localhost";
+  const options = {
+    ...(isTcp ? { host, port: endpoint.port } : { path: endpoint.path }),
+    // SNI allows only hostnames.
+    ...(endpoint.secure && load("net").isIP(host) === 0 ? { servername: host } : {}),
+    ...settings,
+  };
+  const dial = (onReady: () => void): Socket => {
+    const socket: NodeSocket = connector.connect(options, () => {
+      endTimeout();
+      if (isTcp) {
+        socket.setNoDelay(true);
+        socket.setKeepAlive(true, tcpKeepAliveMs);
+      }
+      onReady();
+    });
+    const endTimeout = startConnectTimeout(socket);
+    socket.on("close", endTimeout);
+    return socket;
+  };
+  const poll = (): Promise<void> => new Promise((resolve) => afterPoll(resolve));
+  return { origin, key: JSON.stringify(options), acceptsGzip: isTcp, dial, poll, decompress };
+}
+
+function startConnectTimeout(socket: Socket): () => void {
+  let isOver = false;
+  const expire = (): void => {
+    if (isOver) return;
+    socket.destroy(Object.assign(new Error("connect ETIMEDOUT"), { code: "ETIMEDOUT", syscall: "connect" }));
+  };
+  // The connection may have been established while this process was stopped.
+  const timer = backgroundClock.after(connectTimeoutMs, () => afterPoll(expire));
+  return () => {
+    isOver = true;
+    timer[Symbol.dispose]();
+  };
+}
+
+/** The first callback may run before the event loop polls again; the second cannot. */
+function afterPoll(callback: () => void): void {
+  immediately(() => immediately(callback));
+}
+
+function decompress(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const zlib = load("zlib");
+  // Accepts an empty body, as `fetch` does.
+  const output = zlib.createUnzip({ finishFlush: zlib.constants.Z_SYNC_FLUSH });
+  // The reader of `output` gets any error.
+  load("stream").pipeline(body, output, () => undefined);
+  return output;
+}
+
+function load<Name extends keyof Modules>(name: Name): Modules[Name] {
+  return builtinModule(`node:${name}`, "a Unix socket or a TLS setting") as Modules[Name];
+}
