@@ -165,14 +165,6 @@ export class Exchange {
       partition: defaults.partition,
       renderFailure: renderExchangeFailure,
       basicAuth: undefined,
-      // The links handle TLS.
-      tls: {
-        authorities: undefined,
-        certificate: undefined,
-        key: undefined,
-        serverName: undefined,
-        verify: true,
-      },
     });
   }
 

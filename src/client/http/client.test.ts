@@ -115,7 +115,7 @@ describe("settings", () => {
     expect(settings).toMatchObject({
       endpoint: { kind: "tcp", secure: true, authority: "a:1" },
       renderFailure: renderExchangeFailure,
-      basicAuth: { user: "me", password: "p:w" },
+      basicAuth: `Basic ${btoa("me:p:w")}`,
       namespace: "ns",
       tls: { authorities: [pem("CA")], verify: false, serverName: "server.dc1" },
     });
@@ -190,7 +190,7 @@ const settings: ClientSettings = {
   pathPrefix: "/p",
   token: "t",
   renderFailure: renderExchangeFailure,
-  basicAuth: { user: "me", password: "pw" },
+  basicAuth: `Basic ${btoa("me:pw")}`,
   tls: {
     authorities: undefined,
     certificate: undefined,

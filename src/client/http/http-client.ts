@@ -71,6 +71,9 @@ export interface ApiReply {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
+/** TLS is the concern of the transport. */
+type Settings = Omit<ClientSettings, "tls"> & Partial<Pick<ClientSettings, "tls">>;
+
 const uiPath = /\/ui(?:\/|$)/u;
 const uiAdvice = "remove /ui and what follows from the agent's address";
 const redirectsMax = 10;
@@ -116,9 +119,9 @@ export async function* replay(chunks: readonly Uint8Array[]): AsyncGenerator<Uin
 /** Calls one agent. */
 export class HttpClient {
   readonly #transport: HttpTransport;
-  readonly #settings: ClientSettings;
+  readonly #settings: Settings;
 
-  constructor(transport: HttpTransport, settings: ClientSettings) {
+  constructor(transport: HttpTransport, settings: Settings) {
     this.#transport = transport;
     this.#settings = settings;
   }
@@ -257,10 +260,7 @@ export class HttpClient {
     const { endpoint, token, basicAuth } = this.#settings;
     headers["Host"] = authorityOf(endpoint);
     if (token !== "") headers["X-Consul-Token"] = token;
-    if (basicAuth !== undefined) {
-      const bytes = new TextEncoder().encode(`${basicAuth.user}:${basicAuth.password}`);
-      headers["Authorization"] = `Basic ${btoa(String.fromCharCode(...bytes))}`;
-    }
+    if (basicAuth !== undefined) headers["Authorization"] = basicAuth;
     if (request.json !== undefined) headers["Content-Type"] = "application/json";
     if (request.body !== undefined) headers["Content-Type"] = "application/octet-stream";
     return headers;

@@ -16,6 +16,7 @@ import { parseToken } from "../../domain/token-text.ts";
 import { parseAddress } from "./address.ts";
 import { ClientSettingsError } from "./errors.ts";
 import type { HttpEndpoint, TlsMaterial } from "./transport.ts";
+import { toBase64 } from "../../lib/bytes/base64.ts";
 
 /** Explicit options; an absent field falls back to the environment. */
 export interface ClientOptions {
@@ -43,7 +44,8 @@ export interface ClientSettings {
   readonly tokenFile?: string;
   /** Words a network error. It is injected, so that browsers, which hide the cause, do not load Go's texts. */
   readonly renderFailure: typeof renderExchangeFailure;
-  readonly basicAuth: { readonly user: string; readonly password: string } | undefined;
+  /** Value of the `Authorization` header. */
+  readonly basicAuth: string | undefined;
   readonly tls: TlsMaterial;
   readonly datacenter: string | undefined;
   readonly namespace: string | undefined;
@@ -80,12 +82,9 @@ function flagFromEnv(sources: SettingsSources, name: string): boolean | undefine
   return value ?? false;
 }
 
-function parseBasicAuth(text: string | undefined): ClientSettings["basicAuth"] {
+function parseBasicAuth(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
-  const colon = text.indexOf(":");
-  return colon < 0
-    ? { user: text, password: "" }
-    : { user: text.slice(0, colon), password: text.slice(colon + 1) };
+  return `Basic ${toBase64(new TextEncoder().encode(text.includes(":") ? text : `${text}:`))}`;
 }
 
 /** Awaits `work`, reporting file and decode errors as `Error loading WHAT: …`. */
