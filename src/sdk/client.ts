@@ -25,6 +25,7 @@ export type * from "./service-types.ts";
 export type {
   BackoffOptions,
   CallOptions,
+  CloseOptions,
   ConnectionEvents,
   ConsulOptions,
   OpenReply,

@@ -4,16 +4,18 @@
  * Runs in any runtime that has `fetch`.
  */
 import type { Call, Method, ParametersOf, PathOf, ResponseOf, Watch } from "./calls.ts";
-import { discover } from "./discover.ts";
+import { discover } from "./discovery/discover.ts";
 import { Exchange } from "./exchange.ts";
 import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "./held.ts";
 import { instancesCall, toInstances } from "./instances.ts";
 import { jsonCodec, textCodec } from "./kv/codecs.ts";
 import { Kv } from "./kv/kv.ts";
+import { readLeader, watchLeader } from "./locks/leader.ts";
 import { acquireLock, acquireSlot, lead, passBarrier, runLocked } from "./locks/locks.ts";
 import { openMirrors, type Mirrors } from "./mirrors/mirrors.ts";
 import type {
   CallOptions,
+  CloseOptions,
   ConnectionEvents,
   ConsulOptions,
   OpenReply,
@@ -37,15 +39,17 @@ import { streamRows } from "./stream.ts";
 import { openCounter } from "./kv/counter.ts";
 import { openQueue } from "./queues/queue.ts";
 import { runTxn } from "./txn/txn.ts";
-import type { BarrierOptions } from "./locks/types.ts";
+import type { BarrierOptions, ElectionLeader } from "./locks/types.ts";
 import type { Counter } from "./kv/counter-types.ts";
 import type { Queue } from "./queues/types.ts";
 import type { TxnBranches, TxnOperation, TxnOutcome } from "./txn/types.ts";
 import { toKey } from "./keys.ts";
 import type { Parser } from "./kv/types.ts";
 
+const closeMs = 10_000;
+
 /** Client for a cluster's HTTP API. Sends nothing until the first call. */
-export class Consul {
+export class Consul implements AsyncDisposable {
   readonly #exchange: Exchange;
   /** The KV store, with text values: `await consul.kv.get("color")`. `kv.json()` and `kv.bytes()` have other values. */
   readonly kv: Kv<string>;
@@ -144,7 +148,9 @@ export class Consul {
    * extension, which Consul agents reject. The topics are listed in docs/build/watches.md.
    */
   stream(topics: readonly string[], options: StreamOptions = {}): AsyncGenerator<StreamEvent, void, void> {
-    return streamRows(this.#exchange, topics, options);
+    return this.#exchange.lifetime.follow(options, (signal) =>
+      streamRows(this.#exchange, topics, { ...options, signal }),
+    );
   }
 
   /** Acquires the distributed lock on `key`, on Proconsul in order of arrival. It is held until released or lost. */
@@ -156,12 +162,12 @@ export class Consul {
    * Runs `work` while holding the lock on `key`, and returns its result. Rejects with `LOCK_LOST` if the lock was lost
    * before `work` finished.
    */
-  async withLock<T>(
+  withLock<T>(
     key: string,
     work: (lock: HeldLock) => T | Promise<T>,
     options: KeyLockOptions = {},
   ): Promise<T> {
-    return runLocked(await this.lock(key, options), work);
+    return runLocked(this.#exchange, { key, work }, options);
   }
 
   /** Acquires one of `limit` slots of the semaphore at `prefix`, waiting until one is free. */
@@ -176,6 +182,19 @@ export class Consul {
    */
   lead(key: string, options: LeadOptions = {}): AsyncGenerator<HeldLock, void, void> {
     return lead(this.#exchange, key, options);
+  }
+
+  /** Returns the leader of the election on `key`, if there is one, without standing for it. */
+  leader(key: string, options: CallOptions = {}): Promise<ElectionLeader | undefined> {
+    return readLeader(this.#exchange, toKey(key), options);
+  }
+
+  /** Yields the result of `leader`, then each changed one. */
+  watchLeader(
+    key: string,
+    options: WatchOptions = {},
+  ): AsyncGenerator<ElectionLeader | undefined, void, void> {
+    return watchLeader(this.#exchange, toKey(key), options);
   }
 
   /** Returns the counter at `key`. Needs Proconsul. */
@@ -196,6 +215,21 @@ export class Consul {
   /** Runs a list of KV operations, or one of two branches, atomically. Rejects with `CONFLICT` after a rollback. */
   txn(txn: TxnBranches | readonly TxnOperation[], options: CallOptions = {}): Promise<TxnOutcome> {
     return runTxn(this.#exchange, txn, options);
+  }
+
+  /**
+   * Ends everything that the client has started, so that the process can exit: deregisters instances, drains workers,
+   * ends watches and releases locks. Later calls reject with `CLOSED`. Idempotent, and resolves even in an outage.
+   */
+  async close({ timeoutMs = closeMs }: CloseOptions = {}): Promise<void> {
+    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0))
+      throw new TypeError("close: timeoutMs must be 0 or more");
+    await this.#exchange.lifetime.close(timeoutMs);
+  }
+
+  /** Closes the client at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   #call<M extends Method>(method: M): Call<M, CallOptions> {

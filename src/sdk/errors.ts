@@ -17,6 +17,7 @@
  * - `NO_INSTANCES`: the service has no healthy instance
  * - `LOCK_INVALID`: the key cannot be used as a lock or semaphore
  * - `LOCK_LOST`: a held lock was lost
+ * - `CLOSED`: the client was closed
  */
 export type ConsulErrorCode =
   | "ECONNREFUSED"
@@ -36,7 +37,8 @@ export type ConsulErrorCode =
   | "CONFLICT"
   | "NO_INSTANCES"
   | "LOCK_INVALID"
-  | "LOCK_LOST";
+  | "LOCK_LOST"
+  | "CLOSED";
 
 /** A coarser classification than `ConsulErrorCode`, which new code should use. */
 export type ConsulErrorKind =
@@ -67,6 +69,7 @@ const kinds: Readonly<Record<ConsulErrorCode, ConsulErrorKind>> = {
   INVALID_RESPONSE: "refused",
   INVALID_VALUE: "refused",
   CONFLICT: "refused",
+  CLOSED: "refused",
   LOCK_INVALID: "lock",
   LOCK_LOST: "lock",
 };

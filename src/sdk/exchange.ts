@@ -24,6 +24,7 @@ import { Scheduler } from "./connection/scheduler.ts";
 import { agentWaitMs } from "./connection/waits.ts";
 import { ConsulError } from "./errors.ts";
 import { toConsulError, type Call } from "./failures.ts";
+import { closedError, Lifetime, type Scope } from "./lifetime.ts";
 import type { CallDefaults, CallOptions, ConsulOptions, OpenReply, Reply, WatchOptions } from "./options.ts";
 import type { PlainRequest } from "./put-sync.ts";
 import { toRequest, type RouteCall } from "./route-call.ts";
@@ -73,6 +74,7 @@ const decoder = new TextDecoder();
 
 export class Exchange {
   readonly agents: AgentPool;
+  readonly lifetime: Lifetime = new Lifetime(clock);
   readonly #defaults: ConsulOptions;
   readonly #scheduler: Scheduler;
   readonly #credentials: Credentials;
@@ -86,6 +88,8 @@ export class Exchange {
     };
     this.#credentials = new Credentials(options);
     const links = addressesOf(options).map((address) => new AgentLink(address, options));
+    for (const link of links)
+      this.lifetime.add({ stage: "cleanup", isAwaited: () => false, abort: () => link.close() });
     this.agents = new AgentPool(links, { clock: backgroundClock, pingTimeoutMs: options.pingTimeoutMs });
     this.#scheduler = new Scheduler(this.agents, clock);
   }
@@ -145,6 +149,7 @@ export class Exchange {
     const { endpoint, pathPrefix } = this.agents.current.address;
     const transport: HttpTransport = {
       send: async (request) => {
+        this.lifetime.checkOpen();
         const signal =
           request.signal ?? deadline ?? AbortSignal.timeout(Math.min(timerMsMax, this.timeoutMs(options)));
         // Each agent may have its own prefix.
@@ -186,9 +191,22 @@ export class Exchange {
       const reply = await this.#send(routeCall, { ...options, isStreamed: true, track }, lifetime.signal);
       if (reply.status === 404) throw new StatusError(404, decoder.decode(await readAll(reply.body)).trim());
       signal.removeEventListener("abort", end);
-      const body = bodyOf(reply.body, { call: this.call(plan.name), signal: options.signal, end });
+      const scope = this.#bodyScope(options, end);
+      const body = bodyOf(reply.body, this.call(plan.name), scope);
       return { index: reply.indexText ?? "0", header: (name) => reply.header(name), body };
     });
+  }
+
+  /** Calls `end` when the caller's signal aborts or the client closes. */
+  #bodyScope(options: CallOptions, end: () => void): Scope {
+    try {
+      const scope = this.lifetime.scope({ stage: "cleanup", isAwaited: () => false }, options);
+      scope.signal.addEventListener("abort", end);
+      return scope;
+    } catch (error) {
+      end();
+      throw error;
+    }
   }
 
   /** Runs a read of the underlying client, with the timeout, retries and errors of `request`. */
@@ -234,10 +252,12 @@ export class Exchange {
   changes<T>(watched: Watched<T>, options: WatchOptions): AsyncGenerator<T, void, void> {
     const { token, datacenter, namespace, consistency } = options;
     const key = JSON.stringify([watched.key, token, datacenter, namespace, consistency]);
-    return watchChanges(
-      { call: this.call(watched.name), retry: this.retryPolicy(), queries: this.#queries },
-      { ...watched, key, topic: () => this.#streamTopic(watched.topic, options) },
-      options,
+    return this.lifetime.follow(options, (signal) =>
+      watchChanges(
+        { call: this.call(watched.name), retry: this.retryPolicy(), queries: this.#queries },
+        { ...watched, key, topic: () => this.#streamTopic(watched.topic, options) },
+        { ...options, signal },
+      ),
     );
   }
 
@@ -306,6 +326,7 @@ export class Exchange {
     const track = (request: ClassifiedRequest): Delivery =>
       (delivery = new Delivery(request, { ...policy, endMs }));
     using deadline = new RequestTimeout(clock, signal, timeMs);
+    using _call = this.lifetime.add({ stage: "cleanup", isAwaited: () => waitMs === 0, abort: deadline.end });
     const attempt = (): Promise<T> => work({ signal: deadline.signal, track });
     signal.throwIfAborted();
     try {
@@ -318,31 +339,26 @@ export class Exchange {
     } catch (error) {
       signal.throwIfAborted();
       const call = { ...this.call(name), idempotencyKey: delivery?.pendingKey };
+      if (this.lifetime.isClosed) throw closedError(call.idempotencyKey);
       throw deadline.signal.aborted ? timeoutError(call, timeMs, error) : toConsulError(error, call);
     }
   }
 }
 
-/** Yields a streamed body, with the errors of a call. The signal ends the request until the body is read. */
-function bodyOf(
+/** Yields a streamed body, with the errors of a call, and then disposes of its scope. */
+async function* bodyOf(
   chunks: AsyncIterable<Uint8Array>,
-  {
-    call,
-    signal,
-    end,
-  }: { readonly call: Call; readonly signal: AbortSignal | undefined; end(this: void): void },
+  call: Call,
+  scope: Scope,
 ): AsyncIterable<Uint8Array> {
-  signal?.addEventListener("abort", end);
-  return (async function* () {
-    try {
-      yield* chunks;
-    } catch (error) {
-      signal?.throwIfAborted();
-      throw toConsulError(error, call);
-    } finally {
-      signal?.removeEventListener("abort", end);
-    }
-  })();
+  try {
+    yield* chunks;
+  } catch (error) {
+    scope.signal.throwIfAborted();
+    throw toConsulError(error, call);
+  } finally {
+    scope[Symbol.dispose]();
+  }
 }
 
 function identityOf({ value, text }: Read): string {

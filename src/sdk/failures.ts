@@ -3,6 +3,7 @@ import { StatusError } from "../client/http/errors.ts";
 import { isTransient, problemOf, type Problem } from "../client/http/problem.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { codeOfKind, ConsulError, type ConsulErrorCode } from "./errors.ts";
+import { ClientClosedError, closedError } from "./lifetime.ts";
 
 /** The failed call, for error messages. */
 export interface Call {
@@ -30,6 +31,7 @@ export function toConsulError(error: unknown, call: Call): unknown {
 export function consulErrorOf(error: ProconsulError, { name, host, idempotencyKey }: Call): ConsulError {
   // A lock error wraps the failed request as its cause.
   const causes = causesOf(error);
+  if (causes.some((cause) => cause instanceof ClientClosedError)) return closedError(idempotencyKey);
   const problem = causes.map(problemOf).find((one) => one !== undefined);
   const details = {
     idempotencyKey,
@@ -65,6 +67,6 @@ function codeOf(problem: Problem | undefined): ConsulErrorCode {
 }
 
 /** Returns an error and its chain of causes. */
-function causesOf(error: unknown): readonly Error[] {
+export function causesOf(error: unknown): readonly Error[] {
   return error instanceof Error ? [error, ...causesOf(error.cause)] : [];
 }

@@ -55,6 +55,12 @@ export interface ConsulOptions extends CallDefaults {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
+/** Options for `Consul.close`. */
+export interface CloseOptions {
+  /** Time for running job handlers, `withLock` functions and terms of `lead` to end. Defaults to 10 s. */
+  readonly timeoutMs?: number | undefined;
+}
+
 /** TLS settings. Files are read again after a connection fails, so certificates can be rotated. */
 export interface TlsOptions {
   /** CA certificates in PEM, to trust instead of the system's. */

@@ -15,6 +15,7 @@ import {
 } from "./service-definition.ts";
 import type { RegisterOptions, Registration, Service } from "./service-types.ts";
 import { backgroundClock, clock, notify } from "./runtime.ts";
+import { waitForAgent } from "./wait-for-agent.ts";
 
 const heartbeatsPerTtl = 3;
 const retryMs = 1_000;
@@ -45,6 +46,7 @@ class RegisteredInstance {
   /** The heartbeat in flight. Deregistration waits for it, since it may register the instance again. */
   #sending: Promise<unknown> = Promise.resolve();
   #deregistering: Promise<void> | undefined;
+  #tracking: Disposable | undefined;
   #exitHook: Disposable | undefined;
   /** The credentials of the registration, with which the agent updates the catalog. */
   #caller = "";
@@ -63,15 +65,19 @@ class RegisteredInstance {
   async start(): Promise<void> {
     const { signal, token, namespace } = this.#options;
     signal?.throwIfAborted();
-    const health = await this.#probe();
+    const { lifetime } = this.#exchange;
+    using scope = lifetime.scope({ stage: "intake", abort: () => this.#stop.abort() }, { signal });
     try {
-      await this.#register(health, { token, namespace, signal });
-      signal?.throwIfAborted();
+      await waitForAgent(this.#exchange, { ...this.#options, signal: scope.signal }, async (limits) =>
+        this.#register(await this.#probe(), { token, namespace, ...limits }),
+      );
+      scope.signal.throwIfAborted();
     } catch (error) {
       // The agent may have received the cancelled request.
-      if (signal?.aborted === true) this.#onAbort();
+      if (scope.signal.aborted) this.#onAbort();
       throw error;
     }
+    this.#tracking = lifetime.add({ stage: "intake", stop: () => void this.#close() });
     signal?.addEventListener("abort", this.#onAbort);
     this.#installExitHook();
     void this.#sendHeartbeats();
@@ -115,7 +121,18 @@ class RegisteredInstance {
       if (!isNotFound(error)) throw error;
     }
     // Kept until now, in case the process exits without waiting.
+    this.#untrack();
+  }
+
+  /** After a failure, the TTL ends the instance: the exit hook would only delay the exit. */
+  async #close(): Promise<void> {
+    await this.deregister().catch(this.#report);
+    this.#untrack();
+  }
+
+  #untrack(): void {
     this.#exitHook?.[Symbol.dispose]();
+    this.#tracking?.[Symbol.dispose]();
   }
 
   readonly #onAbort = (): void => void this.deregister().catch(this.#report);

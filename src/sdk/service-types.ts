@@ -64,6 +64,11 @@ export interface RegisterOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called for each failed heartbeat. Heartbeats continue regardless. */
   readonly onError?: ((error: ConsulError) => void) | undefined;
+  /**
+   * Time to wait for an agent that is not yet running or ready; may be `Infinity`. Each failure meanwhile goes to
+   * `onError`. Defaults to 0.
+   */
+  readonly waitForAgentMs?: number | undefined;
   /** Deregisters when the process exits or receives SIGINT or SIGTERM. Defaults to true. */
   readonly deregisterOnExit?: boolean | undefined;
 }
@@ -112,8 +117,25 @@ export interface InstanceOptions extends CallOptions {
   readonly scheme?: string | undefined;
 }
 
+/** Options for `Discovery.fetch`. Those of a request override those of `Consul.discover`. */
+export interface FailoverOptions {
+  /** Time for one instance to send the head of its response. Does not limit the body. Defaults to no limit. */
+  readonly tryTimeoutMs?: number | undefined;
+  /** Maximum number of instances to try. Defaults to all, of which at most 3 may receive the request. */
+  readonly maxTries?: number | undefined;
+  /** Methods that are safe to send twice, besides GET, HEAD and OPTIONS. */
+  readonly retryMethods?: readonly string[] | undefined;
+  /** Statuses, such as 503, after which a request that is safe to send twice goes to the next instance. */
+  readonly retryStatuses?: readonly number[] | undefined;
+}
+
 /** Options for `Consul.discover`. */
-export interface DiscoverOptions extends InstanceOptions {
+export interface DiscoverOptions extends InstanceOptions, FailoverOptions {
+  /**
+   * Time to wait for an agent that is not yet running or ready; may be `Infinity`. Each failure meanwhile goes to
+   * `onError`. Defaults to 0.
+   */
+  readonly waitForAgentMs?: number | undefined;
   /** Cancels the call, or later closes the discovery. */
   readonly signal?: AbortSignal | undefined;
   /** Called for each failed update. The last known instances stay in use, and updates are retried. */
@@ -130,8 +152,11 @@ export interface Discovery extends Disposable {
   pick(this: void): Instance;
   /** Like `pick`, but waits for an instance. Rejects with `NO_INSTANCES` after `timeoutMs`, by default 30 s. */
   wait(this: void, options?: Pick<CallOptions, "signal" | "timeoutMs">): Promise<Instance>;
-  /** Fetches a path such as `/orders?id=7` from the next instance. Tries the others if it refuses the connection. */
-  fetch(this: void, path: string, init?: RequestInit): Promise<Response>;
+  /**
+   * Fetches a path such as `/orders?id=7` from the next instance. Tries another after a failure to connect, and for
+   * GET, HEAD and OPTIONS also after a reset or a timeout. An instance that keeps failing is skipped for a while.
+   */
+  fetch(this: void, path: string, init?: RequestInit & FailoverOptions): Promise<Response>;
   /** Stops the updates. Idempotent. */
   close(this: void): void;
 }

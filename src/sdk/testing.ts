@@ -8,7 +8,7 @@ import "./disposal.ts";
 // arch-ignore: it runs in the process of a test, where there is no runtime of ours
 import { spawn, type ChildProcess } from "node:child_process";
 // arch-ignore: it runs in the process of a test, as above
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -42,13 +42,20 @@ export interface TestAgent extends AsyncDisposable {
   readonly consul: Consul;
   /** Returns the agent's stdout and stderr so far. */
   output(this: void): string;
-  /** Kills the agent immediately, like a crash. */
+  /** Kills the agent immediately, like a crash, and removes its data. */
   stop(this: void): Promise<void>;
+  /**
+   * Kills the agent if it runs, starts it on the same ports, and waits until it is ready, which needs a leader. A
+   * server of a cluster keeps its data, unless it was stopped. The agent of `startAgent` has its data only in memory.
+   */
+  restart(this: void): Promise<void>;
 }
 
 /** A running cluster of servers. Disposing stops them all. */
 export interface TestCluster extends AsyncDisposable {
   readonly agents: readonly TestAgent[];
+  /** Stops all agents. */
+  stop(this: void): Promise<void>;
 }
 
 const ports = ["http", "dns", "server", "serf-lan", "serf-wan", "grpc", "grpc-tls"] as const;
@@ -64,19 +71,20 @@ const pollMs = 20;
 /**
  * Supervisor script: runs the agent until stdin closes, and exits with the agent. The agent is an unreaped child of the
  * shell, so its PID cannot be reused. The pipe's reader removes the directory, since the test may be gone and runtimes
- * may kill the shell with it.
+ * may kill the shell with it. The line "keep" ends the agent and leaves the directory.
  */
 const keeper = `
 folder=$1; shift
 exec 3<&0
-"$@" >"$folder/output" 2>&1 </dev/null 3<&- &
+rm -f "$folder/over"
+"$@" >>"$folder/output" 2>&1 </dev/null 3<&- &
 agent=$!
 (
-  read -r _ <&3
+  read -r order <&3
   : >"$folder/over"
   kill -9 "$agent"
   while kill -0 "$agent"; do sleep 0.05 || sleep 1; done
-  rm -rf "$folder"
+  [ "$order" = keep ] || rm -rf "$folder"
 ) 2>/dev/null &
 reader=$!
 wait "$agent"
@@ -86,7 +94,7 @@ if [ -e "$folder/over" ]; then wait "$reader"; else kill "$reader"; fi 2>/dev/nu
 /** Starts a dev-mode agent and waits until it is ready. Rejects with the agent's output on failure. */
 export async function startAgent(options: AgentOptions = {}): Promise<TestAgent> {
   const first = await freePortRun(ports.length);
-  const agent = start({ name: "agent", firstPort: first, mode: ["-dev"] }, options);
+  const agent = start({ name: "agent", firstPort: first, mode: ["-dev"], runningCount: () => 1 }, options);
   await ready([agent]);
   return agent;
 }
@@ -95,19 +103,22 @@ export async function startAgent(options: AgentOptions = {}): Promise<TestAgent>
 export async function startCluster({ size = 3, ...options }: ClusterOptions = {}): Promise<TestCluster> {
   const firsts = await Promise.all(Array.from({ length: size }, () => freePortRun(ports.length)));
   const serfPort = ports.indexOf("serf-lan");
-  const agents = firsts.map((first, index) => {
+  const runningCount = (): number => agents.filter((agent) => !agent.hasEnded()).length;
+  const agents: readonly Started[] = firsts.map((first, index) => {
     const others = firsts.filter((other) => other !== first);
     const joins = others.map((other) => `-retry-join=127.0.0.1:${other + serfPort}`);
     const mode = ["-server", `-bootstrap-expect=${size}`, ...joins];
-    return start({ name: `server-${index + 1}`, firstPort: first, mode }, options);
+    return start({ name: `server-${index + 1}`, firstPort: first, mode, runningCount }, options);
   });
   const stop = async (): Promise<void> => void (await Promise.all(agents.map((agent) => agent.stop())));
   await ready(agents);
-  return { agents, [Symbol.asyncDispose]: stop };
+  return { agents, stop, [Symbol.asyncDispose]: stop };
 }
 
 /** A `TestAgent` that may not be ready yet. */
 interface Started extends TestAgent {
+  /** Creates a client for probes, since the test may have closed `consul`. */
+  newClient(): Consul;
   /** Reports whether the agent has exited. */
   hasEnded(): boolean;
 }
@@ -117,11 +128,60 @@ interface AgentLocation {
   /** First of the agent's consecutive ports. */
   readonly firstPort: number;
   readonly mode: readonly string[];
+  /** Counts the running agents of its cluster. */
+  readonly runningCount: () => number;
 }
 
-function start({ name, firstPort, mode }: AgentLocation, options: AgentOptions): Started {
+function start(location: AgentLocation, options: AgentOptions): Started {
   const folder = mkdtempSync(join(tmpdir(), "proconsul-test-"));
-  const settings = [quick, options.config ?? {}].map((values, index) => {
+  // The cluster would reject the same name with a new ID after a stop.
+  const identity = { ...location, folder, nodeId: crypto.randomUUID() };
+  let running = launch(identity, options);
+  let stopping: Promise<void> | undefined;
+  let restarting: Promise<void> | undefined;
+  const stop = (): Promise<void> =>
+    (stopping ??= running.kill("remove").then(() => rmSync(folder, { recursive: true, force: true })));
+  const isStopped = (): boolean => stopping !== undefined;
+  const restart = async (): Promise<void> => {
+    const ending = stopping ?? running.kill("keep");
+    stopping = undefined;
+    await ending;
+    if (isStopped()) throw new Error("the agent was stopped during its restart");
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    running = launch(identity, options);
+    await ready([agent], location.runningCount);
+  };
+  const address = `http://127.0.0.1:${location.firstPort}`;
+  const agent: Started = {
+    address,
+    dnsPort: location.firstPort + ports.indexOf("dns"),
+    consul: new Consul({ address, token: options.token ?? "" }),
+    newClient: () => new Consul({ address, token: options.token ?? "" }),
+    output: () => (existsSync(join(folder, "output")) ? readFileSync(join(folder, "output"), "utf8") : ""),
+    stop,
+    restart: () => (restarting ??= restart().finally(() => (restarting = undefined))),
+    hasEnded: () => running.hasEnded(),
+    [Symbol.asyncDispose]: stop,
+  };
+  return agent;
+}
+
+interface AgentProcess {
+  hasEnded(): boolean;
+  kill(data: "keep" | "remove"): Promise<void>;
+}
+
+function launch(
+  {
+    name,
+    firstPort,
+    mode,
+    folder,
+    nodeId,
+  }: AgentLocation & { readonly folder: string; readonly nodeId: string },
+  options: AgentOptions,
+): AgentProcess {
+  const settings = [{ ...quick, node_id: nodeId }, options.config ?? {}].map((values, index) => {
     const file = join(folder, `settings-${index}.json`);
     writeFileSync(file, JSON.stringify(values));
     return `-config-file=${file}`;
@@ -150,23 +210,15 @@ function start({ name, firstPort, mode }: AgentLocation, options: AgentOptions):
   let ended = false;
   void hasExited.then(() => (ended = true));
   letGo(shell);
-  const output = (): string =>
-    existsSync(join(folder, "output")) ? readFileSync(join(folder, "output"), "utf8") : "";
-  const stop = async (): Promise<void> => {
-    shell.ref();
-    shell.stdin.end();
-    await hasExited;
-    rmSync(folder, { recursive: true, force: true });
-  };
-  const address = `http://127.0.0.1:${firstPort}`;
+  // The shell may exit before it reads its order.
+  shell.stdin.on("error", () => undefined);
   return {
-    address,
-    dnsPort: firstPort + ports.indexOf("dns"),
-    consul: new Consul({ address, token: options.token ?? "" }),
-    output,
-    stop,
     hasEnded: () => ended,
-    [Symbol.asyncDispose]: stop,
+    kill: (data) => {
+      shell.ref();
+      if (shell.stdin.writable) shell.stdin.end(`${data}\n`);
+      return hasExited;
+    },
   };
 }
 
@@ -178,13 +230,14 @@ function letGo(shell: ChildProcess): void {
 }
 
 /** Waits until every agent sees all nodes as healthy, which sessions require. Stops all agents on failure. */
-async function ready(agents: readonly Started[]): Promise<void> {
+async function ready(agents: readonly Started[], nodeCount = (): number => agents.length): Promise<void> {
   const deadline = performance.now() + readyMs;
   for (const agent of agents) {
+    await using consul = agent.newClient();
     let index = "0";
     for (;;) {
-      const health = await healthyNodes(agent, index);
-      if (health !== undefined && health.count >= agents.length) break;
+      const health = await healthyNodes(consul, index);
+      if (health !== undefined && health.count >= nodeCount()) break;
       if (agent.hasEnded() || performance.now() > deadline) {
         const what = `the agent ${agent.hasEnded() ? "ended" : "was not ready in time"}:\n${agent.output()}`;
         await Promise.all(agents.map((one) => one.stop()));
@@ -197,9 +250,9 @@ async function ready(agents: readonly Started[]): Promise<void> {
   }
 }
 
-/** Counts the healthy nodes that `agent` sees, blocking on the index `after`. Returns `undefined` on error. */
+/** Counts the healthy nodes that an agent sees, blocking on the index `after`. Returns `undefined` on error. */
 async function healthyNodes(
-  { consul }: TestAgent,
+  consul: Consul,
   after: string,
 ): Promise<{ readonly count: number; readonly index: string } | undefined> {
   try {

@@ -1,10 +1,15 @@
 /** Runs the same `proconsul/client` bundle in every runtime that docs/build/client.md lists. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { Consul } from "../../src/sdk/consul.ts";
+import { freePortRun } from "../../src/sdk/free-ports.ts";
 import { buildSdk } from "../../tools/build/sdk.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
@@ -36,6 +41,13 @@ const forPages = `http_config { response_headers {
   "Access-Control-Expose-Headers" = "*"
 } }`;
 
+const dropped: string[] = [];
+const dropping = createServer(({ method = "", socket }, response) => {
+  if (method === "GET") return void response.end("ok");
+  dropped.push(method);
+  socket.destroy();
+});
+
 let folder: string;
 let agent: AgentProcess;
 
@@ -44,15 +56,24 @@ beforeAll(async () => {
   await buildSdk(join(folder, "sdk"));
   copyFileSync(join(import.meta.dirname, "../support/client-tour.mjs"), join(folder, "tour.mjs"));
   const main = `import * as client from "./sdk/client.js";
-import { tour } from "./tour.mjs";
+import { dropWrites, tour } from "./tour.mjs";
 const [address, prefix] = (globalThis.Deno?.args ?? process.argv.slice(2));
 console.log(await tour(client, address, prefix));
+await dropWrites(client, address);
 `;
   writeFileSync(join(folder, "main.mjs"), main);
   agent = await startAgent([proconsul], { extra: [`-hcl=${forPages}`] });
+  await once(dropping.listen(0, "127.0.0.1"), "listening");
+  await using consul = new Consul(agent.httpUrl);
+  // The first instance refuses connections.
+  for (const Port of [await freePortRun(1), (dropping.address() as AddressInfo).port]) {
+    const body = { Node: `host-${Port}`, Address: "127.0.0.1", Service: { Service: "dropping", Port } };
+    await consul.put("/v1/catalog/register", { body });
+  }
 }, slowMs);
 
 afterAll(async () => {
+  dropping.close();
   await agent[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true, force: true });
 });
@@ -70,6 +91,7 @@ test.each(runtimes.filter(({ isThere }) => isThere))(
     const words = [...args, "main.mjs", agent.httpUrl, name];
     const { stdout } = await promisify(execFile)(program, words, { cwd: folder });
     expect(JSON.parse(stdout)).toEqual(everything);
+    expect(dropped.splice(0)).toEqual(["POST", "PUT", "DELETE"]);
   },
   slowMs,
 );

@@ -38,5 +38,21 @@ export async function tour({ Consul, ConsulError }, options, prefix) {
   seen.push((await discovery.wait()).port);
   discovery.close();
   await registration.deregister();
+  // Each of these would keep the process alive.
+  await consul.discover(prefix);
+  await consul.lock(`${prefix}/lock`);
+  consul.queue(`${prefix}/jobs`).work(() => {});
+  await consul.close();
   return JSON.stringify(seen);
+}
+
+/** Sends writes to an instance that drops them, each after a read that leaves a connection to reuse. */
+export async function dropWrites({ Consul }, address) {
+  const consul = new Consul(address);
+  const service = await consul.discover("dropping");
+  for (const method of ["POST", "PUT", "DELETE"]) {
+    await (await service.fetch("/")).text();
+    await service.fetch("/", { method }).catch(() => undefined);
+  }
+  await consul.close();
 }

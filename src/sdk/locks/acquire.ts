@@ -12,11 +12,14 @@ import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { consulErrorOf, toConsulError, type Call } from "../failures.ts";
 import type { LockOptions, SemaphoreSlot } from "../held.ts";
+import type { Lifetime } from "../lifetime.ts";
 import { callerSignal, clock, notify } from "../runtime.ts";
 
 export interface Wanted {
   /** Begins error messages, such as `the lock jobs/a`. */
   readonly name: string;
+  /** Set if the client runs the holder's code, and releases the lock when that returns. */
+  readonly isScoped?: boolean;
   open(options: SharedOptions): SharedLock;
   explainTimeout(): string | Promise<string>;
 }
@@ -33,17 +36,20 @@ export async function acquire(
   wanted: Wanted,
   options: LockOptions,
 ): Promise<SemaphoreSlot> {
-  const { signal, waitMs = 0 } = options;
+  const { waitMs = 0 } = options;
+  const { lifetime } = exchange;
+  using scope = lifetime.scope({ stage: "work" }, options);
+  const { signal } = scope;
   const call = exchange.call(wanted.name);
-  signal?.throwIfAborted();
+  signal.throwIfAborted();
   try {
     const lock = wanted.open(sharedOptions(exchange, call, options));
-    const lost = await acquireInTime(lock, options);
-    if (lost !== undefined) return slotOf(lock, lost, call);
+    const lost = await acquireInTime(lock, lifetime, { ...options, signal });
+    if (lost !== undefined) return slotOf(lock, lost, { call, lifetime, isScoped: wanted.isScoped === true });
   } catch (error) {
     throw toConsulError(error, call);
   }
-  signal?.throwIfAborted();
+  signal.throwIfAborted();
   const message = `${call.name}: not acquired within ${waitMs} ms: ${await wanted.explainTimeout()}`;
   throw new ConsulError(message, { code: "TIMEOUT", retryable: true });
 }
@@ -82,9 +88,34 @@ function holderSignal(lock: Pick<SharedLock, "checkDeadline">, lost: AbortSignal
   return checkedOnRead(ended.signal, () => lock.checkDeadline());
 }
 
-function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot {
+function slotOf(
+  lock: SharedLock,
+  lost: AbortSignal,
+  {
+    call,
+    lifetime,
+    isScoped,
+  }: { readonly call: Call; readonly lifetime: Lifetime; readonly isScoped: boolean },
+): SemaphoreSlot {
   let released: Promise<void> | undefined;
-  const release = (): Promise<void> => (released ??= releaseLock(lock, lost, call));
+  const release = (): Promise<void> =>
+    (released ??= releaseLock(lock, lost, call)
+      .catch((error: unknown) => {
+        if (!lifetime.isClosed) throw error;
+      })
+      .finally(() => tracking[Symbol.dispose]()));
+  // After a failure, the session expires on its own.
+  const end = (): void => void release().catch(() => undefined);
+  // Code that still runs under its lock must stay exclusive. `abort` can send nothing, so it only stops the renewals.
+  const tracking: Disposable = lifetime.add({
+    stage: "cleanup",
+    ...(isScoped ? {} : { stop: end }),
+    isAwaited: () => released !== undefined,
+    abort: end,
+  });
+  lost.addEventListener("abort", () => {
+    if (lost.reason instanceof LockError) tracking[Symbol.dispose]();
+  });
   const signal = holderSignal(lock, lost, call);
   return { signal, fencingToken: lock.token, release, [Symbol.asyncDispose]: release };
 }
@@ -92,6 +123,7 @@ function slotOf(lock: SharedLock, lost: AbortSignal, call: Call): SemaphoreSlot 
 /** Like `lock.acquire`, but also ends if the agent hangs. A lock that is acquired after that is released. */
 async function acquireInTime(
   lock: SharedLock,
+  lifetime: Lifetime,
   { signal, waitMs }: LockOptions,
 ): Promise<AbortSignal | undefined> {
   const limitMs = waitMs === undefined ? undefined : waitMs + responseGraceMs;
@@ -106,7 +138,11 @@ async function acquireInTime(
   const outcome = await Promise.race([acquiring, abandoned]).finally(() => settled.abort());
   if (outcome !== "abandoned") return outcome;
   // After a failure, the session expires on its own.
-  acquiring.then((lost) => (lost === undefined ? undefined : lock.release())).catch(() => undefined);
+  const withdrawing = acquiring
+    .then((lost) => (lost === undefined ? undefined : lock.release()))
+    .catch(() => undefined);
+  const tracking = lifetime.add({ stage: "cleanup" });
+  void withdrawing.then(() => tracking[Symbol.dispose]());
   return undefined;
 }
 

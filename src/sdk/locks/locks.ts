@@ -7,7 +7,7 @@ import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "../held.ts";
 import { toKey } from "../keys.ts";
-import { callerSignal, clock } from "../runtime.ts";
+import { clock } from "../runtime.ts";
 import { acquire, checkedOnRead } from "./acquire.ts";
 import { describeHolder } from "./lock-holder.ts";
 import { barrierWait } from "../../client/locks/barrier.ts";
@@ -19,13 +19,14 @@ const electionRetryMs = 1_000;
 export async function acquireLock(
   exchange: Exchange,
   name: string,
-  options: KeyLockOptions,
+  options: KeyLockOptions & { readonly isScoped?: true },
 ): Promise<HeldLock> {
   const key = toKey(name);
   const held = await acquire(
     exchange,
     {
       name: `the lock ${key}`,
+      isScoped: options.isScoped === true,
       open: (shared) => fairLock({ key, limit: options.shared === true ? Infinity : undefined }, shared),
       explainTimeout: () => describeHolder(exchange, key, options),
     },
@@ -75,9 +76,22 @@ function withToken(held: SemaphoreSlot): HeldLock {
   return { ...held, fencingToken, fence: fencingToken };
 }
 
+/** Returns the lock with a signal that also aborts with `other`. */
+function withSignal(lock: HeldLock, other: AbortSignal): HeldLock {
+  const signal = checkedOnRead(AbortSignal.any([lock.signal, other]), () => void lock.signal.aborted);
+  return { ...lock, signal };
+}
+
 /** Runs `work` and releases the lock. Rejects if the lock was lost meanwhile, since `work` was then not exclusive. */
-export async function runLocked<T>(lock: HeldLock, work: (lock: HeldLock) => T | Promise<T>): Promise<T> {
+export async function runLocked<T>(
+  exchange: Exchange,
+  { key, work }: { readonly key: string; readonly work: (lock: HeldLock) => T | Promise<T> },
+  options: KeyLockOptions,
+): Promise<T> {
+  using scope = exchange.lifetime.scope({ stage: "work" });
+  const lock = withSignal(await acquireLock(exchange, key, { ...options, isScoped: true }), scope.signal);
   try {
+    scope.signal.throwIfAborted();
     const result = await work(lock);
     lock.signal.throwIfAborted();
     return result;
@@ -94,7 +108,8 @@ export async function* lead(
   options: LeadOptions,
 ): AsyncGenerator<HeldLock, void, void> {
   const { onError } = options;
-  const signal = callerSignal(options);
+  using scope = exchange.lifetime.scope({ stage: "work" }, options);
+  const { signal } = scope;
   const isAborted = (): boolean => signal.aborted;
   const report = (error: unknown): void => {
     const transient = unlessRetryable(error);
@@ -103,15 +118,14 @@ export async function* lead(
   while (!isAborted()) {
     let term: HeldLock;
     try {
-      term = await acquireLock(exchange, key, { ...options, shared: false });
+      term = await acquireLock(exchange, key, { ...options, shared: false, isScoped: true });
     } catch (error) {
       if (!isAborted()) report(error);
       await pause(clock, electionRetryMs, signal);
       continue;
     }
     try {
-      const either = checkedOnRead(AbortSignal.any([term.signal, signal]), () => void term.signal.aborted);
-      if (!isAborted()) yield { ...term, signal: either };
+      if (!isAborted()) yield withSignal(term, signal);
     } finally {
       await term.release().catch(report);
     }

@@ -86,11 +86,7 @@ export function startWorker<T>(
   const { concurrency = 1, maxAttempts, maxStalls, jobTimeoutMs, onError } = options;
   checkArguments(handler, options);
   const call = exchange.call(`queue.work ${prefix}`);
-  const report = (error: unknown, key?: string): void =>
-    notify(
-      (one) => onError?.(one, key),
-      error instanceof Error ? error : new Error(reasonOf(error), { cause: error }),
-    );
+  const report = reporterOf(options);
   const handle = async (job: Job): Promise<JobEnd> => {
     const { item } = job;
     const watched = new JobSignal(job, () => {
@@ -108,6 +104,7 @@ export function startWorker<T>(
       return { kind: "failed", reason: reasonOf(error) };
     }
   };
+  const untrack = trackWorker(exchange, (given) => stop(given));
   const stopping = new RequestTimeout(clock, callerSignal(options));
   const halting = new AbortController();
   const done = runWorker({
@@ -127,6 +124,7 @@ export function startWorker<T>(
       ),
   })
     .finally(stopping.end)
+    .finally(untrack)
     .then(
       () => undefined,
       (error: unknown) => {
@@ -147,6 +145,25 @@ export function startWorker<T>(
     return done;
   };
   return { done, stop, [Symbol.asyncDispose]: () => stop() };
+}
+
+function reporterOf({ onError }: WorkOptions): (error: unknown, key?: string) => void {
+  return (error, key) =>
+    notify(
+      (one) => onError?.(one, key),
+      error instanceof Error ? error : new Error(reasonOf(error), { cause: error }),
+    );
+}
+
+/** Stops the worker when the client closes. Returns the function to call once it has ended. */
+function trackWorker({ lifetime }: Exchange, stop: QueueWorker["stop"]): () => void {
+  const draining = lifetime.add({ stage: "intake", stop: (timeoutMs) => void stop({ timeoutMs }) });
+  // After the timeout, it still has to return its items.
+  const returning = lifetime.add({ stage: "cleanup" });
+  return () => {
+    draining[Symbol.dispose]();
+    returning[Symbol.dispose]();
+  };
 }
 
 function abortReason(

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const pages = ["client.md", "client-coordination.md"];
+const pages = ["client.md", "client-coordination.md", "client-services.md"];
 
 /** Returns the text of all pages on the TypeScript client, without the headings that only point to another page. */
 export function clientManual(): string {

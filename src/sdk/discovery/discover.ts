@@ -1,13 +1,15 @@
 /** Follows the healthy instances of a service and balances over them. */
-import { pause, pauseOrChange } from "../lib/async/pause.ts";
+import { pause, pauseOrChange } from "../../lib/async/pause.ts";
+import { FreshConnections } from "../connection/fresh-connections.ts";
+import { ConsulError } from "../errors.ts";
+import type { Exchange } from "../exchange.ts";
+import { instancesCall, toInstances } from "../instances.ts";
+import type { CallOptions } from "../options.ts";
+import type { DiscoverOptions, Discovery, FailoverOptions, Instance } from "../service-types.ts";
+import { clock, notify } from "../runtime.ts";
+import { waitForAgent } from "../wait-for-agent.ts";
 import { Balancer } from "./balancer.ts";
-import { ConsulError } from "./errors.ts";
-import type { Exchange } from "./exchange.ts";
-import { systemErrorOf } from "./failures.ts";
-import { instancesCall, toInstances } from "./instances.ts";
-import type { CallOptions } from "./options.ts";
-import type { DiscoverOptions, Discovery, Instance } from "./service-types.ts";
-import { clock, notify } from "./runtime.ts";
+import { failoverOptions, fetchWithFailover } from "./failover.ts";
 
 /** Delay after an error that ends a watch, such as a denied token. */
 const restartMs = 5_000;
@@ -17,25 +19,33 @@ export async function discover(
   name: string,
   options: DiscoverOptions,
 ): Promise<Discovery> {
-  const { value } = await exchange.request(instancesCall(name, options), options);
-  return new ServiceDiscovery({ exchange, name, options }, toInstances(value, options));
+  const failover = failoverOptions(options);
+  using scope = exchange.lifetime.scope({ stage: "work" }, options);
+  const { value } = await waitForAgent(exchange, { ...options, signal: scope.signal }, (limits) =>
+    exchange.request(instancesCall(name, options), { ...options, ...limits }),
+  );
+  return new ServiceDiscovery({ exchange, name, options, failover }, toInstances(value, options));
 }
 
 interface Source {
   readonly exchange: Exchange;
   readonly name: string;
   readonly options: DiscoverOptions;
+  readonly failover: FailoverOptions;
 }
 
 class ServiceDiscovery implements Discovery {
   readonly #source: Source;
   readonly #balancer = new Balancer();
+  readonly #connections = new FreshConnections();
+  readonly #tracking: Disposable;
   readonly #closed = new AbortController();
   readonly #waiters = new Set<() => void>();
 
   constructor(source: Source, instances: readonly Instance[]) {
     this.#source = source;
-    this.#balancer.update(instances);
+    this.#tracking = source.exchange.lifetime.add({ stage: "work", stop: this.close });
+    this.#balancer.update(instances, clock.monotonicMs());
     const { signal } = source.options;
     signal?.addEventListener("abort", this.close);
     if (signal?.aborted === true) this.close();
@@ -47,7 +57,7 @@ class ServiceDiscovery implements Discovery {
   }
 
   readonly pick = (): Instance => {
-    const instance = this.#balancer.pick();
+    const instance = this.#balancer.pick(clock.monotonicMs());
     if (instance !== undefined) return instance;
     const { name, options } = this.#source;
     const selectors = (["tag", "port", "filter", "peer", "datacenter", "namespace"] as const)
@@ -71,31 +81,19 @@ class ServiceDiscovery implements Discovery {
     return this.pick();
   };
 
-  readonly fetch = async (path: string, init: RequestInit = {}): Promise<Response> => {
+  readonly fetch = async (path: string, init: RequestInit & FailoverOptions = {}): Promise<Response> => {
     // Anything else could change the URL's host.
     if (!path.startsWith("/")) throw new TypeError(`fetch: the path must start with a slash: ${path}`);
-    const isStream = typeof init.body === "object" && init.body !== null && isOneShot(init.body);
-    const refused = new Set<string>();
-    for (let instance = this.pick(); ;) {
-      try {
-        return await fetch(instance.url + path, init);
-      } catch (cause) {
-        // After any other error, the instance may have processed the request.
-        if (systemErrorOf(cause) !== "ECONNREFUSED") throw cause;
-        if (await mayHaveRedirected(instance, init)) throw cause;
-        refused.add(instance.url);
-        const next = isStream ? undefined : this.#balancer.pick(refused);
-        if (next === undefined) {
-          const message = `${this.#source.name}: ECONNREFUSED ${[...refused].join(", ")}`;
-          throw new ConsulError(message, { code: "ECONNREFUSED", retryable: true, cause });
-        }
-        instance = next;
-      }
-    }
+    const { name, failover } = this.#source;
+    const options = failoverOptions(init, failover);
+    const upstream = { name, balancer: this.#balancer, connections: this.#connections, first: this.pick() };
+    return await fetchWithFailover(upstream, { path, init }, options);
   };
 
   readonly close = (): void => {
     this.#closed.abort();
+    this.#tracking[Symbol.dispose]();
+    this.#connections.close();
     this.#source.options.signal?.removeEventListener("abort", this.close);
     for (const wake of this.#waiters) wake();
   };
@@ -123,29 +121,8 @@ class ServiceDiscovery implements Discovery {
   #update(instances: readonly Instance[]): void {
     // The response also changes with the output of health checks.
     if (JSON.stringify(instances) === JSON.stringify(this.instances)) return;
-    this.#balancer.update(instances);
+    this.#balancer.update(instances, clock.monotonicMs());
     if (instances.length > 0) for (const wake of this.#waiters) wake();
     notify(this.#source.options.onChange, instances);
   }
-}
-
-/**
- * Reports whether a refused connection may be that of a redirect, after the instance processed a write. Not every
- * runtime's error tells which host refused, so this connects to the instance again.
- */
-async function mayHaveRedirected({ url }: Instance, init: RequestInit): Promise<boolean> {
-  const { method = "GET", redirect = "follow", signal = null } = init;
-  if (redirect !== "follow" || /^(?:GET|HEAD)$/iu.test(method)) return false;
-  try {
-    await fetch(url, { method: "HEAD", redirect: "manual", signal });
-    return true;
-  } catch (error) {
-    signal?.throwIfAborted();
-    return systemErrorOf(error) !== "ECONNREFUSED";
-  }
-}
-
-/** Reports whether a request body can be sent only once. */
-function isOneShot(body: object): boolean {
-  return "getReader" in body || Symbol.asyncIterator in body;
 }

@@ -1,7 +1,10 @@
-import type { Instance } from "./service-types.ts";
+import type { Instance } from "../service-types.ts";
+import { OutlierDetector } from "./outliers.ts";
 
 /** Smooth weighted round robin, as in nginx: weights 2 and 1 give a, b, a. */
 export class Balancer {
+  /** Tracks the instances by URL. */
+  readonly outliers: OutlierDetector = new OutlierDetector();
   #instances: readonly Instance[] = [];
   /** Accumulated weight by instance. Survives updates, so that frequent ones do not favour the first instance. */
   #credits = new Map<string, number>();
@@ -10,17 +13,27 @@ export class Balancer {
     return this.#instances;
   }
 
-  update(instances: readonly Instance[]): void {
+  update(instances: readonly Instance[], nowMs: number): void {
+    this.outliers.update(
+      instances.map(({ url }) => url),
+      nowMs,
+    );
     this.#instances = instances;
     this.#credits = new Map(instances.map(keyOf).map((key) => [key, this.#credits.get(key) ?? 0]));
   }
 
-  /** Returns the next instance whose URL is not excluded. */
-  pick(excluded?: ReadonlySet<string>): Instance | undefined {
+  /** Returns the next instance whose URL is not excluded. An ejected one is the last resort. */
+  pick(nowMs: number, excluded?: ReadonlySet<string>): Instance | undefined {
+    const allowed = this.#instances.filter(({ url }) => excluded?.has(url) !== true);
+    return (
+      this.#next(allowed.filter(({ url }) => !this.outliers.isEjected(url, nowMs))) ?? this.#next(allowed)
+    );
+  }
+
+  #next(candidates: readonly Instance[]): Instance | undefined {
     let best: { readonly instance: Instance; readonly credit: number } | undefined;
     let total = 0;
-    for (const instance of this.#instances) {
-      if (excluded?.has(instance.url) === true) continue;
+    for (const instance of candidates) {
       const key = keyOf(instance);
       const credit = (this.#credits.get(key) ?? 0) + instance.weight;
       this.#credits.set(key, credit);
