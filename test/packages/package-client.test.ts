@@ -202,6 +202,15 @@ describe("the recipes of the client's manual", () => {
   );
 
   test(
+    "call beside a frozen instance",
+    async () => {
+      const { line, ended } = start(recipe("Call beside a frozen instance"));
+      expect([await line(), await line(), await ended]).toEqual(["42", "42", 0]);
+    },
+    slowMs,
+  );
+
+  test(
     "configuration reload",
     async () => {
       const { line } = start(recipe("Configuration reload"));
