@@ -20,10 +20,10 @@ test.each<[string, (nowMs: number) => Partial<RetryPolicy>, number[], string]>([
   ["the last retry", () => ({ retries: 1 }), [0, 10], "Error: attempt 2"],
   ["the deadline", (nowMs) => ({ endMs: nowMs + 70 }), [0, 10, 30], "Error: attempt 3"],
   ["a permanent error", () => ({ isRetryable: () => false }), [0], "Error: attempt 1"],
-])("ends at %s", async (_, limits, expected, result) => {
+])("ends at %s", async (_, limits, ...expected) => {
   const { clock, times, outcome } = start(limits);
   await clock.pass(1_000);
-  expect([times, await outcome]).toEqual([expected, result]);
+  expect<unknown[]>([times, await outcome]).toEqual(expected);
 });
 
 test("an abort ends the delay, and no attempt follows", async () => {
