@@ -26,7 +26,7 @@ export function escapePath(path: string): string {
 }
 
 /** One name or value of a query. */
-export function escapeQuery(text: string): string {
+function escapeQuery(text: string): string {
   return escapeBytes(text, querySafe).replaceAll("%20", "+");
 }
 
