@@ -17,7 +17,7 @@ const json = { "Content-Type": "application/json", "X-Consul-Index": "1" };
 const gzipped = { ...json, "Content-Encoding": "gzip" };
 const large = ["x".repeat(2_000_000)];
 const sockets = new Set();
-let streamClosed;
+let streamClosed = Promise.resolve();
 
 function handle({ url, method, headers, socket }, response) {
   sockets.add(socket);
@@ -78,13 +78,14 @@ secure.closeAllConnections();
 
 // A write whose reused connection breaks fails, and arrives once.
 for (const drop of ["resetAndDestroy", "destroy"]) {
-  let [lostCount, latest] = [0, undefined];
+  let [lostCount, reusedCount, latest] = [0, 0, undefined];
   const server = createRawServer((socket) => {
     latest = socket.on("error", () => undefined);
     socket.on("data", (bytes) => {
       if (!bytes.includes("/lost"))
         return void socket.write("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ntrue");
       lostCount += 1;
+      if (socket.bytesWritten > 0) reusedCount += 1;
       socket[drop]();
     });
   });
@@ -94,6 +95,7 @@ for (const drop of ["resetAndDestroy", "destroy"]) {
     await assert.rejects(write(), { code: "ECONNRESET" });
   }
   assert.equal(lostCount, 2);
+  assert.ok(reusedCount > 0);
   // The event loop has not yet reported this close when the write begins.
   await kv.put("a", "");
   latest[drop]();
@@ -114,8 +116,9 @@ if ("Bun" in globalThis) {
     await expectSender("fetch");
   }
   globalThis[key] = stock;
-  subscribe("undici:request:create", mocked);
+  const tracer = () => undefined;
+  subscribe("undici:request:create", tracer);
   await expectSender("fetch");
-  unsubscribe("undici:request:create", mocked);
+  unsubscribe("undici:request:create", tracer);
 }
 console.log("ok");
