@@ -2,9 +2,10 @@
  * Benchmarks three servers beside three members of etcd, each at its leader and through its own Go client:
  *
  *     bun bench/beside-etcd.ts [--program PROGRAM] [--etcd PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
+ *                              [--warm-up N] [--floor]
  *
- * The clusters take turns, and a row gives the median round. Needs `go`, `etcd` and `etcdctl`.
- * The floor is `floor/kv-server.ts`. In the row of the own client, Proconsul's is the client library.
+ * Needs `go`, `etcd` and `etcdctl`.
+ * `--floor` adds `floor/kv-server.ts`. In the row of the own client, Proconsul's is the client library.
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -12,8 +13,8 @@ import { etcdProgram, startEtcd } from "../tools/harness/etcd-server.ts";
 import { program } from "../tools/harness/program.ts";
 import { BenchCluster } from "./cluster-kit.ts";
 import { measureClientWatchers } from "./support/client-watchers.ts";
-import { buildGoLoads, goLoadOptions, measureGoLoads, printMedians } from "./support/go-loads.ts";
-import { printHead, printRow } from "./support/table.ts";
+import { buildGoLoads, goLoadOptions, measureGoLoads, type GoTarget } from "./support/go-loads.ts";
+import { renderTables } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
   options: { program: { type: "string" }, etcd: { type: "string", default: etcdProgram }, ...goLoadOptions },
@@ -32,38 +33,31 @@ await cluster.start();
 const statuses = JSON.parse(
   await etcd.ctl("endpoint", "status", "--write-out=json"),
 ) as readonly EtcdStatus[];
-await using floor = Bun.spawn([process.execPath, resolve(import.meta.dirname, "floor/kv-server.ts")]);
-const floorAddress = new TextDecoder().decode((await floor.stdout.getReader().read()).value).trim();
 const floorLoads = [
   "writes, 64 clients",
   "linearizable reads, 64 clients",
   "a change to 1,000 long polls, on 1,000 connections against etcd's one",
 ];
-const chosen = new RegExp(options.only ?? "", "u");
+const chosen = new RegExp(options.only, "u");
 const leader = `${(await cluster.leader()).address}:8500`;
 const watchers = (seconds: number): Promise<number> => measureClientWatchers(leader, seconds);
-const targets = [
+const targets: GoTarget[] = [
   { args: ["consul", leader], loads: { "a change to 1,000 watchers of the own client": watchers } },
   {
     args: ["etcd", statuses.find(({ Status }) => Status.leader === Status.header.member_id)?.Endpoint ?? ""],
   },
-  { args: ["consul", floorAddress], only: `^(${floorLoads.filter((name) => chosen.test(name)).join("|")})$` },
 ];
-
-const rates = await measureGoLoads(client, targets, options);
-const spreads = rates
-  .get("spread")
-  ?.slice(0, 2)
-  .map((all) => Math.max(...all.map(({ rate }) => rate)).toFixed(2));
-rates.delete("spread");
-printHead([
-  "per second",
-  "Proconsul",
-  `etcd ${await etcd.version()}`,
-  "floor",
-  "ratio to etcd",
-  "share of the floor",
-]);
-printMedians(rates);
-if (spreads !== undefined)
-  printRow(["most / fewest acquisitions of a contender, worst round", ...spreads, "", "", ""]);
+const names = ["Proconsul", `etcd ${await etcd.version()}`];
+await using floor =
+  options.floor === true
+    ? Bun.spawn([process.execPath, resolve(import.meta.dirname, "floor/kv-server.ts")])
+    : undefined;
+if (floor !== undefined) {
+  const address = new TextDecoder().decode((await floor.stdout.getReader().read()).value).trim();
+  targets.push({
+    args: ["consul", address],
+    only: `^(${floorLoads.filter((name) => chosen.test(name)).join("|")})$`,
+  });
+  names.push("Floor");
+}
+console.log(renderTables(names, await measureGoLoads(client, targets, options)));

@@ -6,21 +6,19 @@ import { join } from "node:path";
 import { putScript } from "./loads.ts";
 import { cpuSecondsOf } from "../tools/harness/process-usage.ts";
 import { LaunchedAgent } from "../tools/harness/launch.ts";
+import { warmUp, type Figure } from "./support/rounds.ts";
 
 export const serverCount = 3;
 const catchUpEntries = 100_000;
-const failOverRounds = 3;
-/** Warm-up time of each load, before any is measured. */
-const warmUpSeconds = 1;
+/** Operations of the warm-up that a request of a single client counts for. */
+const singleClientWeight = 20;
 const readyDeadlineMs = 120_000;
 /** Agents started per batch. Starting 100 together would saturate the CPU for a minute and cause missed probes. */
 const waveAgents = 5;
 
-export interface Figure {
-  readonly name: string;
-  readonly value: number;
-  readonly lessIsBetter?: boolean;
-}
+const duration = { table: "Milliseconds", lessIsBetter: true };
+export const failOverRow = { ...duration, name: "from killing the leader to the next write" };
+export const catchUpRow = { ...duration, name: "a restarted server catches up on 100,000 entries" };
 
 /** Cumulative CPU time and current memory of a process. */
 export interface Usage {
@@ -202,7 +200,7 @@ function wrk({ node, path, clients, seconds, script }: WrkRun): number {
 
 export async function rates(
   cluster: BenchCluster,
-  options: { readonly only: string; readonly seconds: number },
+  options: Readonly<Record<"only" | "seconds" | "warm-up", string>>,
 ): Promise<readonly Figure[]> {
   const leader = await cluster.leader();
   const follower = cluster.servers.find((one) => one !== leader) ?? leader;
@@ -223,28 +221,32 @@ export async function rates(
   ];
   const chosen = runs.filter(({ name }) => name.includes(options.only));
   // Warms up the JIT first: the benchmark is about long-running servers.
-  for (const { name: _, ...run } of chosen) wrk({ ...run, seconds: warmUpSeconds });
-  return chosen.map(({ name, ...run }) => ({ name, value: wrk({ ...run, seconds: options.seconds }) }));
+  for (const run of chosen) {
+    const count = Number(options["warm-up"]) / (run.clients === 1 ? singleClientWeight : 1);
+    await warmUp(count, () => wrk({ ...run, seconds: 1 }));
+  }
+  const seconds = Number(options.seconds);
+  return chosen.map(({ name, ...run }) => ({
+    table: "Per second, by clients",
+    name,
+    value: wrk({ ...run, seconds }),
+  }));
 }
 
-/** Measures the median time from killing the leader to the next acknowledged write. */
+/** Measures the time from killing the leader to the next acknowledged write, and then restarts it. */
 export async function failOver(cluster: BenchCluster): Promise<Figure> {
-  const times: number[] = [];
-  for (let round = 0; round < failOverRounds; round += 1) {
-    const leader = await cluster.leader();
-    const survivor = cluster.servers.find((one) => one !== leader) ?? leader;
-    const startMs = performance.now();
-    await leader.kill();
-    await until("a write after the leader's death", async () => {
-      await survivor.send("/v1/kv/bench/failover", { method: "PUT", body: String(round) });
-      return true;
-    });
-    times.push(performance.now() - startMs);
-    leader.start();
-    await until("the old leader back", () => leader.send("/v1/kv/bench/failover"));
-    await until("its log up to date", async () => (await lag(cluster)) < 10 || undefined);
-  }
-  return { name: "fail-over, ms", value: times.toSorted((a, b) => a - b)[1] ?? 0, lessIsBetter: true };
+  const leader = await cluster.leader();
+  const survivor = cluster.servers.find((one) => one !== leader) ?? leader;
+  const startMs = performance.now();
+  await leader.kill();
+  await until("a write after the leader's death", () =>
+    survivor.send("/v1/kv/bench/failover", { method: "PUT", body: "x" }),
+  );
+  const value = performance.now() - startMs;
+  leader.start();
+  await until("the old leader back", () => leader.send("/v1/kv/bench/failover"));
+  await until("its log up to date", async () => (await lag(cluster)) < 10 || undefined);
+  return { ...failOverRow, value };
 }
 
 async function appliedIndex(node: Node): Promise<number> {
@@ -273,9 +275,5 @@ export async function catchUp(cluster: BenchCluster): Promise<Figure> {
   away.start();
   await until("the server caught up", async () => (await appliedIndex(away)) >= target || undefined);
   const seconds = (performance.now() - startMs) / 1_000;
-  return {
-    name: "catch-up of 100,000 entries, ms",
-    value: (seconds * 1_000 * catchUpEntries) / (target - before),
-    lessIsBetter: true,
-  };
+  return { ...catchUpRow, value: (seconds * 1_000 * catchUpEntries) / (target - before) };
 }

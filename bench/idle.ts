@@ -1,25 +1,36 @@
 /**
  * Measures the private memory and the CPU time of idle agents, in secured clusters without data:
  *
- *     npm run build && bun bench/idle.ts [--peer PROGRAM]
+ *     npm run build && bun bench/idle.ts [--peer PROGRAM] [--rounds N] [--settle SECONDS] [--seconds N]
+ *                                        [--no-package] [--floor]
  *
- * All clusters run at the same time, for about 90 seconds. A server's figure is the mean of the three.
+ * Each round starts new clusters, which run at the same time, for about 90 seconds. A server's figure is the mean of
+ * the three. `--no-package` leaves out the compiled npm package.
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ProductionCluster } from "./production/cluster.ts";
 import { memoryMibOf, threadSecondsOf } from "../tools/harness/process-usage.ts";
 import { installPackage } from "./support/installed-package.ts";
-import { printHead, printRow } from "./support/table.ts";
+import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
+const { values: options } = parseArgs({
+  options: {
+    peer: { type: "string" },
+    rounds: roundOptions.rounds,
+    settle: { type: "string", default: "50" },
+    seconds: { type: "string", default: "30" },
+    "no-package": { type: "boolean" },
+    floor: { type: "boolean" },
+  },
+});
+const settleSeconds = Number(options.settle);
 /** Seconds since a cluster's first write. In the first window, an agent still compiles code and releases memory. */
 const windows = [
-  [15, 25],
-  [50, 80],
+  [Math.floor(settleSeconds * 0.3), Math.ceil(settleSeconds * 0.5)],
+  [settleSeconds, settleSeconds + Number(options.seconds)],
 ] as const;
 const sampleIntervalMs = 1_000;
-
-const { values } = parseArgs({ options: { peer: { type: "string" } } });
 const root = join(import.meta.dirname, "..");
 const executable = join(root, "dist/proconsul");
 
@@ -37,8 +48,8 @@ async function measureCpu(pids: readonly number[], seconds: number): Promise<num
   return ((total() - before) * 100_000) / (performance.now() - startMs) / pids.length;
 }
 
-/** Returns the figures by row name. */
-async function measure(cluster: ProductionCluster): Promise<ReadonlyMap<string, string>> {
+async function measure(start: () => ProductionCluster): Promise<readonly Figure[]> {
+  await using cluster = start();
   await cluster.waitUntilReady();
   const roles = Object.entries({ "client agent": [cluster.clientPid], server: cluster.serverPids });
   const rows = windows.flatMap(([from, to]) =>
@@ -46,24 +57,26 @@ async function measure(cluster: ProductionCluster): Promise<ReadonlyMap<string, 
       await Bun.sleep(from * 1_000);
       const percent = await measureCpu(pids, to - from);
       const mib = pids.reduce((sum, pid) => sum + memoryMibOf(pid, "private"), 0) / pids.length;
+      const table = `Idle from ${from} to ${to} s`;
       return [
-        [`${role}, private MiB, at ${to} s`, mib.toFixed(1)],
-        [`${role}, % of a core, ${from} to ${to} s`, percent.toFixed(2)],
-      ] as const;
+        { table, name: `${role}, private MiB`, value: mib, lessIsBetter: true },
+        { table, name: `${role}, % of a core`, value: percent, lessIsBetter: true },
+      ];
     }),
   );
-  return new Map((await Promise.all(rows)).flat());
+  return (await Promise.all(rows)).flat();
 }
 
-await using stack = new AsyncDisposableStack();
-const bareAgent = [process.execPath, join(root, "bench/floor/idle-agent.ts")];
-const clusters = {
-  executable: stack.use(new ProductionCluster(executable, 0)),
-  "compiled npm package": stack.use(new ProductionCluster(installPackage(), 0)),
-  ...(values.peer !== undefined && { peer: stack.use(new ProductionCluster(resolve(values.peer), 0)) }),
-  floor: stack.use(new ProductionCluster(executable, 0, { agent: bareAgent })),
-};
-const columns = await Promise.all(Object.values(clusters).map(measure));
-printHead(["idle", ...Object.keys(clusters)]);
-for (const name of columns[0]?.keys() ?? [])
-  printRow([name, ...columns.map((column) => column.get(name) ?? "")]);
+const starter =
+  (program: string, overrides = {}) =>
+  (): ProductionCluster =>
+    new ProductionCluster(resolve(program), 0, overrides);
+const agent = [process.execPath, join(root, "bench/floor/idle-agent.ts")];
+const installed = options["no-package"] === true ? [] : [starter(installPackage())];
+const starters = [
+  ...[executable, options.peer ?? []].flat().map((program) => starter(program)),
+  ...(options.floor === true ? [starter(executable, { agent })] : []),
+  ...installed,
+];
+const samples = await takeTurns(starters, { rounds: options.rounds, isConcurrent: true }, measure);
+console.log(renderTables([...columnNames(options), ...installed.map(() => "npm package")], samples));

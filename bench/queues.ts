@@ -2,16 +2,16 @@
  * Benchmarks a work queue on one durable server, beside BullMQ on a Redis that syncs each write:
  *
  *     bun bench/queues.ts [--program PROGRAM] [--redis PROGRAM --bullmq FOLDER]
- *                         [--only PATTERN] [--seconds N] [--rounds N]
+ *                         [--only PATTERN] [--seconds N] [--rounds N] [--warm-up N]
  *
- * FOLDER is where `npm install bullmq ioredis` ran. Both clients run in this process. The queues take turns, and a
- * row gives the median round after a warm-up. Handlers do nothing, and finished jobs are deleted.
+ * FOLDER is where `npm install bullmq ioredis` ran. Both clients run in this process.
+ * Handlers do nothing, and finished jobs are deleted.
  */
 import { parseArgs } from "node:util";
 import { threadSecondsOf } from "../tools/harness/process-usage.ts";
 import { program } from "../tools/harness/program.ts";
 import { startBullMq, startProconsul, type BenchQueue, type QueueSystem } from "./support/queue-systems.ts";
-import { median, printHead, printRow, ratios, renderFigure } from "./support/table.ts";
+import { renderTables, roundOptions, takeTurns, warmUp, type Figure, type Sample } from "./support/rounds.ts";
 
 const { values: options } = parseArgs({
   options: {
@@ -20,7 +20,7 @@ const { values: options } = parseArgs({
     bullmq: { type: "string" },
     only: { type: "string", default: "" },
     seconds: { type: "string", default: "0.7" },
-    rounds: { type: "string", default: "3" },
+    ...roundOptions,
   },
 });
 const { redis, bullmq } = options;
@@ -30,11 +30,14 @@ const manyCount = 32;
 /** Backlog of a warm-up round, whose rate sizes the later ones. */
 const firstBacklog = 500;
 /** Jobs that each queue handles before any load, so that the JIT has compiled their path. */
-const warmUpBacklog = 5_000;
+const warmUpBacklog = Number(options["warm-up"]);
+/** Jobs of each load before it is measured. */
+const loadWarmUpCount = warmUpBacklog / 40;
 /** Lets the worker become idle before the next push. */
 const idleMs = 3;
 
 interface Result {
+  readonly jobCount: number;
   readonly rate: number;
   readonly serverUs: number;
   readonly clientUs: number;
@@ -58,7 +61,7 @@ function startClocks(pid: number): (jobCount: number) => Result {
     const rate = (jobCount * 1_000) / (performance.now() - startMs);
     const { user, system } = process.cpuUsage(usage);
     const seconds = threadSecondsOf(pid).reduce((sum, [id, used]) => sum + used - (before.get(id) ?? 0), 0);
-    return { rate, serverUs: (seconds * 1e6) / jobCount, clientUs: (user + system) / jobCount };
+    return { jobCount, rate, serverUs: (seconds * 1e6) / jobCount, clientUs: (user + system) / jobCount };
   };
 }
 
@@ -126,55 +129,48 @@ const loads: Readonly<Record<string, (round: Round) => Promise<Result>>> = {
   "push to start": (round) => pushToStart(round, 1),
 };
 
-/** Returns the measured rounds of each system. */
-async function takeTurns(
-  systems: readonly QueueSystem[],
-  load: (round: Round) => Promise<Result>,
-): Promise<readonly (readonly Result[])[]> {
-  const turns = systems.map((system) => ({ system, results: [] as Result[] }));
-  for (let round = 0; round <= Number(options.rounds); round += 1) {
-    for (const { system, results } of round % 2 === 0 ? turns : turns.toReversed()) {
-      await using queue = system.open(`jobs-${crypto.randomUUID().slice(0, 8)}`);
-      const backlog = Math.max(firstBacklog, Math.round(((results.at(-1)?.rate ?? 0) * durationMs) / 1_000));
-      results.push(await load({ queue, backlog, measure: () => startClocks(system.pid) }));
-    }
-  }
-  return turns.map(({ results }) => results.slice(1));
+function figuresOf(name: string, { rate, serverUs, clientUs, delaysMs }: Result): readonly Figure[] {
+  const cpu = Object.entries({ server: serverUs, client: clientUs }).map(([role, value]) => ({
+    table: `CPU µs of the ${role} per job`,
+    name,
+    value,
+    lessIsBetter: true,
+  }));
+  if (delaysMs === undefined) return [{ table: "Jobs per second", name, value: rate }, ...cpu];
+  const sorted = delaysMs.toSorted((a, b) => a - b);
+  const delays = Object.entries({ median: 0.5, "99th percentile": 0.99 }).map(([label, share]) => ({
+    table: "Milliseconds",
+    name: `${name}, ${label}`,
+    value: sorted[Math.floor(sorted.length * share)] ?? Number.NaN,
+    lessIsBetter: true,
+  }));
+  return [...delays, ...cpu];
 }
 
-function printLoad(name: string, results: readonly (readonly Result[])[]): void {
-  const medians = (field: "rate" | "serverUs" | "clientUs"): readonly number[] =>
-    results.map((rounds) => median(rounds.map((result) => result[field])));
-  const row = (label: string, values: readonly number[], better: "more" | "less"): void => {
-    const figures = values.map((value) => (value < 10 ? value.toFixed(2) : renderFigure(value)));
-    printRow([`${name}: ${label}`, ...figures, ...ratios(values, better)]);
+/** Returns a function that runs one round on a new queue. */
+function runnerOf(system: QueueSystem, load: (round: Round) => Promise<Result>): () => Promise<Result> {
+  let backlog = firstBacklog;
+  return async () => {
+    await using queue = system.open(`jobs-${crypto.randomUUID().slice(0, 8)}`);
+    const result = await load({ queue, backlog, measure: () => startClocks(system.pid) });
+    backlog = Math.max(firstBacklog, Math.round((result.rate * durationMs) / 1_000));
+    return result;
   };
-  // Pools the rounds, since one has too few jobs for a 99th percentile.
-  const delays = results.map((rounds) =>
-    rounds.flatMap(({ delaysMs = [] }) => delaysMs).sort((a, b) => a - b),
-  );
-  const percentile = (share: number): readonly number[] =>
-    delays.map((all) => all[Math.floor(all.length * share)] ?? Number.NaN);
-  if (delays[0]?.length === 0) row("jobs per second", medians("rate"), "more");
-  else {
-    row("median, ms", percentile(0.5), "less");
-    row("p99, ms", percentile(0.99), "less");
-  }
-  row("server CPU per job, µs", medians("serverUs"), "less");
-  row("client CPU per job, µs", medians("clientUs"), "less");
 }
 
 await using ours = await startProconsul(options.program);
 await using peer = redis === undefined || bullmq === undefined ? undefined : await startBullMq(redis, bullmq);
 const systems = peer === undefined ? [ours] : [ours, peer];
-for (const system of systems) {
+for (const system of warmUpBacklog > 0 ? systems : []) {
   await using queue = system.open("warm-up");
   await drain({ queue, backlog: warmUpBacklog, measure: () => startClocks(system.pid) }, manyCount);
 }
-printHead([
-  "",
-  ...systems.map(({ name }) => name),
-  ...(peer === undefined ? [] : ["ratio; above 1 is better"]),
-]);
-for (const [name, load] of Object.entries(loads))
-  if (new RegExp(options.only, "u").test(name)) printLoad(name, await takeTurns(systems, load));
+const samples: Sample[] = [];
+for (const [name, load] of Object.entries(loads)) {
+  if (!new RegExp(options.only, "u").test(name)) continue;
+  const runners = systems.map((system) => runnerOf(system, load));
+  for (const run of runners) await warmUp(loadWarmUpCount, async () => (await run()).jobCount);
+  samples.push(...(await takeTurns(runners, options, async (run) => figuresOf(name, await run()))));
+}
+const names = systems.map(({ name }) => name);
+console.log(renderTables(names, samples));

@@ -1,24 +1,23 @@
 /**
  * Measures the longest wait of a small read while one bulk request runs:
  *
- *     bun bench/stalls.ts [--peer PROGRAM] [--program PROGRAM] [--keys N] [--rounds N] [--servers 1|3]
+ *     bun bench/stalls.ts [--peer PROGRAM] [--program PROGRAM] [--keys N] [--rounds N] [--warm-up N] [--servers 1|3]
  *
- * Each round starts new durable servers with `raft_multiplier = 1`, and a row gives the medians. `--keys` scales all
- * data. With three servers, the requests go to the leader and the reads to a follower. The table then has the elections
- * of all rounds together, and a `kv sync`, which the peer skips. Exits with 1 if a request fails.
+ * Each turn starts new durable servers with `raft_multiplier = 1`. `--keys` scales all data. With three servers, the
+ * requests go to the leader and the reads to a follower. The tables then have the elections, and a `kv sync`, which
+ * the peer skips. Exits with 1 if a request fails.
  */
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { getOrCreate } from "../src/lib/collections/get-or-create.ts";
 import { messageOf } from "../src/lib/errors.ts";
 import { startTarget } from "../tools/harness/measured-agent.ts";
 import { program as defaultProgram } from "../tools/harness/program.ts";
 import { BenchCluster, until } from "./cluster-kit.ts";
 import { prepareBulkRequests, prepareSync, type BulkRequest } from "./support/bulk-requests.ts";
 import { HttpClient } from "./support/http-client.ts";
-import { longestReadMs, probedKey } from "./support/probe.ts";
-import { median, printHead, printRow } from "./support/table.ts";
+import { longestReadMs, probedKey, warmUpRead } from "./support/probe.ts";
+import { columnNames, renderTables, roundOptions, takeTurns, type Figure } from "./support/rounds.ts";
 
 /** Time after a request in which its consequences, such as a garbage collection, still count. */
 const aftermathMs = 1_000;
@@ -28,19 +27,12 @@ const { values: options } = parseArgs({
     peer: { type: "string" },
     program: { type: "string", default: defaultProgram },
     keys: { type: "string", default: "100000" },
-    rounds: { type: "string", default: "3" },
+    ...roundOptions,
     servers: { type: "string", default: "1" },
   },
 });
 if (options.servers !== "1" && options.servers !== "3") throw new Error("--servers must be 1 or 3");
 const isCluster = options.servers === "3";
-
-interface Sample {
-  readonly readMs: number;
-  /** NaN if the request failed. */
-  readonly requestMs: number;
-  readonly elections: number;
-}
 
 interface RaftStats {
   readonly state: string;
@@ -79,7 +71,11 @@ function settle(urls: readonly string[]): Promise<{ readonly leader: string; rea
   });
 }
 
-async function measure(request: BulkRequest, program: string, urls: readonly string[]): Promise<Sample> {
+async function measure(
+  request: BulkRequest,
+  program: string,
+  urls: readonly string[],
+): Promise<readonly Figure[]> {
   const { leader, term } = await settle(urls);
   using client = new HttpClient(leader);
   let requestMs = Number.NaN;
@@ -95,13 +91,21 @@ async function measure(request: BulkRequest, program: string, urls: readonly str
     await settle(urls);
     await Bun.sleep(aftermathMs);
   });
-  return { readMs, requestMs, elections: (await settle(urls)).term - term };
+  const elections = (await settle(urls)).term - term;
+  const values: Record<string, number> = {
+    "Longest read in ms": readMs,
+    "Request in ms": requestMs,
+    ...(isCluster && { Elections: elections }),
+  };
+  return Object.entries(values).map(([table, value]) => ({
+    table,
+    name: request.name,
+    value,
+    lessIsBetter: true,
+  }));
 }
 
-async function* measureRound(
-  program: string,
-  extra: readonly BulkRequest[],
-): AsyncGenerator<readonly [string, Sample]> {
+async function measureRound(program: string, extra: readonly BulkRequest[]): Promise<readonly Figure[]> {
   await using stack = new AsyncDisposableStack();
   const urls = await startServers(program, stack);
   const { leader } = await settle(urls);
@@ -111,31 +115,18 @@ async function* measureRound(
     const nodes = JSON.parse((await client.get("/v1/catalog/nodes")).body.toString()) as readonly unknown[];
     return nodes.length === urls.length || undefined;
   });
+  for (const url of urls) await warmUpRead(url, Number(options["warm-up"]));
   const requests = await prepareBulkRequests(client, Number(options.keys));
   await Bun.sleep(aftermathMs);
+  const figures: Figure[] = [];
   for (const request of [{ name: "no request", run: () => Promise.resolve() }, ...requests, ...extra])
-    yield [request.name, await measure(request, program, urls)];
+    figures.push(...(await measure(request, program, urls)));
+  return figures;
 }
 
 const programs = [options.program, options.peer ?? []].flat().map((one) => resolve(one));
 using sync = isCluster ? prepareSync() : undefined;
-/** Each request's samples, by program and round. */
-const samples = new Map<string, Sample[][]>();
-for (let round = 0; round < Number(options.rounds); round += 1) {
-  for (const [at, program] of programs.entries()) {
-    for await (const [name, sample] of measureRound(program, at === 0 && sync !== undefined ? [sync] : []))
-      getOrCreate(samples, name, () => programs.map(() => []))[at]?.push(sample);
-  }
-}
-
-const columns: Record<string, (rounds: readonly Sample[]) => number> = {
-  "longest read, ms": (rounds) => median(rounds.map(({ readMs }) => readMs)),
-  "request, ms": (rounds) => median(rounds.map(({ requestMs }) => requestMs).filter(Number.isFinite)),
-  ...(isCluster && { elections: (rounds) => rounds.reduce((sum, { elections }) => sum + elections, 0) }),
-};
-printHead([options.peer === undefined ? "Proconsul" : "Proconsul / peer", ...Object.keys(columns)]);
-for (const [name, byProgram] of samples) {
-  const measured = byProgram.filter((rounds) => rounds.length > 0);
-  const cells = Object.values(columns).map((column) => measured.map((one) => column(one).toFixed(0)));
-  printRow([name, ...cells.map((figures) => figures.join(" / ").replaceAll("NaN", "failed"))]);
-}
+const samples = await takeTurns(programs, options, (program, column) =>
+  measureRound(program, column === 0 && sync !== undefined ? [sync] : []),
+);
+console.log(renderTables(columnNames(options), samples));

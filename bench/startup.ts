@@ -1,17 +1,23 @@
 /**
  * Measures the time from exec to an agent's first HTTP response.
  *
- *     npm run build && bun bench/startup.ts [--peer PROGRAM] [--rounds 9]
+ *     npm run build && bun bench/startup.ts [--peer PROGRAM] [--rounds 9] [--only PATTERN] [--floor]
  *
- * Prints medians. The programs take turns, so that other load on the machine affects them alike.
+ * `--only` chooses among Proconsul's rows. One unmeasured start of each program fills the page cache.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { measureStartup, type Startup } from "../tools/harness/measured-agent.ts";
+import { measureStartup } from "../tools/harness/measured-agent.ts";
 import { installPackage } from "./support/installed-package.ts";
+import { columnNames, renderTables, takeTurns, type Figure } from "./support/rounds.ts";
 
-const { values } = parseArgs({
-  options: { peer: { type: "string" }, rounds: { type: "string", default: "9" } },
+const { values: options } = parseArgs({
+  options: {
+    peer: { type: "string" },
+    rounds: { type: "string", default: "9" },
+    only: { type: "string", default: "" },
+    floor: { type: "boolean" },
+  },
 });
 const root = join(import.meta.dirname, "..");
 
@@ -19,40 +25,37 @@ interface Row {
   readonly name: string;
   readonly program: string;
   readonly extra: readonly string[];
-  readonly samples: Startup[];
+}
+
+async function measure(rows: readonly Row[]): Promise<readonly Figure[]> {
+  const figures: Figure[] = [];
+  for (const { name, program, extra } of rows) {
+    const { wallMs, cpuMs } = await measureStartup(program, extra);
+    figures.push(
+      { table: "First response in ms", name, value: wallMs, lessIsBetter: true },
+      { table: "CPU ms until then", name, value: cpuMs, lessIsBetter: true },
+    );
+  }
+  return figures;
 }
 
 const ours = Object.entries({
-  executable: join(root, "dist/proconsul"),
-  "compiled npm package": installPackage(),
-  checkout: join(root, "bin/proconsul"),
-}).flatMap(([name, program]): Row[] => [
-  { name: `${name}, server`, program, extra: [], samples: [] },
-  { name: `${name}, \`-dev\``, program, extra: ["-dev"], samples: [] },
-]);
-const peer: Row | undefined =
-  values.peer === undefined
-    ? undefined
-    : { name: "peer, server", program: values.peer, extra: [], samples: [] };
-const floor: Row = {
-  name: "floor",
-  program: `${process.execPath} ${join(root, "bench/floor/idle-agent.ts")}`,
-  extra: [],
-  samples: [],
-};
-const rows = peer === undefined ? [...ours, floor] : [...ours, peer, floor];
-
-function median({ samples }: Row, key: keyof Startup): number {
-  return samples.map((sample) => sample[key]).toSorted((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;
-}
-
-for (let round = 0; round < Number(values.rounds); round += 1) {
-  for (const row of rows) row.samples.push(await measureStartup(row.program, row.extra));
-}
-console.log("| program | first response, ms | CPU until then, ms | ratio |\n|---|---|---|---|");
-for (const row of rows) {
-  const ratio = peer === undefined ? "" : `${(median(peer, "wallMs") / median(row, "wallMs")).toFixed(2)}×`;
-  console.log(
-    `| ${row.name} | ${median(row, "wallMs").toFixed(0)} | ${median(row, "cpuMs").toFixed(0)} | ${ratio} |`,
-  );
-}
+  executable: () => join(root, "dist/proconsul"),
+  "compiled npm package": installPackage,
+  checkout: () => join(root, "bin/proconsul"),
+}).flatMap(([build, locate]): Row[] => {
+  const rows = [
+    { name: `${build}, server`, extra: [] },
+    { name: `${build}, \`-dev\``, extra: ["-dev"] },
+  ].filter(({ name }) => new RegExp(options.only, "u").test(name));
+  if (rows.length === 0) return [];
+  const program = locate();
+  return rows.map((row) => ({ ...row, program }));
+});
+const floor = options.floor === true ? `${process.execPath} ${join(root, "bench/floor/idle-agent.ts")}` : [];
+const others = [options.peer ?? [], floor]
+  .flat()
+  .map((program): Row[] => [{ name: "executable, server", program, extra: [] }]);
+const columns = [ours, ...others];
+await measure(columns.flat());
+console.log(renderTables(columnNames(options), await takeTurns(columns, options, measure)));

@@ -1,6 +1,5 @@
 /** Loads that an application sends to its client agent. */
 import { execFile } from "node:child_process";
-import { randomInt } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -14,6 +13,8 @@ export interface Load {
   readonly name: string;
   /** `floor/relay.ts` cannot serve it. */
   readonly lacksFloor?: true;
+  /** Operations of the warm-up that one of this load counts for. Default: 1. */
+  readonly weight?: number;
   /** Prepares the load, outside the measured time. */
   readonly open: (cluster: ProductionCluster) => Promise<Running>;
 }
@@ -35,25 +36,36 @@ const load = (name: string, run: Run): Load => ({
     }),
 });
 
-/** `request` is the Lua argument list of `wrk.format`, in which `n` counts the requests. `tokens` take turns. */
+/** Each run continues the cluster's sequence of requests, so that it finds no cached responses of the last one. */
+const sentCounts = new WeakMap<ProductionCluster, number>();
+
+/**
+ * `request` is the Lua argument list of `wrk.format`, in which `n` counts the requests. `tokens` take turns, and
+ * shift by one after each pass over the cold keys.
+ */
 function wrk(clients: number, request: string, tokens: readonly string[] = []): Run {
-  return async ({ folder, token, address, serviceCount }, seconds) => {
+  return async (cluster, seconds) => {
+    const { folder, token, address, serviceCount } = cluster;
+    const sentCount = sentCounts.get(cluster) ?? 0;
     const script = join(folder, "load.lua");
     writeFileSync(
       script,
       `wrk.headers["X-Consul-Token"] = "${token}"
       wrk.headers["Accept-Encoding"] = "gzip"
-      local n, keys, services = ${randomInt(2 ** 30)}, ${keyCount}, ${serviceCount}
+      local n, keys, services = ${sentCount}, ${keyCount}, ${serviceCount}
       local tokens = {${tokens.map((one) => `"${one}"`).join()}}
       request = function()
         n = n + 1
-        if #tokens > 0 then wrk.headers["X-Consul-Token"] = tokens[n % #tokens + 1] end
+        local turn = n + math.floor(n / ${coldKeyCount})
+        if #tokens > 0 then wrk.headers["X-Consul-Token"] = tokens[turn % #tokens + 1] end
         return wrk.format(${request}) end`,
     );
     const args = ["-t1", `-c${clients}`, `-d${seconds}s`, "-s", script, `http://${address}:8500`];
     const { stdout } = await promisify(execFile)("wrk", args);
     if (stdout.includes("Non-2xx")) throw new Error(`requests failed:\n${stdout}`);
-    return Number(/(\d+) requests in/u.exec(stdout)?.[1]);
+    const count = Number(/(\d+) requests in/u.exec(stdout)?.[1]);
+    sentCounts.set(cluster, sentCount + count + clients);
+    return count;
   };
 }
 
@@ -140,14 +152,14 @@ const readHealth = (query: string): Run =>
   withChanges(wrk(32, `"GET", "/v1/health/service/s" .. n % services .. "${query}"`));
 
 export const loads: readonly Load[] = [
-  load("KV GET, 1 client", wrk(1, readKey)),
   load("KV GET, 32 clients", wrk(32, readKey)),
+  { ...load("KV GET, 1 client", wrk(1, readKey)), weight: 5 },
   load("KV PUT, 32 clients", wrk(32, `"PUT", "/v1/kv/app/" .. n % keys, nil, "value " .. n`)),
   load("health of 10 instances, 32 clients", readHealth("?passing")),
   { ...load("the same with `?cached`", readHealth("?passing&cached")), lacksFloor: true },
   { ...load("DNS, 32 queries in flight", withChanges(dnsperf)), lacksFloor: true },
-  load("register with a check and deregister, 4 clients", registrations),
-  { name: "a change reaches 4 of 2,000 watchers", open: openWatchers, lacksFloor: true },
+  { ...load("register with a check and deregister, 4 clients", registrations), weight: 20 },
+  { name: "a change reaches 4 of 2,000 watchers", open: openWatchers, lacksFloor: true, weight: 100 },
   coldLoad("100,000 keys read once each, with 50 tokens", (tokens) =>
     wrk(32, `"GET", "/v1/kv/app/many/" .. n * 7919 % ${coldKeyCount}`, tokens),
   ),

@@ -2,19 +2,25 @@
  * Benchmarks requests through a client agent of a secured cluster whose data keeps changing:
  *
  *     bun bench/production/main.ts [--peer PROGRAM] [--program PROGRAM] [--services N] [--only PATTERN]
- *                                  [--seconds N] [--rounds N] [--floor]
+ *                                  [--seconds N] [--rounds N] [--warm-up N] [--floor]
  *
- * The clusters take turns, and a row gives the median round. `--floor` adds `floor/relay.ts`, and the last ratio is
- * then our share of it. Needs `wrk` and `dnsperf`.
+ * `--floor` adds `floor/relay.ts`. Needs `wrk` and `dnsperf`.
  */
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { cpuSecondsOf, memoryMibOf } from "../../tools/harness/process-usage.ts";
-import { printHead, printRow, ratios, renderFigure } from "../support/table.ts";
+import {
+  columnNames,
+  renderTables,
+  roundOptions,
+  takeTurns,
+  warmUp,
+  type Figure,
+  type Sample,
+} from "../support/rounds.ts";
 import { ProductionCluster } from "./cluster.ts";
 import { loads, type Load } from "./loads.ts";
 
-const warmUpSeconds = 1;
 /** An agent releases memory once in the first 45 idle seconds, which is not its lasting cost. */
 const settleSeconds = 50;
 const idleSeconds = 30;
@@ -27,60 +33,39 @@ const { values: options } = parseArgs({
     services: text,
     only: text,
     seconds: text,
-    rounds: text,
+    ...roundOptions,
     floor: { type: "boolean" },
   },
 });
 const serviceCount = Number(options.services ?? 500);
-const rounds = Number(options.rounds ?? 3);
 
-interface Result {
-  readonly rate: number;
-  /** CPU time of all four agents per operation. */
-  readonly cpuMicros: number;
+async function warmUpLoad(cluster: ProductionCluster, load: Load): Promise<void> {
+  await using running = await load.open(cluster);
+  await warmUp(Number(options["warm-up"]) / (load.weight ?? 1), () => running.run(1));
 }
 
-async function measureRound(cluster: ProductionCluster, load: Load): Promise<Result> {
-  await using running = await load.open(cluster);
-  await running.run(warmUpSeconds);
+async function measureRound(cluster: ProductionCluster, { name, open }: Load): Promise<readonly Figure[]> {
+  await using running = await open(cluster);
   const [cpuBefore, startMs] = [cluster.cpuSeconds(), performance.now()];
   const count = await running.run(Number(options.seconds ?? 4));
-  return {
-    rate: (count * 1_000) / (performance.now() - startMs),
-    cpuMicros: ((cluster.cpuSeconds() - cpuBefore) * 1e6) / count,
-  };
+  const rate = (count * 1_000) / (performance.now() - startMs);
+  const cpuMicros = ((cluster.cpuSeconds() - cpuBefore) * 1e6) / count;
+  return [
+    { table: "Per second", name, value: rate },
+    { table: "CPU µs of all agents per operation", name, value: cpuMicros, lessIsBetter: true },
+  ];
 }
 
-async function measureLoad(clusters: readonly ProductionCluster[], load: Load): Promise<void> {
-  const samples = clusters.map((cluster) => ({ cluster, results: [] as Result[] }));
-  for (let round = 0; round < rounds; round += 1)
-    for (const { cluster, results } of samples) results.push(await measureRound(cluster, load));
-  const medians = samples.flatMap(
-    ({ results }) => results.toSorted((a, b) => a.rate - b.rate)[rounds >> 1] ?? [],
-  );
-  const rates = medians.map(({ rate }) => rate);
-  const cpu = medians.map(({ cpuMicros }) => renderFigure(cpuMicros)).join(" / ");
-  printRow([load.name, ...rates.map(renderFigure), ...ratios(rates, "more"), cpu]);
-}
-
-async function measureIdle(clusters: readonly ProductionCluster[]): Promise<void> {
+async function measureIdle({ clientPid, serverPids }: ProductionCluster): Promise<readonly Figure[]> {
   await Bun.sleep(settleSeconds * 1_000);
-  const before = clusters.map(({ clientPid }) => cpuSecondsOf(clientPid));
+  const before = cpuSecondsOf(clientPid);
   await Bun.sleep(idleSeconds * 1_000);
-  const print = (name: string, measure: (cluster: ProductionCluster, at: number) => number): void => {
-    const values = clusters.map(measure);
-    printRow([`${name}, after the loads`, ...values.map(renderFigure), ...ratios(values, "less"), ""]);
-  };
-  print(
-    "client agent, % of a core",
-    ({ clientPid }, at) => ((cpuSecondsOf(clientPid) - (before[at] ?? 0)) * 100) / idleSeconds,
-  );
-  print("client agent, private MiB", ({ clientPid }) => memoryMibOf(clientPid, "private"));
-  print(
-    "server, private MiB",
-    ({ serverPids }) =>
+  return Object.entries({
+    "client agent, % of a core": ((cpuSecondsOf(clientPid) - before) * 100) / idleSeconds,
+    "client agent, private MiB": memoryMibOf(clientPid, "private"),
+    "server, private MiB":
       serverPids.reduce((sum, pid) => sum + memoryMibOf(pid, "private"), 0) / serverPids.length,
-  );
+  }).map(([name, value]) => ({ table: "Idle after the loads", name, value, lessIsBetter: true }));
 }
 
 async function main(): Promise<void> {
@@ -93,13 +78,17 @@ async function main(): Promise<void> {
   const floor =
     options.floor === true ? [stack.use(new ProductionCluster(resolve(ours), serviceCount, { agent }))] : [];
   for (const cluster of [...clusters, ...floor]) await cluster.waitUntilReady();
-  const others = [...clusters.slice(1).map(() => "peer"), ...floor.map(() => "floor")];
-  printHead(["per second", "Proconsul", ...others, ...others.map((name) => `ratio to ${name}`), "CPU µs"]);
   for (const cluster of clusters) await cluster.populate();
   const chosen = new RegExp(options.only ?? "", "u");
-  for (const load of loads.filter(({ name }) => chosen.test(name)))
-    await measureLoad(load.lacksFloor ? clusters : [...clusters, ...floor], load);
-  if (options.only === undefined) await measureIdle(clusters);
+  const samples: Sample[] = [];
+  for (const load of loads.filter(({ name }) => chosen.test(name))) {
+    const subjects = load.lacksFloor ? clusters : [...clusters, ...floor];
+    for (const cluster of subjects) await warmUpLoad(cluster, load);
+    samples.push(...(await takeTurns(subjects, options, (cluster) => measureRound(cluster, load))));
+  }
+  if (options.only === undefined)
+    samples.push(...(await takeTurns(clusters, { rounds: "1", isConcurrent: true }, measureIdle)));
+  console.log(renderTables(columnNames(options), samples));
 }
 
 await main();

@@ -18,5 +18,7 @@ export async function measureClientWatchers(address: string, seconds: number): P
   let count = 0;
   for (; performance.now() - startMs < seconds * 1_000; count += 1)
     await Promise.all([receive(String(count)), kv.put(key, String(count))]);
-  return (count * 1_000) / (performance.now() - startMs);
+  const rate = (count * 1_000) / (performance.now() - startMs);
+  await Promise.all(watches.map((watch) => watch.return()));
+  return rate;
 }

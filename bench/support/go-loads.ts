@@ -2,21 +2,19 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { getOrCreate } from "../../src/lib/collections/get-or-create.ts";
-import { median, printRow, ratios, renderFigure } from "./table.ts";
+import { roundOptions, takeTurns, warmUp, type Figure, type Sample } from "./rounds.ts";
 
 const run = promisify(execFile);
-const text = { type: "string" } as const;
-export const goLoadOptions = { only: text, seconds: text, rounds: text };
-
-interface Result {
-  readonly rate: number;
-  /** CPU time per operation of the Go client, and then of each process in the variable `MEASURED_PIDS`. */
-  readonly cpuMicros: readonly number[];
-}
-
-/** Each load's results, by target and round. */
-type Results = Map<string, Result[][]>;
+export const goLoadOptions = {
+  only: { type: "string", default: "" },
+  seconds: { type: "string", default: "3" },
+  floor: { type: "boolean" },
+  ...roundOptions,
+} as const;
+const warmUpStepSeconds = 1;
+/** Operations of the warm-up that one step of a slow load counts for, by a part of its name. */
+const weights = Object.entries({ "a change to": 1_000, "256 KiB": 200, "lock handovers": 20, "1 client": 5 });
+const rateTable = "Per second";
 
 /** Returns the path of the program. */
 export async function buildGoLoads(folder: string): Promise<string> {
@@ -36,30 +34,64 @@ export interface GoTarget {
   readonly loads?: Readonly<Record<string, (seconds: number) => Promise<number>>>;
 }
 
+/** `cpuMicros` are those of the Go client, and then of the agent and the servers in the variable `MEASURED_PIDS`. */
+function figuresOf(name: string, [value = 0, ...cpuMicros]: readonly number[]): readonly Figure[] {
+  if (name === "spread")
+    return [
+      { table: "Fairness", name: "most / fewest acquisitions of a contender", value, lessIsBetter: true },
+    ];
+  const rate = { table: rateTable, name, value };
+  const [go = 0, agent, ...servers] = cpuMicros;
+  if (agent === undefined) return [rate];
+  const byProcess = {
+    "Go client": go,
+    "client agent": agent,
+    servers: servers.reduce((sum, one) => sum + one, 0),
+  };
+  return [
+    rate,
+    ...Object.entries(byProcess).map(([role, micros]) => ({
+      table: `CPU µs of the ${role} per operation`,
+      name,
+      value: micros,
+      lessIsBetter: true,
+    })),
+  ];
+}
+
+async function runLoads(
+  client: string,
+  { args, env, only = "", loads = {} }: GoTarget,
+  seconds: number,
+): Promise<readonly Figure[]> {
+  const { stdout } = await run(client, [...args, String(seconds), only], { env: { ...process.env, ...env } });
+  const figures = [...stdout.matchAll(/^(.+?)\t(.+)$/gmu)].flatMap(([, name = "", values = ""]) =>
+    figuresOf(name, values.split("\t").map(Number)),
+  );
+  for (const [name, load] of Object.entries(loads))
+    if (new RegExp(only, "u").test(name)) figures.push(...figuresOf(name, [await load(seconds)]));
+  return figures;
+}
+
+async function warmUpLoads(client: string, target: GoTarget, count: number): Promise<void> {
+  const step = async (chosen: GoTarget): Promise<readonly Figure[]> =>
+    (await runLoads(client, chosen, warmUpStepSeconds)).filter(({ table }) => table === rateTable);
+  // The first step also finds the names of the loads.
+  for (const { name, value } of count === 0 ? [] : await step(target)) {
+    const weight = weights.find(([part]) => name.includes(part))?.[1] ?? 1;
+    await warmUp(count / weight - value * warmUpStepSeconds, async () => {
+      const [rate] = await step({ ...target, only: `^${name}$` });
+      return (rate?.value ?? 0) * warmUpStepSeconds;
+    });
+  }
+}
+
 export async function measureGoLoads(
   client: string,
   targets: readonly GoTarget[],
-  { only = "", seconds = "3", rounds = "3" }: Partial<Record<keyof typeof goLoadOptions, string>>,
-): Promise<Results> {
-  const results: Results = new Map();
-  for (let round = 0; round < Number(rounds); round += 1) {
-    for (const [at, { args, env, only: pattern = only, loads = {} }] of targets.entries()) {
-      const record = (name: string, [rate = 0, ...cpuMicros]: readonly number[]): void =>
-        void getOrCreate(results, name, () => targets.map(() => []))[at]?.push({ rate, cpuMicros });
-      const { stdout } = await run(client, [...args, seconds, pattern], { env: { ...process.env, ...env } });
-      for (const [, name = "", figures = ""] of stdout.matchAll(/^(.+?)\t(.+)$/gmu))
-        record(name, figures.split("\t").map(Number));
-      for (const [name, load] of Object.entries(loads))
-        if (new RegExp(pattern, "u").test(name)) record(name, [await load(Number(seconds))]);
-    }
-  }
-  return results;
-}
-
-export function printMedians(results: Results): void {
-  for (const [name, byTarget] of results) {
-    const medians = byTarget.map((all) => median(all.map(({ rate }) => rate)));
-    const cells = [...medians.map(renderFigure), ...ratios(medians, "more")];
-    printRow([name, ...cells.map((cell) => (cell.startsWith("NaN") ? "" : cell))]);
-  }
+  options: Readonly<Record<"only" | "seconds" | "rounds" | "warm-up", string>>,
+): Promise<readonly Sample[]> {
+  const chosen = targets.map((target) => ({ only: options.only, ...target }));
+  for (const target of chosen) await warmUpLoads(client, target, Number(options["warm-up"]));
+  return takeTurns(chosen, options, (target) => runLoads(client, target, Number(options.seconds)));
 }

@@ -1,7 +1,7 @@
 /** Times a small read from a thread of its own, so that pauses of the load generator do not count as the server's. */
 import { once } from "node:events";
 import { parentPort, Worker, workerData, type MessagePort } from "node:worker_threads";
-import { HttpClient } from "./http-client.ts";
+import { forEachConcurrently, HttpClient } from "./http-client.ts";
 
 /** The key must exist. */
 export const probedKey = "/v1/kv/bench/first";
@@ -9,6 +9,12 @@ export const probedKey = "/v1/kv/bench/first";
 const path = `${probedKey}?stale`;
 /** A stall can read shorter by this much. */
 const intervalMs = 5;
+
+/** Sends the read `count` times. */
+export async function warmUpRead(url: string, count: number): Promise<void> {
+  using client = new HttpClient(url);
+  await forEachConcurrently({ count, concurrency: 8 }, () => client.get(path));
+}
 
 /** Returns the longest latency of the read while `work` runs. */
 export async function longestReadMs(url: string, work: () => Promise<void>): Promise<number> {
