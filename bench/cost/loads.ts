@@ -8,7 +8,8 @@ type Step = (connection: Connection, serial: number, at: number) => Promise<unkn
 export interface Load {
   /** Operations per turn. */
   readonly count: number;
-  start(open: Open, count: number): Turn | Promise<Turn>;
+  /** Prepares `turnCount` turns. Its own cost is not measured. */
+  start(open: Open, count: number, turnCount: number): Turn | Promise<Turn>;
 }
 
 const keyCount = 1_000;
@@ -26,6 +27,7 @@ export const loads: Readonly<Record<string, Load>> = {
     start: (open, count) => startWatchers(open, count, (at) => `&wait=${300_000 + at}ms`),
   },
   job32: { count: 256, start: startJobs },
+  drain32: { count: 256, start: startDrain },
 };
 
 function turnOf(connections: readonly Connection[], count: number, step: Step): Turn {
@@ -66,13 +68,17 @@ async function startWatchers(open: Open, count: number, queryOf: (at: number) =>
   };
 }
 
-/** An operation is a push, a claim and an acknowledgement, each in its own request. */
-async function startJobs(open: Open, count: number): Promise<Turn> {
-  const connections = openMany(open, 32);
+async function createSessions(connections: readonly Connection[]): Promise<readonly string[]> {
   const created = await Promise.all(
     connections.map((one) => one.send("PUT", "session/create", '{"LockDelay":"0s","NodeChecks":[]}')),
   );
-  const sessions = created.map(({ body }) => (JSON.parse(body) as { ID: string }).ID);
+  return created.map(({ body }) => (JSON.parse(body) as { ID: string }).ID);
+}
+
+/** An operation is a push, a claim and an acknowledgement, each in its own request. */
+async function startJobs(open: Open, count: number): Promise<Turn> {
+  const connections = openMany(open, 32);
+  const sessions = await createSessions(connections);
   const push = turnOf(connections, count, (one, serial) =>
     one.send("PUT", `kv/q/?sequence=&idempotency-key=p${serial}`, `{"id":${serial}}`),
   );
@@ -87,4 +93,28 @@ async function startJobs(open: Open, count: number): Promise<Turn> {
   });
   await push();
   return () => push().then(work);
+}
+
+/** An operation is one job of a backlog, as a worker takes it: one request, or two if the agent ignores `?next`. */
+async function startDrain(open: Open, count: number, turnCount: number): Promise<Turn> {
+  const connections = openMany(open, 32);
+  const sessions = await createSessions(connections);
+  await turnOf(connections, count * turnCount + sessions.length, (one, serial) =>
+    one.send("PUT", "kv/backlog/?sequence=", `{"id":${serial}}`),
+  )();
+  const claim = async (one: Connection, at: number): Promise<string> => {
+    const { body } = await one.send("PUT", `queue/claim/backlog/?session=${sessions[at]}`);
+    return (JSON.parse(body) as [{ Key: string }])[0].Key;
+  };
+  const keys = await Promise.all(connections.map(claim));
+  return turnOf(connections, count, async (one, serial, at) => {
+    const { body } = await one.send(
+      "PUT",
+      `queue/ack/${keys[at]}?session=${sessions[at]}&idempotency-key=d${serial}&next=`,
+    );
+    const reply = JSON.parse(body) as boolean | { Acknowledged: boolean; Next: { Key: string } };
+    if (reply === true) keys[at] = await claim(one, at);
+    else if (reply !== false && reply.Acknowledged) keys[at] = reply.Next.Key;
+    else throw new Error(`an acknowledgement returned ${body}`);
+  });
 }

@@ -62,7 +62,7 @@ async function measure(clusters: readonly LoopbackCluster[], load: Load): Promis
   const subjects: Subject[] = [];
   for (const cluster of clusters) {
     const port = (await cluster.leader()).host.port("http");
-    const turn = await load.start(() => connections.use(new Connection(port)), load.count);
+    const turn = await load.start(() => connections.use(new Connection(port)), load.count, 2 * turnCount);
     subjects.push({ turn, cpuSeconds: cpuMeter(cluster) });
   }
   return { cold: await takeTurns(subjects, load), warm: await takeTurns(subjects, load) };

@@ -37,6 +37,8 @@ const kinds = ["good", "flaky", "flaky", "poison"] as const;
 export class JobClients {
   readonly record: JobRecord & { readonly stallsMax: number };
   readonly #deps: JobDeps;
+  /** The item that each session's last acknowledgement has claimed. */
+  readonly #nextItems = new Map<string, Item | undefined>();
 
   constructor(deps: JobDeps) {
     this.#deps = deps;
@@ -93,6 +95,9 @@ export class JobClients {
 
   async #claim(session: string): Promise<Item | undefined> {
     const { send, think } = this.#deps;
+    const next = this.#nextItems.get(session);
+    this.#nextItems.delete(session);
+    if (next !== undefined) return next;
     for (; ; await think()) {
       const body = await send("PUT", `queue/claim/${queue}?session=${session}&wait=1s`);
       if (body !== undefined) return (JSON.parse(body) as Item[])[0];
@@ -106,8 +111,13 @@ export class JobClients {
     if (this.record.stallsMax > 0 && rng.chance(1, 8))
       return this.#release(`${Key}?session=${session}&uncounted`, "returned");
     if (!rng.chance(failures[atob(Value).split("-")[0] as keyof typeof failures], 4)) {
-      const body = await retry(`queue/ack/${Key}?session=${session}&idempotency-key=ack-${ModifyIndex}`);
-      return body.trim() === "true" ? "acknowledged" : "refused";
+      const path = `queue/ack/${Key}?session=${session}&idempotency-key=ack-${ModifyIndex}`;
+      const target = rng.chance(2, 3) ? `${path}&next` : path;
+      if (rng.chance(1, 6)) await retry(target);
+      const reply = JSON.parse(await retry(target)) as boolean | { Acknowledged: boolean; Next?: Item };
+      if (typeof reply === "boolean") return reply ? "acknowledged" : "refused";
+      this.#nextItems.set(session, reply.Next);
+      return reply.Acknowledged ? "acknowledged" : "refused";
     }
     const delay = rng.chance(1, 3) ? `&delay=${100 * rng.below(5)}ms` : "";
     return this.#release(`${Key}?session=${session}&reason=failed${delay}`, "released");

@@ -44,6 +44,7 @@ export const commandType = {
   coordination: 63,
   mirror: 56,
   queue: 55,
+  queueAdvance: 54,
   leaderAnnouncement: 53,
   stateCheckpoint: 52,
 } as const;

@@ -35,6 +35,7 @@ import { coordinationCommand } from "./locks/command.ts";
 import { crossNamespaceTxnCommand } from "./namespaces/txn-command.ts";
 import { storedTables } from "../state/stored-tables.ts";
 import { mirrorCommand } from "./mirrors/command.ts";
+import { advanceCommand } from "./queues/advance-command.ts";
 import { queueCommand } from "./queues/command.ts";
 
 const commands: readonly AnyCommand[] = [
@@ -51,6 +52,7 @@ const commands: readonly AnyCommand[] = [
   extendedTxnCommand,
   coordinationCommand,
   queueCommand,
+  advanceCommand,
   mirrorCommand,
   autopilotCommand,
   systemMetadataCommand,

@@ -62,6 +62,7 @@ const ownMethods = new Set([
   "Activity.List",
   "Activity.Counts",
   "Health.Timelines",
+  "Queue.Advance",
   "Queue.Apply",
   "Queue.Status",
   "Queue.DeadLetters",

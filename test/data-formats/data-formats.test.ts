@@ -10,6 +10,7 @@
  * Format 11 adds queue settings, a delayed item and a dead letter. Release 0.3.0 has raised its index to about
  * 10^12, and its term to 167. Format 12 adds a snapshot with checksums, and a key before and after it.
  * Format 13 adds two claimed items of `saved/`. The first was overwritten, and the session of the second has ended.
+ * Format 14 adds three items of `next/`: one was acknowledged with a receipt, and one is claimed after a stall.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -103,6 +104,23 @@ async function expectQueues(agent: AgentProcess): Promise<void> {
   ]);
 }
 
+/** Repeats the stored acknowledgement with `?next`, and continues from the stored claim. */
+async function expectAdvance(agent: AgentProcess): Promise<void> {
+  const [{ Key, Session }] = (await read(agent, "/v1/kv/next/?recurse")) as [
+    { Key: string; Session: string },
+  ];
+  const advance = async (key: string): Promise<unknown> => {
+    const path = `/v1/queue/ack/${key}?session=${Session}&idempotency-key=${key}&next`;
+    return (await fetch(agent.httpUrl + path, { method: "PUT" })).json();
+  };
+  const acknowledged = (await read(agent, "/v1/kv/acknowledged?raw")) as string;
+  expect(await advance(acknowledged)).toMatchObject({
+    Acknowledged: true,
+    Next: { Key, Stalls: 1, MaxStalls: 3 },
+  });
+  expect(await advance(Key)).toMatchObject({ Acknowledged: true, Next: { Value: btoa("third") } });
+}
+
 /** Acquires and releases a lock, and returns its fencing token. */
 async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
   const put = (path: string, body = ""): Promise<Response> => fetch(httpUrl + path, { method: "PUT", body });
@@ -113,7 +131,7 @@ async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
   return Number(acquired.headers.get("x-proconsul-index"));
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
@@ -131,6 +149,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13])(
         { LockIndex: 0, Value: btoa("progress"), Session: expect.any(String) },
         { LockIndex: 1 },
       ]);
+    if (format >= 14) await expectAdvance(agent);
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);

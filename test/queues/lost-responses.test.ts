@@ -143,3 +143,31 @@ test.each(["proxy", "client"] as const)(
   },
   slowMs,
 );
+
+test.each([
+  ["a current agent", "claim ack ack ack"],
+  ["an older agent", "claim ack claim ack claim ack"],
+  ["a lost response", "claim ack ack ack ack"],
+  ["a lost response and then an older agent", "claim ack ack claim ack claim ack"],
+])("with %s, a worker runs three jobs once by the requests %s", async (setting, expected) => {
+  const name = `advance-${setting.replaceAll(" ", "-")}`;
+  for (const job of [1, 2, 3]) await consul.queue(name).push(job);
+  const requests: string[] = [];
+  proxy.answer = (url) => {
+    const [, verb] = /^\/v1\/queue\/(claim|ack)\//u.exec(url.pathname) ?? [];
+    if (verb !== undefined) requests.push(verb);
+    if (verb !== "ack") return undefined;
+    const isLost = setting.includes("lost") && requests.length === 2;
+    if (setting.includes("older") && !isLost) url.searchParams.delete("next");
+    return fetch(proxy.target + url.pathname + url.search, { method: "PUT" }).then(
+      async (reply) => new Response(await reply.text(), { status: isLost ? 502 : 200 }),
+    );
+  };
+  const seen: string[] = [];
+  const queue = new Consul({ address: proxy.url, backoff: { initialMs: 5 } }).queue<number>(name);
+  const worker = queue.work((job, { attempts }) => void seen.push(`${job}:${attempts}`));
+  await until("the queue is empty", async () => (await consul.kv.keys(`${name}/`)).length === 0);
+  await worker.stop();
+  expect(seen).toEqual(["1:1", "2:1", "3:1"]);
+  expect(requests.join(" ")).toStartWith(expected);
+});

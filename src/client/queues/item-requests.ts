@@ -8,7 +8,7 @@ import { durationParameter } from "../http/duration-parameter.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
-import { flag, listOf, text, type Read } from "../json/reader.ts";
+import { flag, listOf, maybe, text, type Read } from "../json/reader.ts";
 import { kvRead, toBytes } from "../kv/kv.ts";
 import { sessionRenew } from "../sessions/session.ts";
 import { sendTxn } from "../txn/txn.ts";
@@ -28,6 +28,19 @@ const toItem = pickOf(wireQueues.ClaimedItem, {
 
 /** `Backoff` is "" if the queue has no settings. An older agent sends no `Attempts`, but `LockIndex` equals it. */
 export type ClaimedItem = Read<typeof toItem>;
+
+const toOutcome = pickOf(wireQueues.AckOutcome, {
+  Acknowledged: true,
+  Next: maybe(toItem),
+  ClaimError: true,
+});
+
+interface Acknowledgement {
+  /** False if the claim had ended. */
+  readonly isAccepted: boolean;
+  /** The session's new item. Absent if the response does not tell, as that of an older agent. */
+  readonly next?: ClaimedItem | "empty";
+}
 
 /** The end of an attempt without success. */
 export interface Failure {
@@ -78,6 +91,15 @@ export async function findEndedClaims(
   return ended;
 }
 
+/** An older agent ignores `?next`: it only acknowledges, and responds with a boolean. */
+function toAcknowledgement(json: unknown): Acknowledgement {
+  if (typeof json === "boolean") return { isAccepted: json };
+  const { Acknowledged, Next, ClaimError } = toOutcome(json);
+  if (ClaimError !== "") return { isAccepted: Acknowledged };
+  // Only an accepted acknowledgement claims, so a new item proves it after its receipt has expired.
+  return { isAccepted: Acknowledged || Next !== undefined, next: Next ?? "empty" };
+}
+
 /** Ends one claim. It remembers a request without a response, whose repetition then finds the claim ended. */
 export class ClaimEnding {
   readonly item: ClaimedItem;
@@ -89,14 +111,25 @@ export class ClaimEnding {
     this.item = item;
   }
 
-  /** Deletes the item. Returns false if the claim had ended. */
-  async acknowledge(signal: AbortSignal): Promise<boolean> {
+  /** Deletes the item. With `claimsNext`, the same request claims the next ready one. */
+  async acknowledge(signal: AbortSignal, { claimsNext = false } = {}): Promise<Acknowledgement> {
     const { Key: key, Session: session, ModifyIndex } = this.item;
     const isRepeated = this.#isSent;
     this.#isSent = true;
-    const query = { session, "idempotency-key": `${session}-${ModifyIndex}` };
-    if (await call(this.#client, "PUT /v1/queue/ack/{key}", { key, query, signal, to: flag })) return true;
-    if (!isRepeated) return false;
+    const route = apiRoute("PUT /v1/queue/ack/{key}", { key });
+    const query = {
+      session,
+      "idempotency-key": `${session}-${ModifyIndex}`,
+      next: claimsNext ? "" : undefined,
+    };
+    const outcome = toAcknowledgement(await this.#client.exactJson({ ...route, query, signal }));
+    return outcome.isAccepted || !isRepeated
+      ? outcome
+      : { ...outcome, isAccepted: await this.#wasDeleted(signal) };
+  }
+
+  async #wasDeleted(signal: AbortSignal): Promise<boolean> {
+    const { Key: key, Session: session } = this.item;
     // The servers may have no receipt. Nobody else could claim the item while the session lives.
     const { found } = await kvRead(this.#client, key, { consistent: true, signal });
     return found === undefined && (await sessionRenew(this.#client, session, signal)) !== undefined;

@@ -93,6 +93,6 @@ export class QueueClaim implements LockProtocol {
   async release(_session: string, signal: AbortSignal): Promise<void> {
     if (this.#ending === undefined || this.#earlyRelease === "done") return;
     if (this.#ack === "none") await this.#ending.release(this.#failure, signal);
-    else if (await this.#ending.acknowledge(signal)) this.#ack = "done";
+    else if ((await this.#ending.acknowledge(signal)).isAccepted) this.#ack = "done";
   }
 }

@@ -245,9 +245,12 @@ class Worker {
     const { clock, outages } = this.#options.lock;
     if (failures > 0) await pause(clock, outages.retryMs(failures - 1));
     else this.#unreportedCount += 1;
-    const isAccepted = await this.#sendReport(this.#slot(slot), report);
+    const outcome =
+      report.kind === "advance"
+        ? await this.#slot(slot).advance()
+        : { isAccepted: await this.#sendReport(this.#slot(slot), report) };
     this.#unreportedCount -= 1;
-    return { kind: "reported", slot, isAccepted };
+    return { kind: "reported", slot, ...outcome };
   }
 
   async #sendReport(slot: WorkerSlot, report: Report): Promise<boolean> {

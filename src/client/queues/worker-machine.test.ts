@@ -1,6 +1,13 @@
 import { expect, test } from "bun:test";
 import { seededRng } from "../../lib/rng.ts";
-import { claimsMax, patienceMs, WorkerMachine, type JobEnd, type WorkerEvent } from "./worker-machine.ts";
+import {
+  advancePauseMs,
+  claimsMax,
+  patienceMs,
+  WorkerMachine,
+  type JobEnd,
+  type WorkerEvent,
+} from "./worker-machine.ts";
 
 const slot = 0;
 const [succeeded, interrupted] = [{ kind: "succeeded" }, { kind: "interrupted" }] as const;
@@ -19,7 +26,8 @@ function running(): WorkerMachine {
 }
 
 test.each<[WorkerEvent[], JobEnd, string]>([
-  [[], succeeded, "ack"],
+  [[], succeeded, "advance"],
+  [[{ kind: "stop" }], succeeded, "ack"],
   [[], failed, "fail"],
   [[{ kind: "stop" }], failed, "fail"],
   [[{ kind: "stop" }], interrupted, "give-back"],
@@ -48,6 +56,49 @@ test("repeats a report through any outage, and after a stop for a limited time",
   expect(outage(1e9 + patienceMs.stopping)).toEqual(["unconfirmed", "finish"]);
 });
 
+const ended = { kind: "ended", slot, end: succeeded } as const;
+const stop = { kind: "stop" } as const;
+
+test.each<[WorkerEvent[], "claimed" | "empty" | "unknown", object]>([
+  [[], "claimed", { kind: "run" }],
+  [[], "empty", { kind: "claim", waits: true }],
+  [[], "unknown", { kind: "claim", slot }],
+  [[stop], "claimed", { report: { kind: "give-back" } }],
+  [[halt], "claimed", { report: { kind: "give-back" } }],
+  [[stop], "unknown", { kind: "finish" }],
+  [[{ kind: "outage", slot }, stop], "unknown", { kind: "recover" }],
+])("after %j, an advance whose claim is %s leads to %j", (events, next, effect) => {
+  const machine = running();
+  for (const event of [ended, ...events]) machine.handle(event, 0);
+  expect(machine.handle({ kind: "reported", slot, isAccepted: true, next }, 0)).toMatchObject([effect]);
+});
+
+test.each([
+  [advancePauseMs - 1, "ack"],
+  [advancePauseMs, "advance"],
+])("%d ms after an advance that did not claim, a success is reported as %s", (nowMs, kind) => {
+  const machine = running();
+  machine.handle(ended, 0);
+  machine.handle({ kind: "reported", slot, isAccepted: true, next: "unknown" }, 0);
+  machine.handle({ kind: "claimed", slot }, 0);
+  expect(machine.handle(ended, nowMs)).toMatchObject([{ report: { kind } }]);
+});
+
+/** Lists the events that may follow an effect. */
+function answersTo(effect: string, at: number, isAccepted: boolean): readonly WorkerEvent[] {
+  if (effect === "run")
+    return [succeeded, failed, interrupted].map((end) => ({ kind: "ended", slot: at, end }));
+  const outage = { kind: "outage", slot: at } as const;
+  const reported = { kind: "reported", slot: at, isAccepted } as const;
+  if (effect === "advance" && isAccepted)
+    return [
+      outage,
+      ...(["claimed", "claimed", "empty", "unknown"] as const).map((next) => ({ ...reported, next })),
+    ];
+  if (effect === "report" || effect === "advance") return [outage, reported];
+  return (["claimed", "claimed", "claimed", "empty", "outage"] as const).map((kind) => ({ kind, slot: at }));
+}
+
 test("reports each claimed item once, bounds its claims and finishes after a stop, in any order of events", () => {
   for (let seed = 1; seed <= 300; seed += 1) {
     const random = seededRng(seed);
@@ -55,7 +106,7 @@ test("reports each claimed item once, bounds its claims and finishes after a sto
     const concurrency = pick([1, 3, 50]);
     const machine = new WorkerMachine(concurrency);
     const open = new Map<number, string>();
-    const counts = { claimed: 0, reported: 0, finished: 0 };
+    const counts = { claimed: 0, unknown: 0, reported: 0, finished: 0 };
     const send = (event: WorkerEvent, nowMs: number): void => {
       for (const effect of machine.handle(event, nowMs)) {
         if (effect.kind === "finish") counts.finished += 1;
@@ -64,6 +115,9 @@ test("reports each claimed item once, bounds its claims and finishes after a sto
         if (!("slot" in effect) || effect.kind === "abort" || effect.kind === "unconfirmed") continue;
         expect([open.has(effect.slot), effect.slot < concurrency]).toEqual([false, true]);
         open.set(effect.slot, effect.kind === "claim" && effect.waits ? "wait" : effect.kind);
+        if (effect.kind !== "report" || effect.report.kind !== "advance") continue;
+        if (effect.failures === 0) expect(machine.phase).toBe("working");
+        open.set(effect.slot, "advance");
       }
     };
     send({ kind: "start" }, 0);
@@ -71,27 +125,16 @@ test("reports each claimed item once, bounds its claims and finishes after a sto
       const kinds = [...open.values()];
       expect(kinds.filter((kind) => kind === "wait").length).toBeLessThanOrEqual(1);
       expect(kinds.filter((kind) => kind === "wait" || kind === "claim").length).toBeLessThanOrEqual(
-        claimsMax,
+        claimsMax + counts.unknown,
       );
       expect(step).toBeLessThan(1_000);
       const [at, kind] = pick([...open]);
       if (step === 60 || step === 70) send({ kind: pick(["stop", "halt"]) }, step * 1_000);
       send({ kind: pick(["lost", "overdue"]), slot: random.below(concurrency * 4) }, step * 1_000);
       open.delete(at);
-      const answers: WorkerEvent[] =
-        kind === "run"
-          ? [succeeded, failed, interrupted].map((end) => ({ kind: "ended", slot: at, end }))
-          : kind === "report"
-            ? [
-                { kind: "outage", slot: at },
-                { kind: "reported", slot: at, isAccepted: step % 5 > 0 },
-              ]
-            : (["claimed", "claimed", "claimed", "empty", "outage"] as const).map((one) => ({
-                kind: one,
-                slot: at,
-              }));
-      const answer = pick(answers);
-      if (answer.kind === "claimed") counts.claimed += 1;
+      const answer = pick(answersTo(kind, at, step % 5 > 0));
+      const outcome = answer.kind === "reported" ? answer.next : answer.kind;
+      if (outcome === "claimed" || outcome === "unknown") counts[outcome] += 1;
       send(answer, step * 1_000);
     }
     expect([counts.reported, counts.finished, open.size]).toEqual([counts.claimed, 1, 0]);

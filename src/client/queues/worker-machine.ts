@@ -23,6 +23,9 @@
  * | any       | its time limit         | fail       | has used an attempt                         |
  * | any       | a halt                 | give back  | has used no attempt                         |
  * | otherwise | a loss                 | abandon    | has stalled                                 |
+ *
+ * A slot that would claim next anyway reports `advance`: an ack that also claims. It then goes from reporting straight
+ * to running, or to claiming if the response does not tell the outcome of the claim.
  */
 import { assert } from "../../lib/assert.ts";
 
@@ -34,15 +37,21 @@ export type JobEnd =
   | { readonly kind: "failed"; readonly reason: string };
 
 export type Report =
-  | { readonly kind: "ack" | "give-back" | "abandon" | "overdue" }
+  | { readonly kind: "ack" | "advance" | "give-back" | "abandon" | "overdue" }
   | { readonly kind: "fail"; readonly reason: string };
+
+export interface ReportOutcome {
+  readonly isAccepted: boolean;
+  /** The claim of an `advance`. After `unknown`, the session may have an item from an earlier delivery. */
+  readonly next?: "claimed" | "empty" | "unknown";
+}
 
 export type WorkerEvent =
   | { readonly kind: "start" | "stop" | "halt" }
   /** `outage` leaves the outcome of the slot's request unknown. `refused` is a permanent error. */
   | { readonly kind: "claimed" | "empty" | "outage" | "refused" | "lost" | "overdue"; readonly slot: number }
   | { readonly kind: "ended"; readonly slot: number; readonly end: JobEnd }
-  | { readonly kind: "reported"; readonly slot: number; readonly isAccepted: boolean };
+  | ({ readonly kind: "reported"; readonly slot: number } & ReportOutcome);
 
 /** `failures` counts the outages that precede a request, which waits accordingly. */
 export type WorkerEffect =
@@ -74,8 +83,10 @@ type SlotState =
 
 export type Phase = "working" | "stopping" | "halting";
 
-/** Claims at once while the queue has a backlog. Only one of them waits for an item. */
+/** Claims that idle slots send at once while the queue has a backlog. Only one of them waits for an item. */
 export const claimsMax = 8;
+/** Time without an `advance` after one that did not claim, as beside an older agent or server. */
+export const advancePauseMs = 60_000;
 /** Time for which a report is repeated after a stop. The first outlasts a restart of the agent. */
 export const patienceMs: Readonly<Record<Phase, number>> = {
   working: Infinity,
@@ -96,6 +107,7 @@ export class WorkerMachine {
   /** Grows with each item, and returns to 1 after a claim without one. */
   #claimsAllowed = 1;
   #jobsLeft: number;
+  #advancesFromMs = -Infinity;
   #isFinished = false;
 
   /** The worker stops after `jobsMax` jobs. */
@@ -115,7 +127,7 @@ export class WorkerMachine {
 
   handle(event: WorkerEvent, nowMs: number): WorkerEffect[] {
     if (this.#isFinished) return [];
-    const effects = "slot" in event ? this.#advance(event, nowMs) : this.#enter(event.kind, nowMs);
+    const effects = "slot" in event ? this.#step(event, nowMs) : this.#enter(event.kind, nowMs);
     if (this.#phase === "working") effects.push(...this.#claimMore());
     assert(this.#slots.size <= this.#concurrency, "a worker has at most one job for each slot");
     this.#isFinished = this.#slots.size === 0;
@@ -132,13 +144,14 @@ export class WorkerMachine {
     return effects;
   }
 
-  #advance(event: Extract<WorkerEvent, { readonly slot: number }>, nowMs: number): WorkerEffect[] {
+  #step(event: Extract<WorkerEvent, { readonly slot: number }>, nowMs: number): WorkerEffect[] {
     const { slot } = event;
     if (event.kind === "lost" || event.kind === "overdue") return this.#abort(slot, event.kind);
     const state = this.#slots.get(slot);
     if (event.kind === "ended") {
       assert(state?.kind === "running", "only a running job ends");
-      return this.#report(slot, reportOf(event.end, state.cause), nowMs);
+      const advances = event.end.kind === "succeeded" && state.cause === undefined && this.#mayAdvance(nowMs);
+      return this.#report(slot, advances ? { kind: "advance" } : reportOf(event.end, state.cause), nowMs);
     }
     const stop = event.kind === "refused" ? this.#enter("stop", nowMs) : [];
     if (state?.kind === "claiming") return [...stop, ...this.#endClaim(event, state, nowMs)];
@@ -149,9 +162,36 @@ export class WorkerMachine {
       this.#set(slot, { ...state, failures });
       return [{ kind: "report", slot, report: state.report, failures }];
     }
+    if (event.kind === "reported" && event.isAccepted)
+      return this.#endReport(event, state.failures > 0, nowMs);
     this.#set(slot, undefined);
-    const isConfirmed = event.kind === "reported" && event.isAccepted;
-    return isConfirmed ? [] : [...stop, { kind: "unconfirmed", slot }];
+    return [...stop, { kind: "unconfirmed", slot }];
+  }
+
+  #mayAdvance(nowMs: number): boolean {
+    return this.#phase === "working" && this.#jobsLeft === Infinity && nowMs >= this.#advancesFromMs;
+  }
+
+  #endReport(
+    { slot, next }: ReportOutcome & { readonly slot: number },
+    isRepeated: boolean,
+    nowMs: number,
+  ): WorkerEffect[] {
+    const isWorking = this.#phase === "working";
+    if (next !== undefined && next !== "unknown") this.#adaptClaims(next === "claimed");
+    if (next === "claimed")
+      return isWorking ? this.#run(slot, nowMs) : this.#report(slot, { kind: "give-back" }, nowMs);
+    if (next === "unknown" && isWorking) {
+      this.#advancesFromMs = nowMs + advancePauseMs;
+      return [this.#claim(slot)];
+    }
+    const recovers = next === "unknown" && isRepeated;
+    this.#set(slot, recovers ? { kind: "claiming", waits: false, failures: 0, isLast: true } : undefined);
+    return recovers ? [{ kind: "recover", slot }] : [];
+  }
+
+  #adaptClaims(hasItem: boolean): void {
+    this.#claimsAllowed = hasItem ? Math.min(claimsMax, this.#claimsAllowed + 1) : 1;
   }
 
   #endClaim(
@@ -159,7 +199,7 @@ export class WorkerMachine {
     state: Extract<SlotState, { readonly kind: "claiming" }>,
     nowMs: number,
   ): WorkerEffect[] {
-    this.#claimsAllowed = kind === "claimed" ? Math.min(claimsMax, this.#claimsAllowed + 1) : 1;
+    this.#adaptClaims(kind === "claimed");
     if (kind === "claimed") return this.#run(slot, nowMs);
     if (kind !== "outage" || state.isLast) {
       this.#set(slot, undefined);
@@ -195,13 +235,15 @@ export class WorkerMachine {
   #claimMore(): WorkerEffect[] {
     const effects: WorkerEffect[] = [];
     const allowed = Math.min(this.#claimsAllowed, this.#jobsLeft);
-    while (this.#claiming.size < allowed && this.#slots.size < this.#concurrency) {
-      const waits = !this.#hasWaitingClaim();
-      const slot = this.#idle.pop() ?? this.#slots.size;
-      this.#set(slot, { kind: "claiming", waits, failures: 0, isLast: false });
-      effects.push({ kind: "claim", slot, waits, failures: 0 });
-    }
+    while (this.#claiming.size < allowed && this.#slots.size < this.#concurrency)
+      effects.push(this.#claim(this.#idle.pop() ?? this.#slots.size));
     return effects;
+  }
+
+  #claim(slot: number): WorkerEffect {
+    const waits = !this.#hasWaitingClaim();
+    this.#set(slot, { kind: "claiming", waits, failures: 0, isLast: false });
+    return { kind: "claim", slot, waits, failures: 0 };
   }
 
   #hasWaitingClaim(): boolean {

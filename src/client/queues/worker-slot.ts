@@ -9,6 +9,7 @@ import { blockingWaitMs, LockSessions, responseMs } from "../locks/lock-sessions
 import type { LockOptions } from "../locks/shared-lock.ts";
 import type { RenewedSession } from "../sessions/session.ts";
 import { claimItem, ClaimEnding, type ClaimedItem } from "./item-requests.ts";
+import type { ReportOutcome } from "./worker-machine.ts";
 import { must } from "../../lib/assert.ts";
 
 export interface SlotOptions {
@@ -61,11 +62,7 @@ export class WorkerSlot {
       try {
         const item = await this.#request(session, waits, cancel);
         if (item === undefined) return false;
-        if (await this.#sessions.confirm(session)) {
-          this.#ending = new ClaimEnding(this.#options.lock.client, item);
-          this.isPending = false;
-          return true;
-        }
+        if (await this.#adopt(session, item)) return true;
       } catch (error) {
         if (!isInvalidSession(error)) throw error;
         await this.#replaceSession();
@@ -76,7 +73,18 @@ export class WorkerSlot {
   /** Like the other reports, returns false if the claim had ended, and may be repeated after a rejection. */
   async acknowledge(): Promise<boolean> {
     using timeout = this.#timeout(never());
-    return await this.#held.acknowledge(timeout.signal);
+    return (await this.#held.acknowledge(timeout.signal)).isAccepted;
+  }
+
+  /** Acknowledges the item, and claims the next one in the same request. */
+  async advance(): Promise<ReportOutcome> {
+    const session = must(this.#session, "a slot with an item has a session");
+    using timeout = this.#timeout(never());
+    this.isPending = true;
+    const { isAccepted, next } = await this.#held.acknowledge(timeout.signal, { claimsNext: true });
+    this.isPending = next !== "empty";
+    if (typeof next !== "object") return { isAccepted, next: next ?? "unknown" };
+    return { isAccepted, next: (await this.#adopt(session, next)) ? "claimed" : "unknown" };
   }
 
   /** An older cluster counts the attempt, and stores the reason. */
@@ -110,6 +118,14 @@ export class WorkerSlot {
 
   get #held(): ClaimEnding {
     return must(this.#ending, "an item was claimed");
+  }
+
+  /** Makes the item the slot's own. Returns false if the session may have ended. */
+  async #adopt(session: RenewedSession, item: ClaimedItem): Promise<boolean> {
+    if (!(await this.#sessions.confirm(session))) return false;
+    this.#ending = new ClaimEnding(this.#options.lock.client, item);
+    this.isPending = false;
+    return true;
   }
 
   async #request(

@@ -22,8 +22,9 @@ import { crossNamespaceTxnCommand } from "../namespaces/txn-command.ts";
 import { encodeCommand } from "../propose.ts";
 import { sessionCommand } from "../sessions/commands.ts";
 import { extendedTxnCommand, txnCommand } from "../txn/commands.ts";
+import { advanceCommand } from "../queues/advance-command.ts";
 import { queueCommand } from "../queues/command.ts";
-import { QueueRequest } from "../../wire/queues/structs.ts";
+import { AdvanceRequest, QueueRequest } from "../../wire/queues/structs.ts";
 
 const queue = utf8ByteString("q/");
 const item = utf8ByteString(sequencePrefix(queue).padEnd(queue.length + 20, "0"));
@@ -129,8 +130,13 @@ function arrive(draw: Draw): Uint8Array {
 }
 
 function consume(draw: Draw): Uint8Array {
-  const Op = draw.pick("claim", "claim", "ack", "release");
+  const Op = draw.pick("claim", "claim", "ack", "advance", "release");
   const entry = randomEntry(draw);
+  if (Op === "advance")
+    return encodeCommand(
+      advanceCommand,
+      AdvanceRequest.make({ Key: entry.Key, Session: entry.Session, Stamp: draw.Stamp }),
+    );
   const Delay = draw.pick(null, null, 0, 1e9);
   const IsUncounted = draw.pick(false, false, true);
   return coordinate(draw, {

@@ -67,6 +67,12 @@ const rows: Readonly<Record<string, Row>> = {
   barrier: { write: ["PUT barrier/m/new?session=a&count=1&round=1"], grows, isExtension },
   claim: { before: claimed.slice(0, 1), write: claimed[1], isExtension },
   acknowledge: { before: claimed, write: ["PUT queue/ack/{item}?session=a"], honoursKey, isExtension },
+  "acknowledge and claim": {
+    before: claimed,
+    write: ["PUT queue/ack/{item}?session=a&next"],
+    honoursKey,
+    isExtension,
+  },
   "release an item": { before: claimed, write: ["PUT queue/release/{item}?session=a"], isExtension },
   "configure a queue": { write: ["PUT queue/settings/m/q/?max-attempts=3"], isIndirect, grows, isExtension },
   "reset a queue": {

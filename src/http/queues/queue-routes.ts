@@ -3,13 +3,9 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { queueApi } from "../../wire/api/queues.ts";
 import { queueDeadLetters, queueRefusals, queueStatus } from "../../wire/queues/methods.ts";
 import { ClaimedItem, DeadLetter, QueueStatus, type QueueRequest } from "../../wire/queues/structs.ts";
-import { txnApplyExtended } from "../../wire/txn/methods.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { DirEntry } from "../../wire/kv/structs.ts";
-import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { httpErrorOf } from "../errors/status.ts";
 import { checkKeyName } from "../kv/kv-params.ts";
-import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
@@ -25,13 +21,13 @@ import {
   indexHeader,
   pageResponse,
   parseDelayNs,
-  parseIdempotencyKey,
   parseListing,
   parseTarget,
   parseWaitMs,
-  rethrowRefusal,
   statusResponse,
 } from "../locks/requests.ts";
+import { acknowledge } from "./acknowledge.ts";
+import { toClaimedItem } from "./claimed-item.ts";
 
 type Handler = (request: RoutedRequest, context: HttpContext) => Promise<HttpResponse>;
 
@@ -58,16 +54,10 @@ function warningOfSlash(handle: Handler, { mayRecurse = false } = {}): Handler {
 async function claim(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const WaitMs = request.query.has("wait") ? parseWaitMs(request.query, "wait") : 0;
   const fields = { ...parseTarget(request), Op: "claim", WaitMs } as const;
-  const { Item: entry, Limits, StatusIndex } = await coordinate(request, context, fields);
-  if (entry === null) return jsonResponse(request, "[]");
-  const item = ClaimedItem.make({
-    ...entry,
-    ...Limits,
-    Attempts: entry.LockIndex,
-    Stalls: entry.Item?.Stalls ?? 0,
-    Reason: entry.Item?.Reason ?? "",
-  });
-  return jsonResponse(request, `[${ClaimedItem.json(item)}]`, indexHeader(StatusIndex));
+  const reply = await coordinate(request, context, fields);
+  const item = toClaimedItem(reply);
+  if (item === null) return jsonResponse(request, "[]");
+  return jsonResponse(request, `[${ClaimedItem.json(item)}]`, indexHeader(reply.StatusIndex));
 }
 
 async function release(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -81,24 +71,6 @@ async function release(request: RoutedRequest, context: HttpContext): Promise<Ht
     request,
     await coordinate(request, context, { ...parseTarget(request), Op: "release", ...failure }),
   );
-}
-
-/** With an idempotency key, deletes the item in a transaction, which leaves a receipt. */
-async function acknowledge(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const IdempotencyKey = parseIdempotencyKey(request);
-  const DirEnt = DirEntry.make(parseTarget(request));
-  if (IdempotencyKey !== "" && DirEnt.Session !== "") {
-    const args = TxnRequest.make({
-      Datacenter: datacenterOf(request, context),
-      Ops: ["check-session", "delete"].map((Verb) => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) })),
-      Token: tokenOf(request),
-      IdempotencyKey,
-    });
-    const { Errors, Index } = await context.rpc.call(txnApplyExtended, args).catch(rethrowRefusal);
-    if (Errors === null) return jsonResponse(request, "true", indexHeader(Index));
-  }
-  // Also follows a rollback, so that refusals are the same with and without a key.
-  return statusResponse(request, await coordinate(request, context, { ...parseTarget(request), Op: "ack" }));
 }
 
 async function listQueues(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

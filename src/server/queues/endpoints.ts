@@ -26,6 +26,7 @@ import { unlessRefused } from "../refused.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { Checks } from "../../wire/acl/access.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
+import { advanceEndpoint } from "./advance.ts";
 import { restoreStatusEndpoint } from "./restore-status.ts";
 
 const noKey = "" as ByteString;
@@ -142,6 +143,7 @@ function toDeadLetter({ Key, Value, Flags, LockIndex, ExpiresAt, Item }: DirEntr
 }
 
 export const queueEndpoints: readonly AnyEndpoint[] = [
+  advanceEndpoint,
   restoreStatusEndpoint,
   endpoint({ method: methods.queueApply, handle: apply }),
   endpoint({ method: methods.queueStatus, handle: listQueues }),

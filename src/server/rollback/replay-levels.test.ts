@@ -17,6 +17,7 @@ import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { loggedAdditions } from "../stored-additions.ts";
 import { crossNamespaceTxnCommand } from "../../fsm/namespaces/txn-command.ts";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
+import { advanceCommand } from "../../fsm/queues/advance-command.ts";
 import { queueCommand } from "../../fsm/queues/command.ts";
 import { MirrorCommand } from "../../wire/mirrors/structs.ts";
 import { QueueRequest } from "../../wire/queues/structs.ts";
@@ -84,6 +85,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   mirrors: [Uint8Array.of(mirrorCommand.type, emptyMap)],
   sourceRestores: [encodeCommand(mirrorCommand, MirrorCommand.make({ Op: "feeds", Time: 1 }))],
   queueStalls: [encodeCommand(queueCommand, QueueRequest.make({ Op: "configure", MaxStalls: 1 }))],
+  queueAdvances: [Uint8Array.of(advanceCommand.type, emptyMap)],
   queues: [
     Uint8Array.of(queueCommand.type, emptyMap),
     encodeCommand(

@@ -53,7 +53,7 @@ export class IdempotencyGate {
       return outcome;
     }
     if (earlier.Digest !== head.Digest) throw new RpcError(`${codes.usedKey.text} for a different request`);
-    // An equal digest implies the same command.
+    // An equal digest implies the same type of result.
     if ("outcome" in earlier) return earlier.outcome as Promise<Result>;
     if (earlier.Response !== null) return replay(earlier.Response);
     throw new RpcError(
@@ -75,7 +75,9 @@ export class IdempotencyGate {
 }
 
 /** Returns `undefined` without an idempotency key. */
-export function txnIdempotency(request: TxnRequest): Idempotency | undefined {
+export function txnIdempotency(
+  request: Pick<TxnRequest, "Ops" | "Branches" | "IdempotencyKey">,
+): Idempotency | undefined {
   const key = request.IdempotencyKey;
   return key === "" ? undefined : { key, Digest: digestOps(request) };
 }

@@ -32,7 +32,7 @@ export function nextItem(
   return kvs.first(scope, ["byQueue", queueGroup("ready", prefix)], isNext);
 }
 
-function claimedItem(scope: Scope, { Key: prefix, Session }: ContenderId): DirEntry | undefined {
+export function claimedItem(scope: Scope, { Key: prefix, Session }: ContenderId): DirEntry | undefined {
   return kvs.first(scope, ["bySession", Session.toLowerCase()], ({ Key }) => isSequenceKey(prefix, Key));
 }
 
@@ -50,13 +50,17 @@ export function claimProgress(scope: Scope, id: ContenderId): CoordinationReply 
   return progress(isIdle ? "waiting" : applyAgain, Math.max(kvMaxIndex(scope), sessions.lastIndex(scope)));
 }
 
+export function refuseDeletingSession(scope: Scope, session: string): Refusal | undefined {
+  return sessions.get(scope, session.toLowerCase())?.Behavior === "delete"
+    ? new Refusal(`${codes.invalidRequest.text}: a session with the Behavior "delete" would lose its item`)
+    : undefined;
+}
+
 /** Idempotent, since a session has at most one item of a queue. */
 export function claimItem(scope: Scope, index: number, id: ContenderId): CoordinationReply | Refusal {
   const { Session } = id;
-  if (sessions.get(scope, Session.toLowerCase())?.Behavior === "delete")
-    return new Refusal(
-      `${codes.invalidRequest.text}: a session with the Behavior "delete" would lose its item`,
-    );
+  const refusal = refuseDeletingSession(scope, Session);
+  if (refusal !== undefined) return refusal;
   const found = nextItem(scope, id);
   if (found === undefined) return progress("waiting", index);
   assert(found.Session !== "" || stateOf(found) === "ready", "a claim locks only a ready item (WQ3)");
@@ -68,6 +72,11 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
     Item === found || kvs.get(scope, Item.Key)?.Session === Session,
     "a delivered item is locked by its consumer (WQ10)",
   );
+  return deliveryOf(scope, id, Item);
+}
+
+/** Returns the reply to the claim that holds an item. */
+export function deliveryOf(scope: Scope, id: ContenderId, Item: DirEntry): CoordinationReply {
   const settings = queueSettings.get(scope, id.Key);
   const Limits = settings && {
     MaxAttempts: settings.MaxAttempts,
@@ -81,7 +90,14 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
 export function finishItem(
   scope: Scope,
   index: number,
-  { Op, Key, Session, Delay, Reason, IsUncounted }: CoordinationRequest,
+  {
+    Op,
+    Key,
+    Session,
+    Delay = null,
+    Reason = "",
+    IsUncounted = false,
+  }: Pick<CoordinationRequest, "Op" | "Key" | "Session"> & Partial<CoordinationRequest>,
 ): CoordinationReply {
   const item = kvs.get(scope, Key);
   if (item?.Session.toLowerCase() !== Session.toLowerCase()) return progress("failed", index);

@@ -1,6 +1,6 @@
 /** Work queues. */
 import * as methods from "../queues/methods.ts";
-import { ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from "../queues/structs.ts";
+import { AckOutcome, ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from "../queues/structs.ts";
 import { coordinationApply } from "../locks/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, uint } from "../schema/scalars.ts";
@@ -42,7 +42,14 @@ export const queueApi = area(
       PUT: {
         ...servedBy(coordinationApply),
         summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
-        query: { ...session, "idempotency-key": text("A repetition with this key returns `true` again.") },
+        query: {
+          ...session,
+          "idempotency-key": text("A repetition with this key returns `true` again."),
+          next: flag(
+            "Also claims the queue's oldest ready item, if the acknowledgement succeeds. Never waits. An agent of Proconsul 0.4 or older only acknowledges, and returns a boolean.",
+            AckOutcome,
+          ),
+        },
         response: bool,
       },
     },

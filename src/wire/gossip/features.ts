@@ -71,6 +71,7 @@ export const features = {
   sourceRestores:     { level: 12, audience: "servers",      unknownPeers: "block", marker: "mirror-restore",    text: "The field SourceRestoredAt" },
   queues:             { level: 10, audience: "until-logged", unknownPeers: "block", marker: "queue",             text: codes.queuesUnsupported.text },
   queueStalls:        { level: 12, audience: "servers",      unknownPeers: "block", marker: "queue-claim",       text: "An uncounted claim" },
+  queueAdvances:      { level: 13, audience: "servers",      unknownPeers: "block", marker: "queue-advance",     text: codes.queuesUnsupported.text },
 } as const satisfies Record<string, Feature<string>>;
 
 export type LoggedFeature = Extract<(typeof features)[keyof typeof features], { marker: string }>["marker"];

@@ -4,7 +4,16 @@ import { sequencePrefix } from "../../domain/sequence-keys.ts";
 import type { Checks } from "../acl/access.ts";
 import { keyRead } from "../acl/row-checks.ts";
 import { read, write } from "../rpc/method.ts";
-import { DeadLetterList, QueueList, QueueListRequest, QueueReply, QueueRequest } from "./structs.ts";
+import { CoordinationReply } from "../locks/structs.ts";
+import { queueOf } from "./acknowledgement.ts";
+import {
+  AdvanceRequest,
+  DeadLetterList,
+  QueueList,
+  QueueListRequest,
+  QueueReply,
+  QueueRequest,
+} from "./structs.ts";
 import { bool } from "../schema/scalars.ts";
 import { DCSpecificRequest } from "../structs/common.ts";
 import { features } from "../gossip/features.ts";
@@ -26,6 +35,13 @@ export const queueApply = write("Queue.Apply", {
   access: { requires: queueWrite },
   tenancy: "namespace",
   feature: features.queueCalls,
+});
+/** Acknowledges an item and claims the next. The reply has the acknowledgement's status, and the session's item. */
+export const queueAdvance = write("Queue.Advance", {
+  request: AdvanceRequest,
+  reply: CoordinationReply,
+  access: { requires: [{ permission: "key:write", on: queueOf, extent: "prefix" }] },
+  tenancy: "namespace",
 });
 export const queueStatus = read("Queue.Status", {
   request: QueueListRequest,

@@ -6,7 +6,7 @@ import { bool, bytes, byteStr, durationNs, durationText, oneOf, str, u64, uint }
 import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
-import { entryFields, stamped } from "../kv/structs.ts";
+import { entryFields, idempotent, stamped } from "../kv/structs.ts";
 import { features } from "../gossip/features.ts";
 
 const optional = { omitEmptyJson: true } as const;
@@ -35,6 +35,24 @@ export const ClaimedItem = namespacedStruct("ClaimedItem", {
   Reason: field(str, optional),
 });
 export type ClaimedItem = Infer<typeof ClaimedItem>;
+
+/** The response to an acknowledgement with `?next`. */
+export const AckOutcome = struct("AckOutcome", {
+  Acknowledged: bool,
+  Next: field(ptr(ClaimedItem), optional),
+  ClaimError: field(str, optional),
+});
+
+/** Argument of Queue.Advance and body of log command 54. `Key` is the item to acknowledge. */
+export const AdvanceRequest = struct("AdvanceRequest", {
+  Datacenter: str,
+  Key: byteStr,
+  Session: str,
+  Token: str,
+  ...idempotent,
+  ...stamped,
+});
+export type AdvanceRequest = Infer<typeof AdvanceRequest>;
 
 export const QueueStatus = struct("QueueStatus", {
   Prefix: byteStr,

@@ -23,6 +23,11 @@ Stalls: Number of earlier claims that stalled; absent if none did.
 Backoff: Delay that follows if this attempt fails; absent if the queue has no settings.
 Reason: Cause of the last failed attempt; absent if none has failed.
 
+[AckOutcome]
+Acknowledged: True if this request, or an earlier one with its idempotency key, has deleted the item.
+Next: The item of the queue that the session now holds; absent if it holds none, or the claim was refused.
+ClaimError: Reason for which the claim was refused; absent if it was not.
+
 [DeadLetter]
 Attempts: Number of failed attempts.
 Stalls: Number of claims that stalled; absent if none did.
