@@ -1,7 +1,8 @@
 /**
  * Benchmarks Consul's Go client over HTTPS, through the client agent of the production cluster:
  *
- *     bun bench/https.ts [--program PROGRAM] [--only PATTERN] [--seconds N] [--rounds N] [--warm-up N] [--floor] [PEER…]
+ *     bun bench/https.ts [--program PROGRAM] [--only PATTERN] [--seconds N] [--rounds N]
+ *                        [--warm-up N] [--floor] [PEER…]
  *
  * `--floor` adds `floor/relay.ts` on `node:http2`. Further tables have the CPU time of each process. Needs `go`.
  */

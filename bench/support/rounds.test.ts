@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { rejection } from "../../src/lib/testing/rejection.ts";
 import { renderTables, takeTurns, warmUp } from "./rounds.ts";
 
 test("programs alternate, and a cell has the median and the range", async () => {
@@ -32,5 +33,5 @@ test("a warm-up counts operations, and fails without progress", async () => {
   const counts = [0, 40, 40, 40, 0];
   await warmUp(100, () => counts.shift() ?? 0);
   expect(counts).toEqual([0]);
-  await expect(warmUp(100, () => 0)).rejects.toThrow("no operation");
+  expect(await rejection(warmUp(100, () => 0))).toThrow("no operation");
 });
