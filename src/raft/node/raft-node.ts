@@ -36,7 +36,7 @@ import { RaftDataError, RaftRefusedError, RaftShutdownError, refusalError } from
 import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
-import { fromServers, toServers } from "./status/servers.ts";
+import { fromServers, toServers, CurrentServers } from "./status/servers.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
@@ -71,6 +71,7 @@ export class RaftNode implements Consensus {
   readonly #core: RaftCore;
   readonly #settings: NodeSettings;
   readonly #driver: Driver;
+  readonly #servers = new CurrentServers();
   readonly #headroom: Headroom;
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   readonly #damageAtStart: string | undefined;
@@ -148,7 +149,7 @@ export class RaftNode implements Consensus {
       compactedIndex: this.#driver.isStopped ? 0 : this.#deps.store.firstIndex - 1,
       leaderId: status.leader?.id,
       leaderAddress: status.leader?.address,
-      servers: toServers(status.configuration),
+      servers: this.#servers.of(status.configuration),
       configurationIndex: status.configurationIndex,
       votedFor: status.votedFor,
       diskProblem: status.diskProblem,

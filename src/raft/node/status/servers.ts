@@ -2,19 +2,20 @@
 import type { ConsensusServer } from "../../../ports/consensus.ts";
 import { serverId, type Configuration } from "../../core/entry.ts";
 
-/** Each read asks for the status, and the configuration rarely changes. */
-const converted = new WeakMap<Configuration, readonly ConsensusServer[]>();
+/** Converts a configuration once: each read asks for the status, and the configuration rarely changes. */
+export class CurrentServers {
+  #configuration: Configuration | undefined;
+  #servers: readonly ConsensusServer[] = [];
 
-export function toServers(configuration: Configuration): readonly ConsensusServer[] {
-  const known = converted.get(configuration);
-  if (known !== undefined) return known;
-  const servers = configuration.servers.map(({ id, address, suffrage }) => ({
-    id,
-    address,
-    voter: suffrage === "voter",
-  }));
-  converted.set(configuration, servers);
-  return servers;
+  of(configuration: Configuration): readonly ConsensusServer[] {
+    if (configuration !== this.#configuration) this.#servers = toServers(configuration);
+    this.#configuration = configuration;
+    return this.#servers;
+  }
+}
+
+export function toServers({ servers }: Configuration): readonly ConsensusServer[] {
+  return servers.map(({ id, address, suffrage }) => ({ id, address, voter: suffrage === "voter" }));
 }
 
 export function fromServers(servers: readonly ConsensusServer[]): Configuration {
