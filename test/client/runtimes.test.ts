@@ -43,7 +43,7 @@ const forPages = `http_config { response_headers {
 
 const dropped: string[] = [];
 const dropping = createServer(({ method = "", socket }, response) => {
-  if (method === "GET") return void response.end("ok");
+  if (method === "GET" || method === "HEAD") return void response.end("ok");
   dropped.push(method);
   socket.destroy();
 });
@@ -91,7 +91,7 @@ test.each(runtimes.filter(({ isThere }) => isThere))(
     const words = [...args, "main.mjs", agent.httpUrl, name];
     const { stdout } = await promisify(execFile)(program, words, { cwd: folder });
     expect(JSON.parse(stdout)).toEqual(everything);
-    expect(dropped.splice(0)).toEqual(["POST", "PUT", "DELETE"]);
+    expect(dropped.splice(0)).toEqual(["POST", "PUT", "DELETE", "PUT"]);
   },
   slowMs,
 );

@@ -54,5 +54,10 @@ export async function dropWrites({ Consul }, address) {
     await (await service.fetch("/")).text();
     await service.fetch("/", { method }).catch(() => undefined);
   }
-  await consul.close();
+  // The same server stands in for an agent.
+  const { url } = await service.fetch("/", { method: "HEAD" });
+  const client = new Consul(new URL(url).origin);
+  await client.get("/v1/status/leader");
+  await client.put("/v1/event/fire/{name}", { name: "deploy" }).catch(() => undefined);
+  await Promise.all([client.close(), consul.close()]);
 }

@@ -5,6 +5,7 @@ import type { ConsulOptions } from "../options.ts";
 import type { PlainRequest } from "../put-sync.ts";
 import type { AgentAddress } from "./addresses.ts";
 import { budgetOf, type ConnectionBudget } from "./budget.ts";
+import { FreshConnections } from "./fresh-connections.ts";
 import { isRepeatable } from "./request-kinds.ts";
 import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
 import { socketsOf } from "./sockets.ts";
@@ -15,6 +16,7 @@ export class AgentLink {
   readonly address: AgentAddress;
   readonly budget: ConnectionBudget;
   readonly #options: ConsulOptions;
+  readonly #fresh = new FreshConnections();
   /** The outcome of `#open`, until a request fails. */
   #opening: Promise<DirectTransport | undefined> | undefined;
   #direct: DirectTransport | undefined;
@@ -48,6 +50,7 @@ export class AgentLink {
   /** Closes idle connections, and the others when they finish. Later requests keep no connection. */
   close(): void {
     this.#isClosed = true;
+    this.#fresh.close();
     this.#direct?.close();
   }
 
@@ -70,8 +73,9 @@ export class AgentLink {
     const { fetch } = this.#options;
     if (fetch === undefined && isStockFetch()) return this.#direct ?? this.#replaceDirect();
     const send: Fetch = fetch ?? globalThis.fetch;
-    // Bun's `fetch` sends a PUT or DELETE again if a reused connection breaks. Other runtimes ignore this option.
-    const sendOnce: Fetch = (url, init) => send(url, { ...init, keepalive: false });
+    // A custom `fetch` may bring its own Deno client, such as one for a proxy.
+    const sendOnce: Fetch = (url, init) =>
+      send(url, fetch === undefined ? this.#fresh.apply(init) : { ...init, keepalive: false });
     return fetchTransport(this.address.origin, isRepeatable(request) ? send : sendOnce);
   }
 
