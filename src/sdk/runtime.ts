@@ -10,7 +10,7 @@ export const clock: BaseClock = {
   monotonicMs: () => monotonicMs(performance.now()),
   wallMs: () => wallMs(Date.now()),
   after: (delayMs, fn) => {
-    const timer = setTimeout(fn, Math.min(delayMs, timerMsMax));
+    const timer = setTimeout(fn, Math.max(0, Math.min(delayMs, timerMsMax)));
     return { [Symbol.dispose]: () => clearTimeout(timer) };
   },
 };
@@ -19,7 +19,7 @@ export const clock: BaseClock = {
 export const backgroundClock: BaseClock = {
   ...clock,
   after: (delayMs, fn) => {
-    const timer = setTimeout(fn, Math.min(delayMs, timerMsMax));
+    const timer = setTimeout(fn, Math.max(0, Math.min(delayMs, timerMsMax)));
     // Browsers return a number, and so do older versions of Deno.
     (timer as { unref?(): void }).unref?.();
     if (typeof timer === "number")
