@@ -10,6 +10,7 @@ import { clock, notify } from "../runtime.ts";
 import { waitForAgent } from "../wait-for-agent.ts";
 import { Balancer } from "./balancer.ts";
 import { failoverOptions, fetchWithFailover } from "./failover.ts";
+import { toPlainInit } from "./request-init.ts";
 
 /** Delay after an error that ends a watch, such as a denied token. */
 const restartMs = 5_000;
@@ -87,7 +88,7 @@ class ServiceDiscovery implements Discovery {
     const { name, failover } = this.#source;
     const options = failoverOptions(init, failover);
     const upstream = { name, balancer: this.#balancer, connections: this.#connections, first: this.pick() };
-    return await fetchWithFailover(upstream, { path, init }, options);
+    return await fetchWithFailover(upstream, { path, init: toPlainInit(init) }, options);
   };
 
   readonly close = (): void => {

@@ -1,7 +1,8 @@
-import { afterEach, expect, test } from "bun:test";
-import { once } from "node:events";
+import { afterEach, expect, spyOn, test } from "bun:test";
+import { getEventListeners, once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { Readable } from "node:stream";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { Consul } from "../consul.ts";
 import { freePortRun } from "../free-ports.ts";
@@ -148,4 +149,31 @@ test("the caller's mistakes and aborts count against no instance", async () => {
   for (const init of [{ maxTries: 0 }, { tryTimeoutMs: NaN }])
     expect(await rejection(service.fetch("/", init))).toThrow("must be");
   expect([seen, service.pick() === service.pick()]).toEqual([[], false]);
+});
+
+test("a Request serves as the options", async () => {
+  const { service } = await serve([
+    (request, response) => {
+      response.write(`${request.method} ${request.headers.authorization} `);
+      request.pipe(response);
+    },
+  ]);
+  const incoming = new Request(service.pick().url, { ...post, headers: { authorization: "ada" } });
+  expect(await textOf(service.fetch("/", incoming))).toBe("POST ada order");
+});
+
+test("a patched fetch may return Node streams", async () => {
+  const { service } = await serve([busy, healthy], { retryStatuses: [503] });
+  const body = Readable.from(["busy"]);
+  const response = Object.defineProperty(new Response(null, { status: 503 }), "body", { value: body });
+  const patched = spyOn(globalThis, "fetch").mockResolvedValueOnce(response);
+  cleanups.push(() => patched.mockRestore());
+  expect([await textOf(service.fetch("/")), body.readableFlowing]).toEqual(["ok", true]);
+});
+
+test("the caller's signal keeps one listener, without which Node would collect a timeout", async () => {
+  const { service } = await serve([healthy], { tryTimeoutMs: 60_000 });
+  const { signal } = new AbortController();
+  for (const path of ["/a", "/b"]) await textOf(service.fetch(path, { signal }));
+  expect(getEventListeners(signal, "abort")).toHaveLength(1);
 });

@@ -10,6 +10,7 @@ const cases: readonly (readonly [string, Error, FetchFailure | undefined])[] = [
   ["an unreachable host", unreachable, "unsent"],
   ["a host that became unreachable", coded("EHOSTUNREACH", "read"), "broken"],
   ["all addresses of a name", new AggregateError([unreachable, coded("ETIMEDOUT", "connect")]), "unsent"],
+  ["a refusal without a code", new Error("connect ECONNREFUSED 127.0.0.1:80"), "unsent"],
   ["a failed lookup", coded("EAI_AGAIN", "getaddrinfo"), "unsent"],
   ["an untrusted certificate", coded("DEPTH_ZERO_SELF_SIGNED_CERT"), "unsent"],
   ["a port without TLS in Node", coded("ERR_SSL_WRONG_VERSION_NUMBER"), "unsent"],

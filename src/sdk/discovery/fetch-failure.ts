@@ -1,13 +1,12 @@
 /** Classifies the rejections of `fetch`. Node and Bun give codes, Deno a text, and browsers no detail. */
-import { causesOf } from "../failures.ts";
+import { causesOf, systemErrorOf } from "../failures.ts";
 
 /** `unsent`: no connection was established. `broken`: the server may have received the request. */
 export type FetchFailure = "unsent" | "broken";
 
 /** `EHOSTUNREACH` and `ETIMEDOUT` also end established connections, so only their system call tells. */
 const unsentCalls = /^(?:connect|getaddrinfo)$/u;
-const unsentCodes =
-  /^(?:ECONNREFUSED|ENOTFOUND|ConnectionRefused|FailedToOpenSocket|UND_ERR_CONNECT_TIMEOUT)$/u;
+const unsentCodes = /^(?:ENOTFOUND|UND_ERR_CONNECT_TIMEOUT)$/u;
 const handshakeCodes = /CERT|^UNABLE_TO_VERIFY_|^ERR_SSL_\w*(?:WRONG_VERSION|HANDSHAKE_FAILURE|PROTOCOL)/u;
 const unsentTexts =
   /client error \(Connect\)|tcp connect error|before secure TLS connection|TLS handshake failed/u;
@@ -21,7 +20,7 @@ const brokenTexts = /^error sending request|\(os error \d+\)|^Failed to fetch|^N
 /** Returns `undefined` for an error that is not the network's, such as an invalid header. */
 export function fetchFailureOf(error: unknown): FetchFailure | undefined {
   const causes = causesOf(error);
-  if (causes.some(isUnsent)) return "unsent";
+  if (systemErrorOf(error) === "ECONNREFUSED" || causes.some(isUnsent)) return "unsent";
   return causes.some(isBroken) ? "broken" : undefined;
 }
 

@@ -43,5 +43,8 @@ export function hasStreamedBody({ body }: { readonly body?: unknown }): boolean 
 
 /** Frees the connection of an unread response. Cancelling a broken stream rejects harmlessly. */
 export function discard(response: Response): void {
-  response.body?.cancel().catch(() => undefined);
+  // The body of node-fetch is a Node stream.
+  const body: { cancel?(): Promise<void>; resume?(): void } | null = response.body;
+  body?.cancel?.().catch(() => undefined);
+  body?.resume?.();
 }

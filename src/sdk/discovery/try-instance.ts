@@ -22,7 +22,7 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
   // Only the timer ends with this function. The caller's signal still aborts the body.
   using timer = tryTimeoutMs === undefined ? undefined : clock.after(tryTimeoutMs, () => timeout.abort());
   if (timer !== undefined)
-    init.signal = given.signal ? AbortSignal.any([given.signal, timeout.signal]) : timeout.signal;
+    init.signal = given.signal ? combine(given.signal, timeout.signal) : timeout.signal;
   const mayRedirectWrite = !isRepeatable && (init.redirect ?? "follow") === "follow";
   const followsHere = mayRedirectWrite && canFollowRedirect(init);
   let hasResponded = false;
@@ -39,3 +39,12 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
     return { kind: mayBeRedirected ? "broken" : kind, cause, hasResponded };
   }
 }
+
+function combine(caller: AbortSignal, timeout: AbortSignal): AbortSignal {
+  // Node 20 collects an `AbortSignal.timeout` without listeners, even if another signal depends on it.
+  caller.addEventListener("abort", retainSignal, { once: true });
+  return AbortSignal.any([caller, timeout]);
+}
+
+/** One function for all requests, so that a shared signal gets one listener. */
+function retainSignal(): void {}
