@@ -1,8 +1,5 @@
 /** Runs the worker of `queue run` and of `queue.work`: performs the effects of `worker-machine.ts`. */
-import * as codes from "../../domain/errors/codes.ts";
-import { hasCode } from "../../domain/errors/match.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import type { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { limitTransport } from "../http/limited-transport.ts";
@@ -24,6 +21,7 @@ import {
 } from "./worker-machine.ts";
 import { WorkerSlot, type SlotOptions } from "./worker-slot.ts";
 import { isTransientError } from "../http/problem.ts";
+import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 
 export interface WorkerOptions {
   readonly prefix: string;
@@ -67,23 +65,26 @@ export async function runWorker(options: WorkerOptions): Promise<WorkerSummary> 
   return new Worker(options).run();
 }
 
-/** Agents refuse a session's TTL with status 500. */
-function isTransient(error: unknown): error is ProconsulError {
-  return isTransientError(error) && !hasCode(error, codes.invalidSessionTtl);
-}
-
 async function storeSettings({ prefix, settings = {}, lock, stop }: WorkerOptions): Promise<void> {
-  if (Object.values(settings).every((value) => value === undefined)) return;
+  if (stop.aborted || Object.values(settings).every((value) => value === undefined)) return;
   const outage = new OutageTracker();
-  for (let retry = 0; !stop.aborted; retry += 1) {
-    try {
+  const policy: RetryPolicy = {
+    clock: lock.clock,
+    signal: stop,
+    isRetryable: isTransientError,
+    retryMs: (count) => lock.outages.retryMs(count),
+    onRetry: (error) => {
+      if (isTransientError(error) && outage.recordFailure(0, error)) lock.outages.onRetry?.(error);
+    },
+  };
+  try {
+    await retry(policy, async () => {
       using timeout = new RequestTimeout(lock.clock, stop, responseMs);
-      return void (await configureQueue(lock.client, prefix, { ...settings, signal: timeout.signal }));
-    } catch (error) {
-      if (!isTransient(error)) throw error;
-      if (!stop.aborted && outage.recordFailure(0, error)) lock.outages.onRetry?.(error);
-      await pause(lock.clock, lock.outages.retryMs(retry), stop);
-    }
+      await configureQueue(lock.client, prefix, { ...settings, signal: timeout.signal });
+    });
+  } catch (error) {
+    // Only a stop ends the retries of a transient error.
+    if (!isTransientError(error)) throw error;
   }
 }
 
@@ -178,10 +179,10 @@ class Worker {
   /** Dispatches the outcome of a request. */
   #await(slot: number, request: Promise<WorkerEvent>): void {
     const failed = (error: unknown): WorkerEvent => {
-      if (!isTransient(error)) this.#failure ??= { error };
+      if (!isTransientError(error)) this.#failure ??= { error };
       else if (this.#machine.phase === "working" && this.#outage.recordFailure(slot, error))
         this.#options.lock.outages.onRetry?.(error);
-      return { kind: isTransient(error) ? "outage" : "refused", slot };
+      return { kind: isTransientError(error) ? "outage" : "refused", slot };
     };
     void request.catch(failed).then((event) => {
       if (event.kind !== "outage") this.#outage.recordSuccess(slot);
@@ -219,7 +220,7 @@ class Worker {
       this.#claimOutage = undefined;
       return { kind: isClaimed ? "claimed" : "empty", slot };
     } catch (error) {
-      if (isTransient(error) && !cancel.aborted) this.#claimOutage = error;
+      if (isTransientError(error) && !cancel.aborted) this.#claimOutage = error;
       throw error;
     }
   }
