@@ -32,6 +32,7 @@ import {
   type HttpResponse,
   type Route,
   type RoutedRequest,
+  blockedText,
 } from "./types.ts";
 import type { UiHandler } from "./ui/handler.ts";
 import { writeAccess } from "./write-access.ts";
@@ -98,13 +99,16 @@ export function createApp(options: AppOptions): App {
   const log = new RequestLog(options.context.log, clock);
   const renderings = new Renderings(options.retention ?? new Retention(), options);
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
-  const context = { clock, ...options.context, rpc: withMaxStale(options.context.rpc), renderings, slicer };
+  const isBlocked = (path: string): boolean => options.blockedEndpoints.some((one) => path.startsWith(one));
+  const rpc = withMaxStale(options.context.rpc);
+  const context = { clock, ...options.context, rpc, renderings, slicer, isBlocked };
   const retained = new RetainedResponses({ ...options, context });
   const parked = times && context.clock && new ParkedQueries({ ...context, clock: context.clock, times });
   const tracer = new HttpTracer();
   const setUp: SetUp = {
     options,
     table,
+    isBlocked,
     checkWrite,
     log,
     contexts: new RequestContexts(context, renderings.retention),
@@ -165,6 +169,7 @@ const tooLarge = [{ name: "reason", value: "body" }];
 interface SetUp {
   readonly options: AppOptions;
   readonly table: RouteTable;
+  readonly isBlocked: (path: string) => boolean;
   readonly checkWrite: (request: HttpRequest) => void;
   readonly log: RequestLog;
   readonly contexts: RequestContexts;
@@ -247,7 +252,7 @@ function targetsExistingResource({ method, path }: HttpRequest): boolean {
 }
 
 function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<HttpResponse> | HttpResponse {
-  const { options, checkWrite, log } = setUp;
+  const { isBlocked, checkWrite, log } = setUp;
   const { route } = target;
   const { path, method } = request;
   const problem = malformedQuery.exec(request.search);
@@ -255,8 +260,7 @@ function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<H
     log.undecodable(request, problem);
     return plainResponse(500, "");
   }
-  if (options.blockedEndpoints.some((blocked) => path.startsWith(blocked)))
-    throw new HttpError(403, "Endpoint is blocked by agent configuration");
+  if (isBlocked(path)) throw new HttpError(403, blockedText);
   if (route.methods.length > 0 && !route.methods.includes(method)) return otherMethod(method, route);
   checkWrite(request);
   const routed = new Routed(request, target, setUp);

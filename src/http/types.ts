@@ -68,6 +68,8 @@ export class HttpError extends Error {
   }
 }
 
+export const blockedText = "Endpoint is blocked by agent configuration";
+
 /** Dependencies of the handlers. */
 export interface HttpContext {
   readonly rpc: Rpc;
@@ -90,6 +92,8 @@ export interface HttpContext {
   readonly rejectsKeyTraversal?: boolean;
   /** Rejects writes of keys that begin or end with white space. */
   readonly rejectsPaddedKeys?: boolean;
+  /** Tests an undecoded path against `block_endpoints`, for a handler that also does another route's work. */
+  readonly isBlocked?: (path: string) => boolean;
   /** Asks a node's agent to drop a registration. Absent if there is no agent. */
   readonly requestDeregister?: Agent["requestDeregister"];
   /** Returns the default token for requests without one. Absent if there is none. */

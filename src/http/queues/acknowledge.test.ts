@@ -119,3 +119,35 @@ test("?next only acknowledges beside a server of 0.4", async () => {
   expect(await status()).toMatchObject({ Ready: 1, Claimed: 0 });
   expect(featuresInLog(world.store)).not.toContain("queue-advance");
 });
+
+test.each([
+  ["/v1/queue/claim", 0],
+  ["/v1/queue/claim/q/", 0],
+  ["/v1/queue/claim/q/0", 1],
+  ["/v1/queue/claim/other/", 1],
+])("with %s blocked, ?next claims %d items", async (blocked, Claimed) => {
+  const { world, ack, status } = await open();
+  const send = clientOf(new Server(world.context, serverEndpoints()), undefined, [blocked]);
+  const outcome = JSON.parse((await send(`${ack(0)}&next`)).text);
+  expect(outcome).toMatchObject(Claimed === 0 ? ackOnly("blocked") : { Acknowledged: true });
+  expect(await status()).toMatchObject({ Ready: 2 - Claimed, Claimed });
+});
+
+test("a rule that denies one item keeps ?next from deleting or claiming it", async () => {
+  const { world, json, keys, ack, status } = await open();
+  const denying = (at: number): string =>
+    `key_prefix "q/" { policy = "write" }\nkey "${keys[at]}" { policy = "deny" }`;
+  expect(await world.text(`${ack(0)}&next`, "", denying(0))).toStartWith("403");
+  expect(await json(`${ack(0)}&next`, denying(1))).toEqual(ackOnly("Permission denied"));
+  expect(await status()).toMatchObject({ Ready: 2, Claimed: 0 });
+});
+
+test("?next only acknowledges for ten minutes after a rollback check", async () => {
+  const { world, json, keys, ack } = await open();
+  const { rollbackRequests, clock } = world.context;
+  rollbackRequests.add(world.store, 12, clock.monotonicMs() - 600_000);
+  expect(await json(`${ack(0)}&next`)).toMatchObject({ Next: { Key: keys[1] } });
+  rollbackRequests.add(world.store, 12, clock.monotonicMs());
+  expect(rollbackRequests.take(13, clock.monotonicMs())).toBe(true);
+  expect(await json(`${ack(1)}&next`)).toEqual(ackOnly("rollback check"));
+});

@@ -17,8 +17,9 @@ import {
 } from "../locks/requests.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
-import type { HttpContext, HttpResponse, RoutedRequest } from "../types.ts";
+import { type HttpContext, type HttpResponse, type RoutedRequest, blockedText } from "../types.ts";
 import { toClaimedItem } from "./claimed-item.ts";
+import { sequenceDigits } from "../../domain/sequence-keys.ts";
 
 /** Refusals that change nothing, and may concern only the claim. */
 const claimRefusals = [
@@ -39,6 +40,8 @@ export async function acknowledge(request: RoutedRequest, context: HttpContext):
     IdempotencyKey: parseIdempotencyKey(request),
   });
   if (!request.query.has("next")) return statusResponse(request, await deleteItem(request, context, args));
+  if (context.isBlocked?.(`/v1/queue/claim/${request.rest.slice(0, -sequenceDigits)}`) === true)
+    return outcomeResponse(request, await deleteItem(request, context, args), blockedText);
   try {
     return outcomeResponse(request, await context.rpc.call(queueAdvance, args));
   } catch (cause) {

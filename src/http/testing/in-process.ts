@@ -27,7 +27,7 @@ export interface Answer {
 export type Send = (line: string, body?: unknown, token?: string) => Promise<Answer>;
 
 /** Returns a function that sends requests from 10.1.2.3. `signal` disconnects them. */
-export function clientOf(rpc: Server, signal?: AbortSignal): Send {
+export function clientOf(rpc: Server, signal?: AbortSignal, blockedEndpoints: readonly string[] = []): Send {
   const limits = { kvValueBytesMax: 1 << 19, txnBytesMax: 1 << 19 };
   const app = createApp({
     routes: [...serverRoutes, ...createKvBatchRoutes(), ...configEntryRoutes],
@@ -41,7 +41,7 @@ export function clientOf(rpc: Server, signal?: AbortSignal): Send {
       serversSupport: (feature) => rpc.context.consensus.gate.has(feature),
       ...limits,
     },
-    blockedEndpoints: [],
+    blockedEndpoints,
     responseHeaders: {},
     unprintableCharFilter: true,
   });

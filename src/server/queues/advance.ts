@@ -10,6 +10,7 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 import { unlessRefused } from "../refused.ts";
 import { txnIdempotency } from "../txn/idempotency-gate.ts";
+import { features } from "../../wire/gossip/features.ts";
 
 export const advanceEndpoint: AnyEndpoint = endpoint({
   method: queueAdvance,
@@ -19,6 +20,9 @@ export const advanceEndpoint: AnyEndpoint = endpoint({
     const id = { Key: queueOf(body), Session };
     if (Session === "") throw new RpcError(`${codes.invalidRequest.text}: missing session`);
     if (id.Key === "") throw new RpcError(`${codes.invalidRequest.text}: the key is not a queue item`);
+    // Workers use this command unasked, and would keep the logs from ever being compacted.
+    if (server.rollbackRequests.isPlannedBelow(features.queueAdvances.level, server.clock.monotonicMs()))
+      throw new RpcError(`${codes.invalidRequest.text}: ?next is suspended after a rollback check`);
     unlessRefused(refuseDeletingSession(scope, Session));
     const idempotency = txnIdempotency({ Ops: acknowledgementOps(body), Branches: null, IdempotencyKey });
     const { Errors, Index } = await proposeKeyWrite(
