@@ -202,21 +202,21 @@ function canonical(headers: Readonly<Record<string, string>>): Readonly<Record<s
 
 interface RouteTable {
   readonly exact: ReadonlyMap<string, Route>;
-  /** Longest first. */
-  readonly prefixes: readonly Route[];
+  readonly prefixes: ReadonlyMap<string, Route>;
+  readonly prefixLengthMax: number;
   /** The hot path, which no other pattern overlaps. */
   readonly kv: Route | undefined;
 }
 
 function routeTable(routes: readonly Route[]): RouteTable {
   const exact = new Map<string, Route>();
-  const prefixes: Route[] = [];
+  const prefixes = new Map<string, Route>();
   for (const route of routes) {
-    if (route.pattern.endsWith("/")) prefixes.push(route);
-    else exact.set(route.pattern, route);
+    if (!route.pattern.endsWith("/")) exact.set(route.pattern, route);
+    else if (!prefixes.has(route.pattern)) prefixes.set(route.pattern, route);
   }
-  prefixes.sort((a, b) => b.pattern.length - a.pattern.length);
-  return { exact, prefixes, kv: prefixes.find(({ pattern }) => pattern === kvPrefix) };
+  const prefixLengthMax = Math.max(0, ...[...prefixes.keys()].map(({ length }) => length));
+  return { exact, prefixes, prefixLengthMax, kv: prefixes.get(kvPrefix) };
 }
 
 /** Returns the request's route, or a response if no route applies. */
@@ -237,8 +237,7 @@ function resolveRoute(
   const route = (isKv ? table.kv : undefined) ?? findRoute(table, path);
   if (route !== undefined) return { route };
   // Go's router redirects to the trailing slash if that is a registered prefix.
-  if (table.prefixes.some(({ pattern }) => pattern === `${path}/`))
-    return redirectTo(`${path}/`, request.search);
+  if (table.prefixes.has(`${path}/`)) return redirectTo(`${path}/`, request.search);
   return unknownPath(request, options.ui?.path);
 }
 
@@ -267,8 +266,12 @@ function dispatch(request: HttpRequest, target: Target, setUp: SetUp): Promise<H
   return route.handle(routed, routed.context);
 }
 
-function findRoute({ exact, prefixes }: RouteTable, path: string): Route | undefined {
-  return exact.get(path) ?? prefixes.find((route) => path.startsWith(route.pattern));
+/** Returns the exact match, or else the longest prefix. */
+function findRoute({ exact, prefixes, prefixLengthMax }: RouteTable, path: string): Route | undefined {
+  let route = exact.get(path);
+  for (let end = Math.min(path.length, prefixLengthMax); route === undefined && end > 0; end -= 1)
+    if (path[end - 1] === "/") route = prefixes.get(path.slice(0, end));
+  return route;
 }
 
 /** The request as a route sees it. A class with lazy getters, so hot paths pay only for what they read. */
