@@ -3,15 +3,20 @@ import assert from "node:assert/strict";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { createServer as createSecureServer } from "node:https";
+import https, { createServer as createSecureServer } from "node:https";
 import { createServer as createRawServer } from "node:net";
+import timers from "node:timers";
 import { createGzip, gzipSync } from "node:zlib";
 
 const { bundle, pair } = JSON.parse(process.argv[2]);
 const stockFetch = globalThis.fetch;
 const mocked = async () => Response.json(["mocked"]);
 globalThis.fetch = mocked;
+// Fake timers may precede the import.
+const { setImmediate } = timers;
+timers.setImmediate = () => undefined;
 const { Consul } = await import(bundle);
+timers.setImmediate = setImmediate;
 
 const json = { "Content-Type": "application/json", "X-Consul-Index": "1" };
 const gzipped = { ...json, "Content-Encoding": "gzip" };
@@ -74,6 +79,21 @@ clearInterval(keepRunning);
 // The caller has set NODE_EXTRA_CA_CERTS.
 const secure = createSecureServer(pair, handle);
 await expectSender("direct", new Consul(`https://localhost:${await listen(secure)}`));
+
+// With TLS settings, mocks and tracers get the requests through `https.request`.
+const withTls = new Consul({ address: `https://localhost:${secure.address().port}`, tls: {} });
+await expectSender("direct", withTls);
+const { request } = https;
+const intercepted = [];
+https.request = new Proxy(request, {
+  apply: (_, self, args) => (intercepted.push(args[1].method), request.apply(self, args)),
+});
+assert.deepEqual(await withTls.kv.keys("large"), large);
+await withTls.kv.put("a", "1");
+assert.deepEqual(intercepted, ["GET", "PUT"]);
+https.request = request;
+await expectSender("direct", withTls);
+await withTls.close();
 secure.closeAllConnections();
 
 // A write whose reused connection breaks fails, and arrives once.
@@ -109,13 +129,19 @@ if ("Bun" in globalThis) {
   await expectSender("proxy");
 } else {
   const key = Symbol.for("undici.globalDispatcher.1");
-  const stock = globalThis[key];
+  const latestKey = Symbol.for("undici.globalDispatcher.2");
+  const stock = globalThis[latestKey] ?? globalThis[key];
   const wrapper = { dispatch: (...args) => stock.dispatch(...args) };
   for (const dispatcher of [new stock.constructor({ connect: { timeout: 60_000 } }), wrapper]) {
     globalThis[key] = dispatcher;
     await expectSender("fetch");
   }
-  globalThis[key] = stock;
+  // Node 26 has this layout.
+  globalThis[latestKey] = stock;
+  globalThis[key] = new (class Dispatcher1Wrapper {
+    dispatch = wrapper.dispatch;
+  })();
+  await expectSender("direct");
   const tracer = () => undefined;
   subscribe("undici:request:create", tracer);
   await expectSender("fetch");

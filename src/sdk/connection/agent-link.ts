@@ -6,6 +6,7 @@ import type { PlainRequest } from "../put-sync.ts";
 import type { AgentAddress } from "./addresses.ts";
 import { budgetOf, type ConnectionBudget } from "./budget.ts";
 import { FreshConnections } from "./fresh-connections.ts";
+import { NodeHttpTransport } from "./node-http-transport.ts";
 import { isRepeatable } from "./request-kinds.ts";
 import { loadSocketOptions, needsSocketOptions } from "./socket-options.ts";
 import { socketsOf } from "./sockets.ts";
@@ -20,6 +21,7 @@ export class AgentLink {
   /** The outcome of `#open`, until a request fails. */
   #opening: Promise<DirectTransport | undefined> | undefined;
   #direct: DirectTransport | undefined;
+  #nodeHttp: NodeHttpTransport | undefined;
   #isClosed = false;
   /** The latest socket options; `undefined` if `fetch` can reach the agent. */
   #socket: object | undefined;
@@ -38,7 +40,8 @@ export class AgentLink {
   async send(request: HttpRequest): Promise<HttpReply> {
     try {
       const required = await (this.#opening ??= this.#open());
-      const transport = required ?? this.#choose(request);
+      const transport =
+        this.#nodeHttp?.isPatched === true ? this.#nodeHttp : (required ?? this.#choose(request));
       return await transport.send({ ...request, target: this.address.pathPrefix + request.target });
     } catch (error) {
       // The certificates may have been replaced.
@@ -51,6 +54,7 @@ export class AgentLink {
   close(): void {
     this.#isClosed = true;
     this.#fresh.close();
+    this.#nodeHttp?.close();
     this.#direct?.close();
   }
 
@@ -66,6 +70,9 @@ export class AgentLink {
     const { fetch, tls } = this.#options;
     if (fetch !== undefined || !needsSocketOptions(this.address, tls)) return undefined;
     this.#socket = await loadSocketOptions(this.address, tls);
+    this.#nodeHttp?.close();
+    this.#nodeHttp = new NodeHttpTransport(this.address, this.#socket);
+    if (this.#isClosed) this.#nodeHttp.close();
     return this.#replaceDirect();
   }
 

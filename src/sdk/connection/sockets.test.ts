@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { ConnectionPool } from "../../client/http/direct/connection-pool.ts";
 import { DirectTransport } from "../../client/http/direct/direct-transport.ts";
+import { encodeRequest } from "../../client/http/direct/request-bytes.ts";
 import { readText } from "../../client/http/http-client.ts";
 import { must } from "../../lib/assert.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
@@ -46,6 +47,7 @@ async function serve(response = ok + sized, verb: "write" | "end" = "write") {
 test.each([
   ["a length", ok + sized, 1],
   ["chunks", `${ok}${chunked}\r\n`, 1],
+  ["interim responses", `HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 \r\nLink: a\r\n\r\n${ok}${sized}`, 1],
   ["unfinished trailers", ok + chunked, 2],
   ["two framings", `${ok}Content-Length: 2\r\n${chunked}\r\n`, 2],
   ["surplus bytes", ok + sized + ok, 2],
@@ -105,6 +107,13 @@ test("an abort closes the connection of an unread body", async () => {
   stop.abort();
   expect(await rejection(readText(body))).toThrow("aborted");
   await untilOpen(0);
+});
+
+test("normalizes and validates the method", () => {
+  const encode = (method: string) =>
+    encodeRequest({ ...request, method }, undefined, { origin: "http://[::1]:1", acceptsGzip: false });
+  expect(new TextDecoder().decode(encode("put"))).toStartWith("PUT / HTTP/1.1\r\nHost: [::1]:1\r\n");
+  expect(() => encode("GET / HTTP/1.1\r\n\r\nPUT")).toThrow("Invalid HTTP method");
 });
 
 test("a spy on fetch is not bypassed", () => {

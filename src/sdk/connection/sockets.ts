@@ -1,7 +1,7 @@
 /** Connects the direct transport to `node:net`, `node:tls` and `node:zlib`. */
 import type { Socket } from "../../client/http/direct/connection.ts";
 import type { Sockets } from "../../client/http/direct/direct-transport.ts";
-import { backgroundClock, builtinModule, hostProcess } from "../runtime.ts";
+import { backgroundClock, builtinModule } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
 
 interface NodeSocket extends Socket {
@@ -16,6 +16,7 @@ interface Connector {
 interface Modules {
   readonly net: Connector & { isIP(host: string): number };
   readonly tls: Connector;
+  readonly "timers/promises": { readonly scheduler: { yield(): Promise<void> } };
   readonly stream: { pipeline(source: object, sink: object, onEnd: () => void): void };
   readonly zlib: {
     readonly constants: { readonly Z_SYNC_FLUSH: number };
@@ -26,12 +27,6 @@ interface Modules {
 /** Both are the same as in Node's `fetch`. */
 const connectTimeoutMs = 10_000;
 const tcpKeepAliveMs = 60_000;
-
-/** Captured on import, because an application's tests may install fake timers. */
-const { setImmediate: immediately = queueMicrotask } = (hostProcess?.getBuiltinModule?.("node:timers") ??
-  {}) as {
-  readonly setImmediate?: (callback: () => void) => void;
-};
 
 /** `settings` come from `loadSocketOptions`. Throws `ClientUseError` if the runtime lacks the modules. */
 export function socketsOf({ origin, endpoint }: AgentAddress, settings: object = {}): Sockets {
@@ -57,7 +52,6 @@ export function socketsOf({ origin, endpoint }: AgentAddress, settings: object =
     socket.on("close", endTimeout);
     return socket;
   };
-  const poll = (): Promise<void> => new Promise((resolve) => afterPoll(resolve));
   return { origin, key: JSON.stringify(options), acceptsGzip: isTcp, dial, poll, decompress };
 }
 
@@ -68,16 +62,19 @@ function startConnectTimeout(socket: Socket): () => void {
     socket.destroy(Object.assign(new Error("connect ETIMEDOUT"), { code: "ETIMEDOUT", syscall: "connect" }));
   };
   // The connection may have been established while this process was stopped.
-  const timer = backgroundClock.after(connectTimeoutMs, () => afterPoll(expire));
+  const timer = backgroundClock.after(connectTimeoutMs, () => void poll().then(expire, expire));
   return () => {
     isOver = true;
     timer[Symbol.dispose]();
   };
 }
 
-/** The first callback may run before the event loop polls again; the second cannot. */
-function afterPoll(callback: () => void): void {
-  immediately(() => immediately(callback));
+/** Uses the scheduler, because the fake timers of an application's tests replace every `setImmediate`. */
+async function poll(): Promise<void> {
+  const { scheduler } = load("timers/promises");
+  // The first turn may end before the event loop polls again; the second cannot.
+  await scheduler.yield();
+  await scheduler.yield();
 }
 
 function decompress(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

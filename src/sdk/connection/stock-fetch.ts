@@ -19,10 +19,14 @@ export function isStockFetch(): boolean {
   const channels = hostProcess.getBuiltinModule("node:diagnostics_channel") as {
     hasSubscribers(name: string): boolean;
   };
+  const [legacy, latest] = dispatcherKeys.map((key) => Reflect.get(globalThis, key) as object | undefined);
+  // Undici 8 (Node 26) fills the first slot with an adapter of the second.
+  const isAdapter = latest !== undefined && legacy?.constructor.name === "Dispatcher1Wrapper";
   // Node applies the proxy variables only on request, by installing a dispatcher.
   return (
     !channels.hasSubscribers("undici:request:create") &&
-    dispatcherKeys.every((key) => isStockDispatcher(Reflect.get(globalThis, key) as object | undefined))
+    isStockDispatcher(latest) &&
+    (isAdapter || isStockDispatcher(legacy))
   );
 }
 

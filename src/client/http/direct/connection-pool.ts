@@ -17,7 +17,7 @@ interface Idle {
 }
 
 /** Below the 5 s after which Node and Apache close a connection. */
-const idleMsMax = 3_000;
+export const idleMsMax = 3_000;
 /** Subtracted from the timeout that a server announces. */
 const marginMs = 1_000;
 const sweepMs = 500;

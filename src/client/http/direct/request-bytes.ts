@@ -1,12 +1,16 @@
+import { isToken } from "../../../wire/http/header-fields.ts";
+import { ClientUseError } from "../errors.ts";
 import { headersOf, urlOf } from "../fetch-transport.ts";
 import type { HttpRequest } from "../transport.ts";
 
 /** Encodes an HTTP/1.1 request with the path and headers that `fetchTransport` sends. Throws `ClientUseError`. */
 export function encodeRequest(
-  { method, target, headers }: HttpRequest,
+  { method: given, target, headers }: HttpRequest,
   body: Uint8Array | undefined,
   { origin, acceptsGzip }: { readonly origin: string; readonly acceptsGzip: boolean },
 ): Uint8Array {
+  if (!isToken(given)) throw new ClientUseError(`Invalid HTTP method ${JSON.stringify(given)}`);
+  const method = given.toUpperCase();
   const { host, pathname, search } = new URL(urlOf(origin, target));
   let head = `${method} ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: proconsul-client\r\n`;
   for (const [name, value] of headersOf(headers)) head += `${name}: ${value}\r\n`;
