@@ -172,3 +172,32 @@ test(
   },
   slowMs,
 );
+
+for (const [name, runtime, ...args] of [
+  ["node", "node"],
+  ["bun", process.execPath],
+  ["deno", "deno", "run", "--quiet", "--allow-read", "--allow-env", "--allow-sys", "--allow-net=127.0.0.1"],
+] as const)
+  test.skipIf(name === "deno" && !haveProgram("deno", ["--version"]))(
+    `${name} sends a write once while https.request is patched`,
+    async () => {
+      const { cert, key } = httpsCertificates().leaf;
+      const script = join(folder, "patched.mjs");
+      writeFileSync(
+        script,
+        `import https from "node:https";
+        import { Consul } from "./sdk/client.js";
+        https.request = new Proxy(https.request, {});
+        let count = 0;
+        const server = https.createServer(${JSON.stringify({ cert, key })}, ({ url, socket }, response) =>
+          url.includes("lost") ? ((count += 1), socket.destroy()) : response.end("true"));
+        await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+        const { kv } = new Consul({ address: "https://127.0.0.1:" + server.address().port, tls: { verify: false } });
+        for (const key of ["a", "b"]) await kv.put(key, "1");
+        await kv.put("lost", "1").catch(({ code }) => console.log(code + " " + count));
+        process.exit();`,
+      );
+      expect((await run(runtime, [...args, script], { timeout: slowMs })).stdout).toBe("ECONNRESET 1\n");
+    },
+    slowMs,
+  );

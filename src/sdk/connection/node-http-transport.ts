@@ -43,6 +43,8 @@ export class NodeHttpTransport implements HttpTransport {
 
   /** Anything unknown counts as a patch, which costs only speed. */
   get isPatched(): boolean {
+    // Deno's `node:http` resends a write if a reused connection breaks.
+    if ("Deno" in globalThis) return false;
     return !/^function request\(.*ClientRequest/su.test(Function.prototype.toString.call(this.#http.request));
   }
 
