@@ -45,8 +45,8 @@ export interface TestAgent extends AsyncDisposable {
   /** Kills the agent immediately, like a crash, and removes its data. */
   stop(this: void): Promise<void>;
   /**
-   * Kills the agent if it runs, starts it on the same ports, and waits until it is ready, which needs a leader. A
-   * server of a cluster keeps its data, unless it was stopped. The agent of `startAgent` has its data only in memory.
+   * Kills the agent if it runs, starts it on the same ports, and waits until it is ready, which needs a leader. It
+   * keeps its data, unless it was stopped or `startAgent` runs Consul.
    */
   restart(this: void): Promise<void>;
 }
