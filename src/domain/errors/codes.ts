@@ -132,6 +132,9 @@ export const invalidLease: StatusCode = { text: "Invalid lease", status: 400 };
 export const unknownLease: StatusCode = { text: "Unknown lease", status: 404 };
 export const leaseConflict: StatusCode = { text: "Lease conflict", status: 409 };
 export const leaseLimit: StatusCode = { text: "Too many leases", status: 429 };
+export const invalidOverride: StatusCode = { text: "Invalid override", status: 400 };
+export const noOverrideTarget: StatusCode = { text: "Nothing to override", status: 404 };
+export const lastPassingInstance: StatusCode = { text: "Last passing instance", status: 409 };
 
 // Keys, sessions and locks
 export const missingKey: StatusCode = { text: "Missing key name", status: 400 };

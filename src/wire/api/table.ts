@@ -34,6 +34,7 @@ import { coordinationApi } from "./locks.ts";
 import { loadApi } from "./load.ts";
 import { mirrorApi } from "./mirrors.ts";
 import { queueApi } from "./queues.ts";
+import { overrideApi } from "./overrides.ts";
 
 export const openApiArea = area(
   "OpenAPI",
@@ -62,6 +63,7 @@ const table = [
   agentServiceApi,
   agentCheckApi,
   leaseApi,
+  overrideApi,
   externalCheckApi,
   catalogApi,
   healthApi,

@@ -1,0 +1,24 @@
+/** RPCs of drains and weight overrides. Proconsul extensions. */
+import { checkRead, serviceWrite } from "../acl/row-checks.ts";
+import { read, write } from "../rpc/method.ts";
+import { ChangedOverrides, IndexedOverrides, OverrideListRequest, OverrideRequest } from "./structs.ts";
+
+export const overrideList = read("Override.List", {
+  request: OverrideListRequest,
+  reply: IndexedOverrides,
+  access: { checks: checkRead },
+  tenancy: "namespace",
+});
+export const overrideApply = write("Override.Apply", {
+  request: OverrideRequest,
+  reply: ChangedOverrides,
+  access: { checks: serviceWrite },
+  tenancy: "namespace",
+});
+export const overrideApplyNode = write("Override.ApplyNode", {
+  request: OverrideRequest,
+  reply: ChangedOverrides,
+  access: { requires: "node:write", on: "Node" },
+  tenancy: "cluster",
+  ignoresNamespace: true,
+});
