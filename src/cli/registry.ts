@@ -383,6 +383,11 @@ const commands: readonly RegistryEntry[] = [
     load: async () => (await import("./commands/services/register.ts")).servicesRegisterCommand,
   },
   {
+    name: "services update",
+    synopsis: "Changes a service's tags, metadata or weights",
+    load: async () => (await import("./commands/services/update.ts")).servicesUpdateCommand,
+  },
+  {
     name: "snapshot agent",
     synopsis: "Saves, verifies and rotates snapshots on a schedule",
     load: async () => (await import("./commands/snapshot/agent.ts")).snapshotAgentCommand,

@@ -149,6 +149,31 @@ describe("register", () => {
     expect(await consul.get("/v1/agent/services")).not.toHaveProperty(id);
   });
 
+  test.each([false, true])("registers again with the updated values (lease: %p)", async (hasLease) => {
+    const name = `updated-${hasLease}`;
+    const service = { name, port: 80, ttlMs: 1_000, tags: ["a"], meta: { old: "1" }, weight: 2 };
+    const { id, update, deregister } = await consul.register({
+      ...service,
+      lease: hasLease && { node: name },
+    });
+    expect(await rejection(update({ weight: 0 }))).toThrow(withCode("BAD_REQUEST"));
+    await Promise.all([
+      update({ addTags: ["b"], weight: 5 }),
+      update({ meta: { k: "2" }, removeMeta: ["old"] }),
+    ]);
+    if (hasLease) await consul.put("/v1/catalog/deregister", { body: { Node: name } });
+    else await consul.put("/v1/agent/service/deregister/{id}", { id });
+    let found: unknown[] = [];
+    await until("the instance is back", async () => {
+      found = (await consul.instances(name)).map(({ tags, meta, weight }) => [tags, meta, weight]);
+      return found.length > 0;
+    });
+    expect(found).toEqual([[["a", "b"], { k: "2" }, 5]]);
+    await deregister();
+    await using _successor = await consul.register({ ...service, lease: hasLease && { node: name } });
+    expect(await rejection(update({ weight: 1 }))).toThrow(withCode("NOT_FOUND"));
+  });
+
   test("renews a lease, registers again when it is lost, and revokes it", async () => {
     let isHealthy = true;
     const listeners = process.listenerCount("SIGTERM");

@@ -10,6 +10,8 @@ import {
   defaultTtlMs,
   instanceIdOf,
   registrationApiOf,
+  updateBodyOf,
+  withUpdate,
   type Health,
   type RegistrationApi,
 } from "./service-definition.ts";
@@ -30,13 +32,13 @@ export async function register(
   const instance = new RegisteredInstance(exchange, service, options);
   await instance.start();
   const deregister = (): Promise<void> => instance.deregister();
-  return { id: instance.id, deregister, [Symbol.asyncDispose]: deregister };
+  return { id: instance.id, update: instance.update, deregister, [Symbol.asyncDispose]: deregister };
 }
 
 class RegisteredInstance {
   readonly id: string;
   readonly #exchange: Exchange;
-  readonly #service: Service;
+  #service: Service;
   readonly #options: RegisterOptions;
   readonly #api: RegistrationApi;
   /** Unknown for a lease until it is registered. */
@@ -45,6 +47,8 @@ class RegisteredInstance {
   readonly #stop = new AbortController();
   /** The heartbeat in flight. Deregistration waits for it, since it may register the instance again. */
   #sending: Promise<unknown> = Promise.resolve();
+  /** The last update or repeated registration. Heartbeats do not wait for it. */
+  #writing: Promise<unknown> = Promise.resolve();
   #deregistering: Promise<void> | undefined;
   #tracking: Disposable | undefined;
   #exitHook: Disposable | undefined;
@@ -97,6 +101,24 @@ class RegisteredInstance {
       run: () => this.deregister().catch(this.#report),
     });
     replaced?.[Symbol.dispose]();
+  }
+
+  readonly update: Registration["update"] = (changes, limits) =>
+    this.#inOrder(async () => {
+      // Another process may have the ID by now.
+      if (this.#stop.signal.aborted)
+        throw new ConsulError(`update: ${this.id} is deregistered`, { code: "NOT_FOUND" });
+      const { token, namespace } = this.#options;
+      const parameters = { id: this.#ids?.deregister, body: updateBodyOf(changes) };
+      const { value } = await this.#put(this.#api.updatePath, parameters, { token, namespace, ...limits });
+      this.#service = withUpdate(this.#service, value);
+    });
+
+  /** Keeps a registration with the former values from overtaking an update. */
+  #inOrder(write: () => Promise<void>): Promise<void> {
+    const result = this.#writing.then(write, write);
+    this.#writing = result;
+    return result;
   }
 
   deregister(): Promise<void> {
@@ -174,10 +196,12 @@ class RegisteredInstance {
       if (!isNotFound(error)) throw error;
     }
     // The token was rotated, the agent lost its state, or the instance was deregistered during an outage.
-    if (this.#stop.signal.aborted) return;
-    await this.#register(health, options);
-    // The hook holds the token, and a lease's ID follows the address that the agent sees.
-    this.#installExitHook();
+    await this.#inOrder(async () => {
+      if (this.#stop.signal.aborted) return;
+      await this.#register(health, options);
+      // The hook holds the token, and a lease's ID follows the address that the agent sees.
+      this.#installExitHook();
+    });
   }
 
   async #register(health: Health, options: CallOptions): Promise<void> {

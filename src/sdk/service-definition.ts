@@ -1,8 +1,8 @@
 /** Converts a `Service` to the requests that register it, keep it healthy and deregister it. */
 import type { RoutePath } from "../client/http/route.ts";
 import { renderGoDurationMs } from "../lib/go/duration.ts";
-import type { Lease } from "./routes.schema.ts";
-import type { HealthStatus, Service } from "./service-types.ts";
+import type { Lease, UpdatedService } from "./routes.schema.ts";
+import type { HealthStatus, Service, ServiceChanges } from "./service-types.ts";
 
 export const defaultTtlMs = 15_000;
 /** The agent's minimum. */
@@ -34,8 +34,10 @@ export interface RegistrationApi {
   readonly registerPath: string;
   readonly heartbeatPath: string;
   readonly deregisterPath: string;
+  /** Takes the same ID as `deregisterPath`. */
+  readonly updatePath: string;
   parameters(service: Service, id: string, health: Health): Readonly<Record<string, unknown>>;
-  /** Returns the IDs that the other two paths take, given the response to the registration, if any. */
+  /** Returns the IDs that the other paths take, given the response to the registration, if any. */
   idsOf(
     id: string,
     response: unknown,
@@ -45,6 +47,7 @@ export interface RegistrationApi {
 const agentApi: RegistrationApi = {
   registerPath: "/v1/agent/service/register" satisfies RoutePath,
   heartbeatPath: "/v1/agent/check/update/{id}" satisfies RoutePath,
+  updatePath: "/v1/agent/service-update/{id}" satisfies RoutePath,
   deregisterPath: "/v1/agent/service/deregister/{id}" satisfies RoutePath,
   parameters: (service, id, { Status }) => {
     const { TTL, DeregisterAfter: DeregisterCriticalServiceAfter } = durationsOf(service);
@@ -63,6 +66,7 @@ const agentApi: RegistrationApi = {
 const leaseApi: RegistrationApi = {
   registerPath: "/v1/lease/register" satisfies RoutePath,
   heartbeatPath: "/v1/lease/renew/{id}" satisfies RoutePath,
+  updatePath: "/v1/lease/update/{id}" satisfies RoutePath,
   deregisterPath: "/v1/lease/revoke/{id}" satisfies RoutePath,
   parameters: (service, id, health) => {
     const { node: Node, nodeMeta: NodeMeta } = typeof service.lease === "object" ? service.lease : {};
@@ -78,6 +82,24 @@ const leaseApi: RegistrationApi = {
 
 export function registrationApiOf({ lease = false }: Service): RegistrationApi {
   return lease === false ? agentApi : leaseApi;
+}
+
+export function updateBodyOf(changes: ServiceChanges): unknown {
+  return {
+    Tags: changes.tags,
+    AddTags: changes.addTags,
+    RemoveTags: changes.removeTags,
+    SetMeta: changes.meta,
+    RemoveMeta: changes.removeMeta,
+    Weights: { Passing: changes.weight, Warning: changes.warningWeight },
+  };
+}
+
+/** Returns the service with the values in the response to an update. */
+export function withUpdate(service: Service, response: unknown): Service {
+  const { Tags, Meta, Weights } = response as UpdatedService;
+  const definition = { ...service.definition, Tags, Meta, Weights };
+  return { ...service, tags: undefined, meta: undefined, weight: undefined, definition };
 }
 
 function durationsOf({

@@ -73,10 +73,37 @@ export interface RegisterOptions {
   readonly deregisterOnExit?: boolean | undefined;
 }
 
+/** Changes for `Registration.update`. An omitted field changes nothing. */
+export interface ServiceChanges {
+  /** Replaces all tags. */
+  readonly tags?: readonly string[] | undefined;
+  /** Tags to append, unless the instance has them. */
+  readonly addTags?: readonly string[] | undefined;
+  /** Tags to remove. */
+  readonly removeTags?: readonly string[] | undefined;
+  /** Metadata to set. Other keys stay. */
+  readonly meta?: Readonly<Record<string, string>> | undefined;
+  /** Metadata keys to remove. */
+  readonly removeMeta?: readonly string[] | undefined;
+  /** Relative share of the requests, from 1 to 65535. */
+  readonly weight?: number | undefined;
+  /** Share while a check has a warning, from 0 to 65535. */
+  readonly warningWeight?: number | undefined;
+}
+
 /** A registered instance. Disposing deregisters it. */
 export interface Registration extends AsyncDisposable {
   /** Instance ID. */
   readonly id: string;
+  /**
+   * Changes tags, metadata or weights atomically, and keeps the checks' state. Calls apply in order. Rejects with
+   * `NOT_SUPPORTED` on Consul and before Proconsul 0.5, and with `NOT_FOUND` while the instance is not registered.
+   */
+  update(
+    this: void,
+    changes: ServiceChanges,
+    options?: Pick<CallOptions, "signal" | "timeoutMs">,
+  ): Promise<void>;
   /** Stops the heartbeats and deregisters the instance. Idempotent. */
   deregister(this: void): Promise<void>;
 }

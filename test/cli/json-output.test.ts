@@ -130,7 +130,8 @@ const others = `
   kv delete, kv import, kv purge, kv put, kv revert, kv sync, sites rollout, sites ui, leave, lock, login, logout, monitor,
   operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
   operator recover apply, operator recover salvage, peering delete, peering establish, peering generate-token, reload,
-  services deregister, services export, services register, snapshot agent, snapshot restore, snapshot save,
+  services deregister, services export, services register, services update,
+  snapshot agent, snapshot restore, snapshot save,
   operator resume-replication, tls ca create, tls cert create, validate
 `
   .trim()

@@ -35,6 +35,7 @@ const echoingWrites = words(`
   PUT /v1/queue/settings/{key}, PUT /v1/queue/retry/{key}, DELETE /v1/queue/dead/{key},
   PUT /v1/mirror/{name}, PUT /v1/mirror/{name}/pause, PUT /v1/mirror/{name}/resume,
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
+  PUT /v1/lease/update/{id}, PUT /v1/agent/service-update/{id},
   PUT /v1/event/fire/{name}, POST /v1/operator/raft/transfer-leader, PUT /v1/operator/feature/{name},
   PUT /v1/agent/may-stop, PUT /v1/acl/bootstrap, PUT /v1/acl/token, PUT /v1/acl/token/{accessor},
   PUT /v1/acl/token/{accessor}/clone, PUT /v1/acl/policy, PUT /v1/acl/policy/{id}, PUT /v1/acl/role,
@@ -275,7 +276,8 @@ export const otherCommands = words(`
   operator recover inspect, operator recover plan, operator resume-replication,
   operator recover salvage, operator rollback check, operator security, operator upgrade check, operator verify,
   peering delete, peering establish, peering generate-token, reload, rtt, services deregister,
-  services export, services register, snapshot agent, snapshot decode, snapshot diff, snapshot inspect,
+  services export, services register, services update,
+  snapshot agent, snapshot decode, snapshot diff, snapshot inspect,
   snapshot restore, snapshot save, tls ca create, tls cert create, troubleshoot ports,
   troubleshoot proxy, troubleshoot route, troubleshoot upstreams, validate, version
 `);

@@ -12,6 +12,7 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
     "* queue/settings/{key}",
     "PUT lease/register",
     "PUT lease/renew/{id}",
+    "PUT lease/update/{id}",
     "PUT lease/revoke/{id}",
     "POST query",
     "* query/{id}",

@@ -230,6 +230,7 @@ export class AimedWrites {
           [`DELETE health/floor/${this.#name()}`],
           ["PUT lease/register", leased],
           ["PUT lease/renew/leased/a", { Status: Status() }],
+          ["PUT lease/update/leased/a", { AddTags: ["new"] }],
           ["PUT lease/revoke/leased/a"],
         ]),
       ),

@@ -72,7 +72,7 @@ export function keysOfConfigured({ services, checks }: Configured): readonly str
 export class Configuration {
   readonly #deps: ConfigurationDeps;
   /** Serialized form of each applied definition by key, to detect changes on reload. */
-  #applied: ReadonlyMap<string, string> = new Map();
+  #applied = new Map<string, string>();
 
   constructor(deps: ConfigurationDeps) {
     this.#deps = deps;
@@ -100,6 +100,11 @@ export class Configuration {
       if (isNew(checkKey(id), checkText(plan), state.checks.get(id))) writer.putCheck(plan);
     }
     this.#applied = applied;
+  }
+
+  /** Makes the next reload apply a service's definition, even if that is unchanged. */
+  invalidate(serviceId: string): void {
+    this.#applied.delete(serviceKey(serviceId));
   }
 
   /** Returns the services that are no longer configured. One that was replaced over HTTP stays. */

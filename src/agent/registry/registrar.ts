@@ -17,9 +17,11 @@ import { withNamespace } from "../../domain/namespaces.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ServiceDefinition } from "../../wire/definitions/service.ts";
+import { UpdatedService, type ServiceUpdate } from "../../wire/definitions/service-update.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import type { AgentDefinitions } from "../settings.ts";
+import type { MaintenanceOptions, ServiceOptions, Tenancy, Tenant, TtlReport } from "./call-options.ts";
 import { CentralDefaults, type Prefetch } from "./central-defaults.ts";
 import { AgentStoppedError, CommandQueue } from "./command-queue.ts";
 import { Configuration, keysOfConfigured, parseConfigured } from "./configuration.ts";
@@ -39,8 +41,9 @@ import type { OwnTokens } from "./registration-token.ts";
 import { awaitCatalog, type ReportWaitDeps } from "./report-wait.ts";
 import { restore, type RestoreDeps } from "./restore.ts";
 import { sidecarId } from "./sidecar.ts";
+import { Updater } from "./updater.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
-import { Admission, growthOf, type Growth } from "./admission.ts";
+import { Admission, growthOf } from "./admission.ts";
 import { type LocalName, type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
 
 export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "defaults" | "userToken"> {
@@ -50,45 +53,13 @@ export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "default
   readonly cache: Pick<AgentCache, "follow">;
 }
 
-/** Selects the namespace of a call's IDs. */
-export interface Tenancy {
-  /** Defaults to the token's. */
-  readonly namespace?: string | undefined;
-  /** Rejects if a namespace other than the default one has no room for a registration. */
-  readonly requireRoom?: (growth: Growth) => Promise<void>;
-}
-
-/** A resolved caller. */
-interface Tenant {
-  readonly authorizer: Authorizer;
-  readonly namespace: string;
-}
-
-export interface ServiceOptions extends Tenancy {
-  /** The caller's token. It authorizes the call and syncs the service. */
-  readonly token: string;
-  /** Removes the checks of the service that the definition does not name, except for maintenance mode. */
-  readonly replaceExistingChecks: boolean;
-}
-
-export interface MaintenanceOptions extends Tenancy {
-  readonly enable: boolean;
-  readonly reason: string;
-  readonly token: string;
-}
-
-export interface TtlReport extends Tenancy {
-  readonly status: string;
-  readonly output: string;
-  readonly token: string;
-}
-
 export class Registrar {
   readonly #deps: RegistrarDeps;
   readonly #queue = new CommandQueue();
   readonly #defaults: CentralDefaults;
   readonly #writer: Writer;
   readonly #configuration: Configuration;
+  readonly #updater: Updater;
   /** Pending acknowledgements of TTL updates, by check ID. */
   readonly #reports = new Map<string, Promise<void>>();
   #reaper: Disposable | undefined;
@@ -103,6 +74,7 @@ export class Registrar {
     });
     this.#writer = new Writer({ ...deps, defaults: this.#defaults, userToken: () => tokens.user });
     this.#configuration = new Configuration({ state, settings, writer: this.#writer });
+    this.#updater = new Updater({ ...deps, writer: this.#writer, configuration: this.#configuration });
   }
 
   /** Loads the configured and the persisted definitions, ahead of all other commands. Rejects with `RpcError`. */
@@ -229,6 +201,23 @@ export class Registrar {
     }
   }
 
+  /** Changes tags, metadata or weights. The token only authorizes the call. Rejects with `NotRegisteredError`. */
+  async updateService(
+    serviceId: LocalName,
+    update: ServiceUpdate,
+    { token, namespace }: Pick<ServiceOptions, "token" | "namespace">,
+  ): Promise<UpdatedService> {
+    const input = Promise.resolve(this.#tenantOf(token, namespace)).then((tenant) =>
+      this.#updater.prepare(qualifiedId(tenant.namespace, serviceId), tenant),
+    );
+    let updated = UpdatedService.zero;
+    await this.#change(keysWithSidecar(serviceId), input, (prepared) => {
+      this.#demandService(prepared.authorizer, prepared.id);
+      updated = this.#updater.apply(update, prepared);
+    });
+    return { ...updated, SyncError: this.#updater.syncErrorOf((await input).id) };
+  }
+
   async registerCheck(request: CheckRequest & Tenancy): Promise<void> {
     const given = parseCheckRequest(request);
     const { CheckID, ServiceID } = given.check;
@@ -265,7 +254,7 @@ export class Registrar {
   /** Removes a service with its checks and its sidecar. Rejects with `NotRegisteredError`. */
   async deregisterService(serviceId: LocalName, token: string, named?: string): Promise<void> {
     await this.#change(
-      keysOfRemoval(serviceId),
+      keysWithSidecar(serviceId),
       this.#tenantOf(token, named),
       ({ authorizer, namespace }) => {
         const id = qualifiedId(namespace, serviceId);
@@ -286,7 +275,7 @@ export class Registrar {
 
   /** Removes a service if it exists, without an ACL check. */
   removeService(id: string): Promise<void> {
-    return this.#change(keysOfRemoval(id), undefined, () => this.#writer.removeService(id));
+    return this.#change(keysWithSidecar(id), undefined, () => this.#writer.removeService(id));
   }
 
   /** Removes a check if it exists, without an ACL check. */
@@ -476,7 +465,7 @@ export class Registrar {
   }
 }
 
-function keysOfRemoval(serviceId: string): readonly string[] {
+function keysWithSidecar(serviceId: string): readonly string[] {
   return [serviceKey(serviceId), serviceKey(sidecarId(serviceId))];
 }
 

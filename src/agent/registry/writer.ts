@@ -4,6 +4,7 @@
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
+import { must } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -39,6 +40,7 @@ export class Writer {
   readonly unidentified = new Map<string, PersistedFile>();
   readonly #deps: WriterDeps;
   readonly #files: DefinitionFiles;
+  readonly #definitions = new Map<string, NodeService>();
   /** `deregister_critical_service_after` by check id. */
   readonly #reapAfterMs = new Map<string, number>();
   /** Changes of TTL files and damaged files that the current command waits for. */
@@ -65,10 +67,20 @@ export class Writer {
     for (const state of states) this.ttlFiles.found(state);
   }
 
-  /** Puts a service, without its checks. A configured one supersedes the file of the same id. */
-  putService({ service, token, source }: ServicePlan): void {
-    this.#deps.defaults.put(service, { token, fromConfig: source === "config" });
-    this.#relabelChecks(service);
+  /** Returns a service as registered. Its row may also have central defaults, and values from the catalog. */
+  definitionOf(id: string): NodeService {
+    return must(this.#definitions.get(id), "a registered service has a definition");
+  }
+
+  /**
+   * Puts a service, without its checks. A configured one supersedes the file of the same id. `Tags` apply only to the
+   * row, for a service whose tags the catalog has overridden.
+   */
+  putService({ service, token, source }: ServicePlan, Tags = service.Tags): void {
+    const row = Tags === service.Tags ? service : { ...service, Tags };
+    this.#definitions.set(localServiceId(service), service);
+    this.#deps.defaults.put(row, { token, fromConfig: source === "config" });
+    this.#relabelChecks(row);
     if (source === "config") this.removeServiceFile(localServiceId(service));
     if (source !== "api") return;
     const { LocallyRegisteredAsSidecar } = service;
@@ -137,6 +149,7 @@ export class Writer {
     const { state, defaults } = this.#deps;
     for (const id of this.withSidecar(serviceId)) {
       defaults.forget(id);
+      this.#definitions.delete(id);
       state.removeService(id, token);
       this.removeServiceFile(id);
       for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check), token);

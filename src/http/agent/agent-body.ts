@@ -3,7 +3,9 @@ import { DecodeError } from "../../lib/errors.ts";
 import type { JsonObject, JsonValue } from "../../wire/schema/codec.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { CheckDefinition, CheckType } from "../../wire/definitions/check.ts";
-import { ServiceDefinition } from "../../wire/definitions/service.ts";
+import { ServiceDefinition, Weights } from "../../wire/definitions/service.ts";
+import { ServiceUpdate } from "../../wire/definitions/service-update.ts";
+import { assertKnownFields } from "../known-fields.ts";
 import { LeaseRegistration } from "../../wire/leases/structs.ts";
 import { type Addressed, takeNamespace } from "../namespaces/tenancy.ts";
 import { parseJson } from "../respond.ts";
@@ -22,6 +24,11 @@ const serviceNames: ReadonlySet<string> = new Set([
 
 const leaseNames: ReadonlySet<string> = new Set(LeaseRegistration.fieldNames.map(fold));
 const updateNames: ReadonlySet<string> = new Set(["status", "output"]);
+const serviceUpdateFields = {
+  names: ServiceUpdate.fieldNames,
+  inside: { Weights: { names: Weights.fieldNames } },
+};
+const serviceUpdateBytesMax = 64 * 1024;
 
 export interface CheckBody {
   readonly type: CheckType;
@@ -65,6 +72,14 @@ export function leaseBody(request: RoutedRequest, bytes: Uint8Array): Addressed<
       assertKnown(fields, leaseNames);
       return fromJsonValue(LeaseRegistration, mapFields(fields, serviceMember));
     });
+  });
+}
+
+/** Parses a partial update of a service. Throws `DecodeError`. */
+export async function serviceUpdateBody(request: RoutedRequest): Promise<ServiceUpdate> {
+  return decodeObject(await request.body(serviceUpdateBytesMax), (body) => {
+    assertKnownFields(body, serviceUpdateFields);
+    return fromJsonValue(ServiceUpdate, body);
   });
 }
 

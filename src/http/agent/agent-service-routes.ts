@@ -1,25 +1,26 @@
 /** `/v1/agent/service…`: registration, reads and maintenance mode. */
 import { requirePermission, isStranger } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
-import type { ServiceOptions } from "../../agent/registry/registrar.ts";
+import type { ServiceOptions } from "../../agent/registry/call-options.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { agentServiceApi } from "../../wire/api/agent.ts";
 import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
-import { serviceBody } from "./agent-body.ts";
+import { serviceBody, serviceUpdateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
 import { healthById, healthByName } from "./agent-health.ts";
 import { contentHash, type HashVersion } from "../../wire/definitions/content-hash.ts";
 import { toAgentService, withContentHash } from "./agent-json.ts";
 import { filterRows } from "./agent-acl.ts";
-import { doneAfter, enableParam } from "./agent-path.ts";
+import { doneAfter, enableParam, throwRegistrarError } from "./agent-path.ts";
 import { givenTokenOf, waitParams, tokenOf } from "../read-params.ts";
 import { jsonResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
+import { UpdatedService } from "../../wire/definitions/service-update.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
 
@@ -31,6 +32,7 @@ export function agentServiceRoutes(agent: Agent, compile: FilterCompiler | undef
     "/v1/agent/services": { GET: (request) => listServices(agent, request, compile) },
     "/v1/agent/service/{id}": { GET: (request) => readService(agent, request) },
     "/v1/agent/service/register": { PUT: (request) => register(agent, request) },
+    "/v1/agent/service-update/{id}": { PUT: (request) => update(agent, request) },
     "/v1/agent/service/deregister/{id}": { PUT: (request) => deregister(agent, request) },
     "/v1/agent/service/maintenance/{id}": { PUT: (request) => maintain(agent, request) },
     "/v1/agent/health/service/id/{id}": { GET: (request) => healthById(agent, request) },
@@ -110,6 +112,15 @@ async function register(agent: Agent, received: RoutedRequest): Promise<HttpResp
     replaceExistingChecks: replace === "" || replace === "true",
   };
   return doneAfter(agent.registrar.registerService(definition, options));
+}
+
+async function update(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
+  const id = pathSuffix(request);
+  if (id === "") throw new HttpError(400, "Missing service ID");
+  const change = await serviceUpdateBody(request);
+  const caller = { token: tokenOf(request), namespace: namedNamespace(request) };
+  const updated = await agent.registrar.updateService(id, change, caller).catch(throwRegistrarError);
+  return jsonResponse(request, UpdatedService.json(updated));
 }
 
 function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {

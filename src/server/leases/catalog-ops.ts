@@ -4,6 +4,7 @@
  */
 import * as codes from "../../domain/errors/codes.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
+import { must } from "../../lib/assert.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { gossipCheckId } from "../../domain/well-known-names.ts";
@@ -22,6 +23,7 @@ import {
   leasedNodeMeta,
   pingCheckId,
 } from "../../wire/external/marks.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
@@ -72,6 +74,19 @@ export function registrationOps(scope: Scope, authorizer: Authorizer, rows: Leas
     ...checks.map(checkOp),
     ...obsolete.map((Check) => TxnOp.make({ Check: { Verb: "delete", Check } })),
   ];
+}
+
+/** Returns the service of a lease, with the values that its owner has registered. */
+export function leasedService(scope: Scope, { Node: node, ServiceID }: HealthCheck): NodeService {
+  return must(getService(scope, node, ServiceID), "a lease has a service");
+}
+
+/** Stores a changed service, and the checks that repeat its former tags. */
+export function updateOps(scope: Scope, node: string, Service: NodeService): readonly TxnOp[] {
+  const outdated = checksOfService(scope, node, Service.ID).filter(
+    ({ ServiceTags }) => !isSameValue(ServiceTags ?? [], Service.Tags ?? []),
+  );
+  return [TxnOp.make({ Service: { Verb: "cas", Node: node, Service } }), ...outdated.map(checkOp)];
 }
 
 export function leaseConflict(reason: string): RpcError {

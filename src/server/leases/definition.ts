@@ -11,6 +11,7 @@ import { HealthCheckDefinition, type CheckType } from "../../wire/definitions/ch
 import { inputProblem } from "../../wire/definitions/input-rules.ts";
 import { checksOfDefinition, toNodeService } from "../../wire/definitions/node-service.ts";
 import { isAnyAddress, serviceProblem, weightsProblem } from "../../wire/definitions/service-rules.ts";
+import { applyUpdate, updateProblem, type ServiceUpdate } from "../../wire/definitions/service-update.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import { externalNodeMeta, leaseCheckId, leaseCheckType, leasedNodeMeta } from "../../wire/external/marks.ts";
 import { probeOf } from "../../wire/external/probe.ts";
@@ -85,6 +86,12 @@ export function parseSiblingLease(
     { ...given, Service: { ...given.Service, ID: `${service.ID}-${service.Port}` } },
     node.Datacenter,
   );
+}
+
+/** Returns a lease's service after an update. */
+export function parseUpdate(service: NodeService, update: ServiceUpdate): NodeService {
+  refuseIf(updateProblem(service, update), "");
+  return applyUpdate(service, update);
 }
 
 /** Defaults to passing, and truncates the output. */

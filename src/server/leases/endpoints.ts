@@ -3,7 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { requireServiceWrite } from "../../acl/service-permissions.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { leaseRegister, leaseRenew, leaseRevoke } from "../../wire/leases/methods.ts";
+import { leaseRegister, leaseRenew, leaseRevoke, leaseUpdate } from "../../wire/leases/methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import { parseHealth, parseLease, parseSiblingLease } from "./definition.ts";
@@ -30,7 +30,15 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
       handle: async (_server, request, { authorizer, scope }) => {
         const lease = await leases.renew(parseLeaseId(scope, request.ID), parseHealth(request), authorizer);
         if (lease !== undefined) return leaseOf(lease);
-        throw new RpcError(`${codes.unknownLease.text} ${quoteGo(request.ID)}: register the service again`);
+        throw unknownLease(request.ID);
+      },
+    }),
+    endpoint({
+      method: leaseUpdate,
+      handle: async (_server, { ID, Update }, { authorizer, scope }) => {
+        const updated = await leases.update(parseLeaseId(scope, ID), Update, authorizer);
+        if (updated !== undefined) return updated;
+        throw unknownLease(ID);
       },
     }),
     endpoint({
@@ -38,6 +46,10 @@ export function leaseEndpoints(leases: LeaseStore): readonly AnyEndpoint[] {
       handle: (_server, { ID }, { authorizer, scope }) => leases.revoke(parseLeaseId(scope, ID), authorizer),
     }),
   ];
+}
+
+function unknownLease(id: string): RpcError {
+  return new RpcError(`${codes.unknownLease.text} ${quoteGo(id)}: register the service again`);
 }
 
 function parseLeaseId(scope: Scope, id: string): LeaseName {

@@ -9,6 +9,11 @@ import type { Authorizer } from "../../acl/authorizer.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { foldName, isSameName } from "../../state/store/fold-name.ts";
 import { expiredLeaseText, isExpiredLease } from "../../wire/external/marks.ts";
+import {
+  toUpdatedService,
+  type ServiceUpdate,
+  type UpdatedService,
+} from "../../wire/definitions/service-update.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { LeaseHealth } from "../../wire/leases/structs.ts";
@@ -23,10 +28,12 @@ import {
   emptyNodeOps,
   findLease,
   leaseConflict,
+  leasedService,
   registrationOps,
   removalOps,
+  updateOps,
 } from "./catalog-ops.ts";
-import type { LeaseRows } from "./definition.ts";
+import { parseUpdate, type LeaseRows } from "./definition.ts";
 import { Renewals } from "./renewals.ts";
 import { proposeTxn } from "../txn/propose-txn.ts";
 import { requireRoom } from "../space/admission.ts";
@@ -100,6 +107,32 @@ export class LeaseStore {
     // That waits for a long command, and the client sends its next renewal only after the response.
     if (lease !== undefined) touch();
     return lease;
+  }
+
+  /** Returns `undefined` for an unknown lease. Does not count as a renewal. */
+  update(
+    name: LeaseName,
+    update: ServiceUpdate,
+    authorizer: Authorizer,
+  ): Promise<UpdatedService | undefined> {
+    const { store } = this.#contextOf(name);
+    let updated: UpdatedService | undefined;
+    const plan = (): readonly TxnOp[] => {
+      updated = undefined;
+      const lease = this.#find(name, authorizer);
+      if (lease === undefined) return [];
+      const stored = leasedService(store, lease);
+      new CatalogAuthorizer(store, authorizer).writeService(lease.Node, stored);
+      const service = parseUpdate(stored, update);
+      const ops = updateOps(store, lease.Node, service);
+      requireRoom(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
+      updated = toUpdatedService(lease.Node, service);
+      return ops;
+    };
+    return this.#inOrder(name.Node, async () => {
+      await this.#write(plan, name, authorizer);
+      return updated;
+    });
   }
 
   /** Returns false for an unknown lease. */

@@ -11,7 +11,8 @@ import {
 } from "../../wire/structs/config/entry.ts";
 import { qualifiedEntry, qualifiedNameOf } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
-import { checkRowSize, growsLargeField, limitError, quotaOf, sizeOf } from "./row-limits.ts";
+import { growsLargeField, sizeOf } from "../../wire/namespaces/row-size.ts";
+import { checkRowSize, limitError, quotaOf } from "./row-limits.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 const chainBranchesMax = 256;

@@ -3,6 +3,7 @@
  * together with these limits. They apply before a proposal, and only to growth: larger rows can still be updated.
  */
 import * as codes from "../../domain/errors/codes.ts";
+import { kibibytesMax, outgrowsLimit } from "../../wire/namespaces/row-size.ts";
 import { getOwnCheck, getService } from "../../state/catalog/tables.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -13,24 +14,8 @@ import type { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts
 import { detachString } from "../../lib/text/detach-string.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
 
-const kibibytesMax = {
-  "a service": 32,
-  // Each check of the service repeats them.
-  "the name and tags of a service": 8,
-  "a check": 4,
-  "a session": 16,
-  "a token or role": 64,
-  // Each target of a discovery chain repeats them.
-  "the name of a config entry": 1,
-  "the options of a discovery chain": 1,
-  "a config entry": 128,
-  "an auth method": 32,
-  "a binding rule": 4,
-} as const;
 const outputLengthMax = 8 * 1024;
 const registeredChecksMax = 256;
-/** Charged for each list item, and for each field that is set. */
-const valueBytes = 32;
 
 export function quotaOf(scope: Scope): NamespaceQuota | undefined {
   return scope.namespace === "" ? undefined : (namespaces.get(scope, scope.namespace)?.Quota ?? undefined);
@@ -42,44 +27,14 @@ export function limitError(subject: string, limit: string): RpcError {
   );
 }
 
-/** No struct has more fields, so the keys of a larger object are data. */
-const structFieldsMax = 48;
-
-export function sizeOf(value: unknown): number {
-  if (!value) return 0;
-  if (typeof value === "string" || value instanceof Uint8Array) return valueBytes + value.length;
-  if (typeof value !== "object") return valueBytes;
-  if (Array.isArray(value))
-    return value.reduce<number>((sum, item) => sum + Math.max(valueBytes, sizeOf(item)), 0);
-  const fields = Object.entries(value);
-  let size = 0;
-  for (const [key, field] of fields)
-    size += sizeOf(field) + (fields.length > structFieldsMax || key.length > valueBytes ? sizeOf(key) : 0);
-  return size;
-}
-
-/** Fields up to this size may change in a row above its limit. */
-const smallFieldBytes = 256;
-
-/** Compares each field, since a stored row has more, such as its indexes. By totals, each update could add as much. */
-export function growsLargeField(before: unknown, after: unknown): boolean {
-  if (typeof after !== "object" || after === null) return sizeOf(after) > sizeOf(before);
-  const stored = new Map<string, unknown>(Object.entries(before ?? {}));
-  return Object.entries(after).some(
-    ([name, field]) => sizeOf(field) > Math.max(smallFieldBytes, sizeOf(stored.get(name))),
-  );
-}
-
 /** Throws `RpcError`. */
 export function checkRowSize(
   scope: Scope,
   subject: keyof typeof kibibytesMax,
-  { before, after }: Readonly<Record<"before" | "after", unknown>>,
+  change: Readonly<Record<"before" | "after", unknown>>,
 ): void {
   if (quotaOf(scope) === undefined) return;
-  const size = sizeOf(after);
-  if (size > kibibytesMax[subject] * 1024 && growsLargeField(before, after))
-    throw limitError(subject, `${kibibytesMax[subject]} KiB`);
+  if (outgrowsLimit(subject, change)) throw limitError(subject, `${kibibytesMax[subject]} KiB`);
 }
 
 /** Throws `RpcError`. */

@@ -7,7 +7,7 @@ import { kvGet } from "../../state/kv/kv.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import type { TxnKVOp, TxnOp } from "../../wire/txn/structs.ts";
-import { growsLargeField, sizeOf } from "../namespaces/row-limits.ts";
+import { growsLargeField, sizeOf } from "../../wire/namespaces/row-size.ts";
 
 const blockBytes = 16 * 1024;
 /** Size of an entry once only the reserve is left. Even an overwrite adds data, since history keeps the old value. */

@@ -5,6 +5,7 @@ import { HealthCheck } from "../structs/catalog.ts";
 import { Member, UserEvent } from "../structs/gossip.ts";
 import { CheckDefinition } from "../definitions/check.ts";
 import { ServiceDefinition } from "../definitions/service.ts";
+import { ServiceUpdate, UpdatedService } from "../definitions/service-update.ts";
 import { checkDetails } from "./details/health.ts";
 import { serviceRegistrationDetails } from "./details/services.ts";
 import { streamDetails } from "./details/stream.ts";
@@ -229,6 +230,17 @@ export const agentServiceApi = area(
         response: nothing,
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/agent/service/register' \\
   -d '{"Name": "web", "Port": 8080, "Check": {"HTTP": "http://localhost:8080/health", "Interval": "10s"}}'`,
+      },
+    },
+    // A path below `service/` would hide the services whose ID begins with `update/`.
+    "/v1/agent/service-update/{id}": {
+      PUT: {
+        summary:
+          "Changes a service's tags, metadata or weights, and keeps its checks. A Proconsul extension.",
+        permissions: ["service:write"],
+        tenancy: "namespace",
+        body: ServiceUpdate,
+        response: UpdatedService,
       },
     },
     "/v1/agent/service/deregister/{id}": {

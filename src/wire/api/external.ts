@@ -3,6 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import * as methods from "../leases/methods.ts";
 import { ExternalChecks } from "../structs/external-checks.ts";
 import { Lease, LeaseHealth, LeaseRegistration, LeaseState } from "../leases/structs.ts";
+import { ServiceUpdate, UpdatedService } from "../definitions/service-update.ts";
 import { bool } from "../schema/scalars.ts";
 import { externalCheckDetails } from "./details/health.ts";
 import { leaseDetails } from "./details/services.ts";
@@ -54,6 +55,16 @@ export const leaseApi = area(
         body: LeaseHealth,
         response: Lease,
         ...failures,
+      }),
+    },
+    "/v1/lease/update/{id}": {
+      PUT: parsedRpc(methods.leaseUpdate, {
+        summary: "Changes the tags, metadata or weights of a lease's service. Does not renew the lease.",
+        query: datacenter,
+        body: ServiceUpdate,
+        response: UpdatedService,
+        ...failures,
+        unsupported: `Updating a lease ${codes.olderServer.text}: the server that answered does not`,
       }),
     },
     "/v1/lease/revoke/{id}": {

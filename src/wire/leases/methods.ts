@@ -1,6 +1,14 @@
 /** RPCs of leases. Proconsul extensions. */
+import { UpdatedService } from "../definitions/service-update.ts";
 import { bool } from "../schema/scalars.ts";
-import { Lease, LeaseList, LeaseListRequest, LeaseRegisterRequest, LeaseRequest } from "./structs.ts";
+import {
+  Lease,
+  LeaseList,
+  LeaseListRequest,
+  LeaseRegisterRequest,
+  LeaseRequest,
+  LeaseUpdateRequest,
+} from "./structs.ts";
 import { read, write } from "../rpc/method.ts";
 import { checkRead } from "../acl/row-checks.ts";
 
@@ -34,6 +42,18 @@ export const leaseRenew = write("Lease.Renew", {
   },
   tenancy: "namespace",
   isIdempotent: true,
+});
+export const leaseUpdate = write("Lease.Update", {
+  addsData: "endpoint decides",
+  request: LeaseUpdateRequest,
+  reply: UpdatedService,
+  access: {
+    custom: {
+      reason: "It is authorized like the catalog writes that it causes.",
+      permissions: ["service:write"],
+    },
+  },
+  tenancy: "namespace",
 });
 /** Returns false if the lease does not exist. */
 export const leaseRevoke = write("Lease.Revoke", {

@@ -1,5 +1,6 @@
 /** Leases: registrations without an agent, which expire unless renewed. A Proconsul extension. */
 import { ServiceDefinition } from "../definitions/service.ts";
+import { ServiceUpdate } from "../definitions/service-update.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map } from "../schema/collections.ts";
 import { bareName, durationText, str, uint } from "../schema/scalars.ts";
@@ -54,6 +55,13 @@ export const LeaseRequest = struct("LeaseRequest", {
   Token: str,
 });
 export type LeaseRequest = Infer<typeof LeaseRequest>;
+
+export const LeaseUpdateRequest = struct("LeaseUpdateRequest", {
+  Datacenter: str,
+  ID: str,
+  Update: ServiceUpdate,
+  Token: str,
+});
 
 export const LeaseState = struct("LeaseState", {
   ...leaseMembers,

@@ -16,6 +16,26 @@ DeregisterAfter: The instance is deregistered this long after the lease has expi
 Status: Health that the service reports: 'passing' (the default), 'warning' or 'critical'.
 Output: Explains the status. Stored only when the status changes.
 
+[ServiceUpdate WeightsUpdate]
+Tags: Replaces all tags. An empty list removes them.
+AddTags: Tags to append, unless the instance has them.
+RemoveTags: Tags to remove.
+SetMeta: Metadata to set. Other keys stay.
+RemoveMeta: Metadata keys to remove.
+Weights: New weights. An omitted one stays.
+Passing: Weight while the instance is passing, from 1 to 65535.
+Warning: Weight while the instance has a warning, from 0 to 65535.
+
+[UpdatedService]
+Node: Node of the instance.
+ID: ID of the instance.
+Service: Name of the service.
+Tags: Tags after the update.
+Meta: Metadata after the update.
+Weights: Registered weights after the update, without any override.
+FromFile: True if a configuration file defines the service, so that a reload or restart undoes the update.
+SyncError: Set if the agent has the update, but the servers refused it.
+
 [ExternalChecks ExternalMonitor ExternalCheck]
 Monitors: The agents that run external checks.
 Checks: The checks that neither a local agent nor a lease updates.

@@ -63,6 +63,6 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
     operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
     operator resume-replication, operator rollback check, peering delete, peering establish, peering generate-token,
     queue configure, queue discard, queue push, queue retry, reload, services deregister, services export,
-    services register, snapshot restore`,
+    services register, services update, snapshot restore`,
   ),
 };

@@ -1,0 +1,50 @@
+import { expect, test } from "bun:test";
+import { getService } from "../../state/catalog/tables.ts";
+import { leaseCheckId } from "../../wire/external/marks.ts";
+import { LeaseWorld } from "../testing/lease-world.ts";
+
+const path = "lease/update/far/web";
+
+async function leased(): Promise<LeaseWorld> {
+  const world = new LeaseWorld();
+  const Service = { Name: "web", Tags: ["a"], Weights: { Passing: 3, Warning: 2 } };
+  await world.put("lease/register", { Node: "far", TTL: "10s", Status: "warning", Output: "slow", Service });
+  return world;
+}
+
+test("concurrent updates all apply, and keep the lease's health and expiry", async () => {
+  const world = await leased();
+  await world.clock.advance(9_000);
+  const Tags = ["b", "c", "d", "e", "f"];
+  await Promise.all(Tags.map((tag) => world.put(path, { AddTags: [tag], RemoveTags: ["a"] })));
+  await world.put(path, { Weights: { Warning: 0 }, SetMeta: { k: "1" } });
+  expect(getService(world.store, "far", "web")).toMatchObject({
+    Tags,
+    Meta: { k: "1" },
+    Weights: { Passing: 3, Warning: 0 },
+  });
+  expect(world.check("far", leaseCheckId("web"))).toMatchObject({
+    Status: "warning",
+    Output: "slow",
+    ServiceTags: Tags,
+  });
+  await world.clock.advance(5_000);
+  expect(world.check("far", leaseCheckId("web"))?.Status).toBe("critical");
+});
+
+test("refuses invalid and unauthorized updates without a write", async () => {
+  const world = await leased();
+  const { lastIndex } = world;
+  for (const body of [{ Port: 1 }, { Weights: { Pasing: 1 } }, { Weights: { Passing: 0 } }, { Tags: "a" }])
+    expect(await world.put(path, body)).toStartWith("400");
+  expect(await world.put("lease/update/far/db", { Tags: [] })).toStartWith("404");
+  expect(await world.put(path, { Tags: [] }, 'service "web" { policy = "read" }')).toStartWith("403");
+  expect(world.lastIndex).toBe(lastIndex);
+  expect(await world.put(path, { Tags: [] }, 'service "web" { policy = "write" }')).toContain('"Tags":[]');
+});
+
+test("says that an older server cannot update a lease", async () => {
+  expect(await new LeaseWorld({ hasLeases: false }).put(path, {})).toStartWith(
+    "501 Updating a lease requires",
+  );
+});
