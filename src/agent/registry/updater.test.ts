@@ -58,13 +58,13 @@ test("keeps a check's result, its TTL and maintenance mode", async () => {
   await addService(parts, web, [{ TTL: 10e9 }]);
   await agent.registrar.reportTtl("service:web", { status: "warning", output: "slow", token: "" });
   await agent.registrar.setServiceMaintenance("web", { enable: true, reason: "r", token: "" });
-  await clock.advance(9_000);
+  await clock.pass(9_000);
   await update(parts, { Tags: ["b"] });
   expect([...catalog.checks.values()]).toMatchObject([
     { Status: "warning", Output: "slow", ServiceTags: ["b"] },
     { Status: "critical", Notes: "r", ServiceTags: ["b"] },
   ]);
-  await clock.advance(1_500);
+  await clock.pass(1_500);
   expect(agent.state.check("service:web")?.Status).toBe("critical");
 });
 
@@ -84,7 +84,7 @@ test("a sidecar follows only in the fields that it shares, also after a restart"
   const parts = await started({ files });
   await update(parts, { Tags: [] });
   await update(parts, { AddTags: ["b"], SetMeta: { k: "2" }, Weights: { Passing: 5, Warning: null } });
-  const { Tags, Meta, Weights } = must(parts.catalog.services.get(sidecarId), "the sidecar is synced");
+  const { Tags, Meta, Weights } = must(parts.agent.state.service(sidecarId), "the sidecar is restored");
   expect([Tags, Meta, Weights?.Passing]).toEqual([["b"], { own: "1" }, 1]);
 });
 
@@ -93,9 +93,11 @@ test("a proxy keeps its central defaults, and its file does not get them", async
     override call<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
       if (method.name !== "ConfigEntry.ResolveServiceConfig") return super.call(method, request);
       if ((request as { MinQueryIndex: number }).MinQueryIndex > 0) return Promise.withResolvers<R>().promise;
-      return Promise.resolve(
-        ServiceConfigResponse.make({ Index: 1, ProxyConfig: { protocol: "grpc" } }) as R,
-      );
+      return Promise.resolve({
+        ...ServiceConfigResponse.zero,
+        Index: 1,
+        ProxyConfig: { protocol: "grpc" },
+      } as R);
     }
   }
   const files = new MemoryFiles();

@@ -102,7 +102,7 @@ function nameFor(
       return given("node") ?? (isOwn && permission.endsWith(":write") ? request.nodeName : undefined);
     case "service":
     case "intention": {
-      const id = path.startsWith("/v1/agent/service/") ? given("id") : undefined;
+      const id = path.startsWith("/v1/agent/service") ? given("id") : undefined;
       return given("service") ?? (id === undefined ? undefined : request.serviceName(id));
     }
     case "key":

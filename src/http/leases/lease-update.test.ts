@@ -14,7 +14,7 @@ async function leased(): Promise<LeaseWorld> {
 
 test("concurrent updates all apply, and keep the lease's health and expiry", async () => {
   const world = await leased();
-  await world.clock.advance(9_000);
+  await world.clock.pass(9_000);
   const Tags = ["b", "c", "d", "e", "f"];
   await Promise.all(Tags.map((tag) => world.put(path, { AddTags: [tag], RemoveTags: ["a"] })));
   await world.put(path, { Weights: { Warning: 0 }, SetMeta: { k: "1" } });
@@ -28,7 +28,7 @@ test("concurrent updates all apply, and keep the lease's health and expiry", asy
     Output: "slow",
     ServiceTags: Tags,
   });
-  await world.clock.advance(5_000);
+  await world.clock.pass(5_000);
   expect(world.check("far", leaseCheckId("web"))?.Status).toBe("critical");
 });
 

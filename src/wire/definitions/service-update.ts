@@ -28,6 +28,7 @@ export const UpdatedService = struct("UpdatedService", {
   Node: str,
   ID: str,
   Service: str,
+  DestinationServiceID: field(str, emptyJson),
   Tags: list(str),
   Meta: map(str),
   Weights,
@@ -63,8 +64,9 @@ export function updateProblem(service: NodeService, update: ServiceUpdate): stri
 
 export function toUpdatedService(Node: string, service: NodeService): UpdatedService {
   const { ID, Service, Tags, Meta } = service;
+  const { DestinationServiceID } = service.Proxy;
   const values = { Tags: Tags ?? [], Meta: Meta ?? {}, Weights: service.Weights ?? defaultWeights };
-  return UpdatedService.make({ Node, ID, Service, ...values });
+  return UpdatedService.make({ Node, ID, Service, DestinationServiceID, ...values });
 }
 
 /**

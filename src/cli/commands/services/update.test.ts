@@ -26,3 +26,20 @@ test.each<[string, FakeReply, number, string]>([
   expect(stderr).toContain(message);
   expect(exit).toBe(code);
 });
+
+test.each([
+  ["web", true],
+  ["parent", true],
+  ["", true],
+  ["other", false],
+])("an override of %j hides the new weight: %p", async (ServiceID, isHidden) => {
+  const overrides = {
+    body: JSON.stringify([{ ServiceID, Weight: { Value: 9 } }]),
+    headers: { "X-Consul-Index": "1" },
+  };
+  const { exit, stderr } = await runFake(["services", "update", "-id=web", "-weight=5"], {
+    respond: ({ target }) =>
+      target.startsWith("/v1/overrides") ? overrides : replyWith({ DestinationServiceID: "parent" }),
+  });
+  expect([exit, stderr.includes("holds the weight at 9")]).toEqual([0, isHidden]);
+});

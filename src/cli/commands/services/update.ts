@@ -4,8 +4,11 @@ import {
   updateLeasedService,
   type UpdatedService,
 } from "../../../client/agent/service-update.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
+import { listOverrides } from "../../../client/overrides/overrides.ts";
+import { messageOf } from "../../../lib/errors.ts";
 import {
   boolFlag,
   listFlag,
@@ -73,6 +76,26 @@ function describe({ ID, Tags, Meta, Weights }: UpdatedService): readonly string[
   ];
 }
 
+/** Returns a warning if an override hides the registered weight. A failed lookup does not fail the update. */
+async function overrideWarning(client: HttpClient, updated: UpdatedService): Promise<string | undefined> {
+  const { Node: node, ID, DestinationServiceID } = updated;
+  try {
+    const { value } = await listOverrides(client, { node });
+    const weighted = value.filter(({ IsAbsent, Weight }) => !IsAbsent && Weight);
+    const hiding = [ID, DestinationServiceID, ""]
+      .map((id) => weighted.find(({ ServiceID }) => ServiceID === id)?.Weight)
+      .find(Boolean);
+    if (!hiding) return undefined;
+    return `Warning: an override holds the weight at ${hiding.Value} until it ends. "services overrides" lists it.`;
+  } catch (error) {
+    const problem = problemOf(error);
+    if (problem === undefined) throw error;
+    // Older servers have no overrides.
+    if (problem.kind === "absent") return undefined;
+    return `Warning: cannot tell whether an override hides the weight: ${messageOf(error)}`;
+  }
+}
+
 export const servicesUpdateCommand = defineCommand({
   usage: "services update [options]",
   about: `Changes the tags, metadata or weights of a service on the local agent, or of one with a lease. Its checks keep
@@ -102,6 +125,8 @@ If a configuration file defines the service, the next reload or restart undoes t
       context.err(
         "Warning: a configuration file defines this service. A reload or restart undoes the update.",
       );
+    const hidden = "Weights" in update ? await overrideWarning(client, updated) : undefined;
+    if (hidden !== undefined) context.err(hidden);
     if (updated.SyncError === "") return 0;
     throw new CommandFailure(`The agent has the update, but the servers refused it: ${updated.SyncError}`);
   },

@@ -30,6 +30,7 @@ Warning: Weight while the instance has a warning, from 0 to 65535.
 Node: Node of the instance.
 ID: ID of the instance.
 Service: Name of the service.
+DestinationServiceID: For a sidecar, the instance whose overrides it inherits.
 Tags: Tags after the update.
 Meta: Metadata after the update.
 Weights: Registered weights after the update, without any override.
