@@ -25,6 +25,7 @@ import {
   sameNode,
   type CatalogCopy,
   type NodeFacts,
+  withOwnerWeights,
 } from "./catalog-comparison.ts";
 import { DeniedRows, type DeniedRowsDeps } from "./denied-rows.ts";
 import { FirstSync, lastResults } from "./first-sync.ts";
@@ -44,6 +45,7 @@ import {
 } from "./sync-attempts.ts";
 import { markSynced, selectRows, sendEach, type Selection } from "./sync-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
+import { isDrainCheck } from "../domain/overrides/drain-check.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
@@ -264,14 +266,15 @@ export class AntiEntropy {
 
   async #readCatalog(mode: ReadMode): Promise<CatalogCopy> {
     const method = inNamespace(catalogNodeServiceList, anyNamespace);
-    const { Node: node, Services } = (await this.#deps.rpc.call(method, this.#nodeRequest(mode)))
-      .NodeServices;
-    return { node, services: Services ?? [], checks: await this.#readChecks(mode), isStale: mode.allowStale };
+    const reply = await this.#deps.rpc.call(method, this.#nodeRequest(mode));
+    const [node, services] = [reply.NodeServices.Node, withOwnerWeights(reply)];
+    return { node, services, checks: await this.#readChecks(mode), isStale: mode.allowStale };
   }
 
   async #readChecks(mode: ReadMode): Promise<readonly HealthCheck[]> {
     const method = inNamespace(healthNodeChecks, anyNamespace);
-    return (await this.#deps.rpc.call(method, this.#nodeRequest(mode))).HealthChecks ?? [];
+    const { HealthChecks } = await this.#deps.rpc.call(method, this.#nodeRequest(mode));
+    return (HealthChecks ?? []).filter((check) => !isDrainCheck(check));
   }
 
   #nodeRequest({ allowStale }: ReadMode): NodeSpecificRequest {

@@ -7,7 +7,7 @@
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { consulService, gossipCheckId } from "../domain/well-known-names.ts";
 import type { NodeService } from "../wire/definitions/service.ts";
-import type { HealthCheck, Node } from "../wire/structs/catalog.ts";
+import type { HealthCheck, Node, IndexedNodeServiceList } from "../wire/structs/catalog.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
 import { sameCheck, sameRecord, sameService } from "./same.ts";
 
@@ -54,6 +54,18 @@ export function overridesTags(state: LocalState, { services }: CatalogCopy): boo
   return services.some((remote) => {
     const row = state.services.get(localServiceId(remote));
     return row?.value !== undefined && row.inSync && hasOverriddenTags(row.value, remote);
+  });
+}
+
+/** Returns the catalog's services as they were registered, so that an override is no difference. */
+export function withOwnerWeights({
+  NodeServices,
+  OwnerWeights,
+}: IndexedNodeServiceList): readonly NodeService[] {
+  const registered = new Map((OwnerWeights ?? []).map((one) => [localServiceId(one), one.Weights]));
+  return (NodeServices.Services ?? []).map((service) => {
+    const Weights = registered.get(localServiceId(service));
+    return Weights === undefined ? service : { ...service, Weights };
   });
 }
 

@@ -47,6 +47,7 @@ export const commandType = {
   queueAdvance: 54,
   leaderAnnouncement: 53,
   stateCheckpoint: 52,
+  override: 51,
 } as const;
 
 /** Result of a command whose type is known but whose content is not supported. It had no effect. */

@@ -37,6 +37,7 @@ import { storedTables } from "../state/stored-tables.ts";
 import { mirrorCommand } from "./mirrors/command.ts";
 import { advanceCommand } from "./queues/advance-command.ts";
 import { queueCommand } from "./queues/command.ts";
+import { overrideCommand } from "./overrides/command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -54,6 +55,7 @@ const commands: readonly AnyCommand[] = [
   queueCommand,
   advanceCommand,
   mirrorCommand,
+  overrideCommand,
   autopilotCommand,
   systemMetadataCommand,
   federationCommand,

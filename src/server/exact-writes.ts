@@ -26,6 +26,7 @@ import { Refusal } from "../state/store/refusal.ts";
 import type { Stamped } from "../wire/structs/activity/records.ts";
 import { namedScope } from "../state/txn/txn.ts";
 import { catalogTxn, catalogTxnCommand } from "../fsm/txn/commands.ts";
+import { registeredService } from "../state/overrides/table.ts";
 
 interface Leader {
   readonly server: Pick<ServerContext, "consensus">;
@@ -90,7 +91,7 @@ export async function proposeDeregistration(
 export async function storeUncompared(leader: Leader, request: RegisterRequest): Promise<void> {
   const { Node, Service: service } = request;
   const Ops: TxnOp[] = [];
-  const stored = service === null ? undefined : getService(leader.scope, Node, service.ID);
+  const stored = service === null ? undefined : registeredService(leader.scope, Node, service.ID);
   const Service = service && amended(stored, service, uncompared.service);
   if (Service) Ops.push(TxnOp.make({ Service: { Verb: "cas", Node, Service } }));
   for (const check of request.Checks ?? []) {

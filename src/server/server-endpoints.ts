@@ -41,6 +41,7 @@ import { namespaceEndpoints } from "./namespaces/endpoints.ts";
 import { coordinationEndpoints } from "./locks/endpoints.ts";
 import { mirrorEndpoints } from "./mirrors/endpoints.ts";
 import { queueEndpoints } from "./queues/endpoints.ts";
+import { overrideEndpoints } from "./overrides/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
@@ -70,6 +71,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...meshListEndpoints,
     ...queueEndpoints,
     ...mirrorEndpoints,
+    ...overrideEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,
     ...peeringExchangeEndpoints,

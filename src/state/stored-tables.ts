@@ -8,6 +8,7 @@ import { namespaceScopes } from "./namespaces/table.ts";
 import { mirrors } from "./mirrors/mirrors.ts";
 import { queueSettings } from "./queues/settings.ts";
 import { features } from "../wire/gossip/features.ts";
+import { overrides } from "./overrides/table.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */
 export const storedTables: readonly AnyTable[] = [
@@ -16,6 +17,7 @@ export const storedTables: readonly AnyTable[] = [
   anyTable(contenders),
   anyTable(mirrors),
   anyTable(queueSettings),
+  anyTable(overrides),
 ];
 
 /** Describes the tables and groups that Consul lacks and that have rows in any namespace. */

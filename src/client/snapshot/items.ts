@@ -31,6 +31,7 @@ const identities: Readonly<Record<string, readonly [kind: string, ...fields: str
   Namespace: ["namespace", "Name"],
   Mirror: ["mirror", "Name"],
   QueueSettings: ["queue-settings", "Prefix"],
+  Override: ["override", "Node", "ServiceID", "ServiceName"],
   Session: ["session", "ID"],
   PreparedQuery: ["prepared-query", "ID"],
   Autopilot: ["autopilot"],

@@ -32,6 +32,7 @@ import { openNamespace } from "./namespace-command.ts";
 import { assert } from "../../lib/assert.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { afterWork } from "../../lib/async/sliced-work.ts";
+import { checks } from "../../state/catalog/tables.ts";
 
 /** A refusal by the envelope. The proposer throws it, since the inner command's result may be of any type. */
 export class NamespaceRefusal extends Refusal {}
@@ -83,6 +84,8 @@ export function withinQuota(
   const quota = namespaces.get(store, store.namespace)?.Quota ?? null;
   if (quota === null) return apply();
   const before = usageOf(store);
+  const drainCount = (): number => checks.scanIndex(store, "drains").size;
+  const drainsBefore = drainCount();
   const limits =
     isMaintenance && quota.Checks > 0
       ? { ...quota, Checks: quota.Checks + surplusChecksMax * before.Instances }
@@ -90,7 +93,10 @@ export function withinQuota(
   const outcome = store.atomically(
     (): unknown =>
       afterWork(apply(), (result) => {
-        const problem = quotaProblem(store, limits, { before, after: usageOf(store) });
+        // The check of a drain counts from the next write on, and never refuses the one that adds it.
+        const usage = usageOf(store);
+        const after = { ...usage, Checks: usage.Checks - Math.max(0, drainCount() - drainsBefore) };
+        const problem = quotaProblem(store, limits, { before, after });
         return problem === undefined ? result : new NamespaceRefusal(problem);
       }),
     (result) => result instanceof NamespaceRefusal,

@@ -20,6 +20,7 @@ import { type Command, notUnderstood } from "../command.ts";
 import { sessions } from "../../state/sessions/table.ts";
 import { servicesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import { queueSettings } from "../../state/queues/settings.ts";
+import { overrides } from "../../state/overrides/table.ts";
 
 /** Returns the stored row of an `upsert`. */
 export const namespaceCommand: Command<
@@ -88,6 +89,7 @@ function* remove(scope: Scope, index: number, { Name }: Namespace): SlicedWork<u
   const removed = scope.in(Name);
   // A restored snapshot may hold the settings without any command, and an older server cannot load it.
   if (queueSettings.scan(removed).size > 0) recordLogUse(scope, index, "queue");
+  if (overrides.scan(removed).size > 0) recordLogUse(scope, index, "override");
   yield* removeNamespaceTokens(removed, index);
   yield* removeNamespaceEntries(removed, index);
   for (const { Key } of systemMetadata.all(scope, metadataPrefix(removed)))

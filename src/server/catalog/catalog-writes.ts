@@ -17,6 +17,12 @@ import { consensusIn } from "../namespaces/binding.ts";
 import { requireRoom } from "../space/admission.ts";
 import { addsRows } from "../space/new-data.ts";
 import { features } from "../../wire/gossip/features.ts";
+import {
+  refuseDrainCheck,
+  repeatsRegistration,
+  removesDrainCheck,
+  confirmNoOp,
+} from "../overrides/owner-writes.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
@@ -28,7 +34,13 @@ const register = endpoint({
     checkServicesOfChecks(scope, given);
     if (!authorizer.isUnlimited) authorizeRegistration(scope, authorizer, given);
     const body = limitRegistration(scope, given);
-    for (const check of body.Checks ?? []) if (check !== null) refusePlainLease(scope, check);
+    for (const check of body.Checks ?? []) {
+      if (check === null) continue;
+      refusePlainLease(scope, check);
+      refuseDrainCheck(scope, check);
+    }
+    const isUndo = (): boolean => repeatsRegistration(scope, body);
+    if (isUndo() && (await confirmNoOp(server, caller, isUndo))) return {};
     requireRoom(server.consensus, () => addsRows(scope, body));
     const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
     const consensus = inSequence(server, caller);
@@ -55,6 +67,8 @@ const deregister = endpoint({
     if (request.Node === "") throw new RpcError("Must provide node");
     if (request.PeerName !== "") throw new RpcError(importedRemovalText);
     authorizeDeregistration(scope, authorizer, request);
+    const isUndo = (): boolean => removesDrainCheck(scope, request);
+    if (isUndo() && (await confirmNoOp(server, caller, isUndo))) return {};
     const body = {
       ...request,
       Stamp: changeStamp(server, { caller: { authorizer } }),

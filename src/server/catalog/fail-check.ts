@@ -17,6 +17,7 @@ import { isWorse } from "../namespaces/failure-reports.ts";
 import { limitCheck } from "../namespaces/row-limits.ts";
 import { proposeTxn } from "../txn/propose-txn.ts";
 import { inSequence } from "./catalog-writes.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 
 /** Each further attempt follows a concurrent write of the same check. */
 const attemptsMax = 3;
@@ -48,7 +49,7 @@ export const failCheckEndpoint = endpoint({
 function failedCheck(scope: Scope, request: FailCheckRequest): HealthCheck | undefined {
   const { Node, CheckID, ServiceID, ServiceName, Status, Output } = request;
   const stored = getOwnCheck(scope, Node, CheckID);
-  if (stored === undefined || isSameName(CheckID, gossipCheckId)) return undefined;
+  if (stored === undefined || isDrainCheck(stored) || isSameName(CheckID, gossipCheckId)) return undefined;
   // The registration may have been refused because its IDs belong to another service.
   if (!isSameName(stored.ServiceID, ServiceID)) return undefined;
   if (ServiceID !== "" && getService(scope, Node, ServiceID)?.Service !== ServiceName) return undefined;

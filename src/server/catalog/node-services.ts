@@ -7,7 +7,7 @@ import { emptyRecord } from "../../wire/schema/collections.ts";
 import { sortKeys } from "../../wire/schema/json-sliced.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
-import type { NodeServices } from "../../wire/structs/catalog.ts";
+import type { NodeServices, OwnerWeights } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { blockingRead, type ReadMeta, type Read, withIndex, type SlicedRead } from "../blocking.ts";
@@ -20,6 +20,9 @@ import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { nodesIndex, servicesIndex } from "../../state/catalog/tables.ts";
 import { collectSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { mayReadNode } from "./visible-rows.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { hasOverrides, getOverride, instanceTarget } from "../../state/overrides/table.ts";
+import { isSameValue } from "../../lib/collections/same-value.ts";
 
 const servicesOfNode = endpoint({
   method: methods.catalogNodeServices,
@@ -45,9 +48,26 @@ const serviceListOfNode = endpoint({
       value === null
         ? { Node: null, Services: null }
         : { Node: value.Node, Services: await caller.job.run(servicesIn(value)) };
-    return { NodeServices: list, ...meta };
+    const scope = caller.scope.unwatched("each change of these weights also writes the service");
+    const replaced = hasOverrides(scope)
+      ? await caller.job.run(replacedWeights(scope, list.Node?.Node ?? "", list.Services ?? []))
+      : [];
+    return { NodeServices: list, OwnerWeights: replaced.length === 0 ? null : replaced, ...meta };
   },
 });
+
+function replacedWeights(
+  scope: Scope,
+  node: string,
+  listed: readonly NodeService[],
+): SlicedWork<OwnerWeights[]> {
+  return collectSliced(listed, (service) => {
+    const Weights = getOverride(scope, instanceTarget(node, service))?.OwnerWeights ?? service.Weights;
+    return isSameValue(Weights, service.Weights)
+      ? undefined
+      : scope.own<OwnerWeights>({ ID: service.ID, Weights });
+  });
+}
 
 type NodeRequest = Parameters<typeof blockingRead>[1] & {
   readonly PeerName: string;

@@ -28,6 +28,7 @@ import { contenderTimeouts } from "../locks/timeouts.ts";
 import { historyShrinking } from "../namespaces/history-shrinking.ts";
 import { mirrorRoutine } from "../mirrors/routine.ts";
 import { itemDelays } from "../queues/delays.ts";
+import { overrideExpiry } from "../overrides/expiry.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -107,6 +108,7 @@ function namespaceRoutines(deps: StateMaintenanceDeps): readonly Routine[] {
     tombstoneHints(deps),
     contenderTimeouts(context, log),
     itemDelays(context, log),
+    overrideExpiry(context, log),
     kvHistoryTrim(context, log),
     historyShrinking(context, log),
     new FloorMonitor(context, log),

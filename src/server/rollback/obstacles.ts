@@ -59,7 +59,7 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
     (level <= features.namespaces.level && namespaces.scan(store).size > 0) ||
     addedTablesInUse(store).some((added) => level <= added.level)
   )
-    return "The servers compact their logs once no namespace, fair lock, barrier, mirror, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
+    return "The servers compact their logs once no namespace, fair lock, barrier, mirror, override, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
   // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.
   const [older] = serversFormQuorum(consensus.status()) ? [] : liveServersBelow(pool, level);
   if (older !== undefined)

@@ -19,6 +19,7 @@ import { checkServiceSize, limitCheck } from "../namespaces/row-limits.ts";
 import { txnRules } from "../../fsm/txn/commands.ts";
 import { mirroredKeyErrors } from "../mirrors/local-writes.ts";
 import { isTxnWrite } from "../../state/txn/txn.ts";
+import { refuseDrainCheck } from "../overrides/owner-writes.ts";
 
 const uuidForm = /^.{8}-.{4}-.{4}-.{4}-.{12}$/;
 
@@ -104,6 +105,7 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   if (op.Check !== null) {
     const Check = checkedCheck(checking, op.Check.Check);
     if (op.Check.Verb === "set" || op.Check.Verb === "cas") refusePlainLease(caller.scope, Check);
+    refuseDrainCheck(caller.scope, Check);
     return { ...op, Check: { ...op.Check, Check } };
   }
   if (op.Session !== null) {

@@ -15,6 +15,7 @@ import { mergeNewestFirst, scanLog } from "./scan.ts";
 import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { isOverrideOp } from "../../wire/overrides/structs.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
@@ -201,6 +202,7 @@ function healthEvent(transition: HealthTransition): Activity {
 function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): Activity {
   const { Kind, Index, Name, ServiceID, ConfigKind } = entry;
   const event: Draft = Object.assign(newEvent(Kind, Index, Stamp), entry);
+  if (isOverrideOp(entry.Operation)) [event.Output, event.Fields] = [entry.Fields?.[0] ?? "", null];
   event.ServiceName = Kind === "service" ? Name : "";
   event.Author = author(Stamp);
   event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;

@@ -8,6 +8,7 @@ import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.t
 import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
 import { LastIndex } from "../store/last-index.ts";
+import type { OverrideTarget } from "../../wire/overrides/structs.ts";
 
 /** Index of the leaders' announcements, which change no table. */
 const announcementIndex = new LastIndex("activity", "cluster");
@@ -78,6 +79,25 @@ export function recordLeader(
   scope.setIndex(announcementIndex, Index);
   if (scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, Index);
   scope.logChange({ table: "leaders", key: Node, before: undefined, after });
+}
+
+/** The size limit of the log does not count a note, so a long one is cut. */
+const noteLengthMax = 200;
+
+/** Records the start or end of an override. `Fields` holds the note, since older servers would drop a new field. */
+export function recordOverride(
+  scope: Scope,
+  { Node, ServiceID, ServiceName }: OverrideTarget,
+  { note, ...event }: Pick<ActivityEntry, "Index" | "Stamp" | "Operation"> & { readonly note: string },
+): void {
+  const Kind = ServiceID === "" ? "node" : "service";
+  const text =
+    note.length > noteLengthMax ? `${note.slice(0, noteLengthMax).replace(/\p{Surrogate}$/u, "")}…` : note;
+  if (Kind === "node" && scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, event.Index);
+  const Fields = text === "" ? null : [text];
+  activityLog
+    .write(scope)
+    .append({ ...event, Kind, Name: ServiceName || Node, Node, ServiceID, ConfigKind: "", Fields });
 }
 
 /** An undecodable entry must not fail the command that replaces it. */

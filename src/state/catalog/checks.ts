@@ -20,6 +20,8 @@ import { putCheck } from "./health-history.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
+import { drainedBy, projectDrain, drainCheckText } from "../overrides/projection.ts";
 
 /**
  * Upserts a check. An identical write is a no-op, except that a critical check always invalidates its sessions. Refuses
@@ -38,6 +40,15 @@ export function* ensureCheck(
   if (check.ServiceID !== "" && service === undefined) return new Refusal(codes.missingService.text);
 
   const existing = getOwnCheck(scope, check.Node, check.CheckID);
+  const drained = drainedBy(scope, existing);
+  if (existing !== undefined && drained !== undefined) {
+    if (isDrainCheck(check)) return new Refusal(drainCheckText(check));
+    // Another check needs this ID, so the drain takes the next one.
+    checks.delete(scope, index, rowKey(existing.Node, existing.CheckID));
+    const refusal = yield* ensureCheck(scope, index, check);
+    projectDrain(scope, index, drained);
+    return refusal;
+  }
   const Status = check.Status === "" ? "critical" : check.Status;
   const row: HealthCheck = {
     ...scope.own(check),
@@ -63,7 +74,7 @@ export function checkKeyProblem(scope: Scope, { Node, CheckID }: HealthCheck): s
   return `failed health check lookup: ${missingCheckIdText}`;
 }
 
-/** Removes a check, if present, and invalidates the sessions that depend on it. */
+/** Removes a check, if present, and invalidates the sessions that depend on it. The check of a drain stays. */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
 export function* deleteCheck(
   addressed: Scope,
@@ -72,7 +83,7 @@ export function* deleteCheck(
   checkId: string,
 ): SlicedWork<void> {
   const existing = getCheck(addressed, node, checkId);
-  if (existing === undefined) return;
+  if (existing === undefined || drainedBy(addressed, existing) !== undefined) return;
   const scope = scopeOfCheck(addressed, existing);
   // Consul also raises the services index when a node-level check is removed.
   if (existing.ServiceID === "") scope.raiseIndex(servicesIndex, index);

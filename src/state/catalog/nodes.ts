@@ -27,6 +27,8 @@ import { Refusal } from "../store/refusal.ts";
 import { deleteCoordinates } from "./coordinates.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { sessions } from "../sessions/table.ts";
+import { markAbsent, markNodePresent } from "../overrides/lifetime.ts";
+import { nodeTarget } from "../overrides/table.ts";
 
 export const nullCheckText = "Checks must not contain null";
 
@@ -44,6 +46,7 @@ export function* ensureNode(scope: Scope, index: number, node: Node): SlicedWork
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
   if (existing !== undefined && isSameNode(scope, existing, row)) return undefined;
   nodes.put(scope, index, row);
+  markNodePresent(scope, index, row.Node);
   return undefined;
 }
 
@@ -60,6 +63,7 @@ export function* deleteNode({ partition: scope }: Scope, index: number, name: st
     yield* deleteCheck(scope, index, name, CheckID);
   deleteCoordinates(scope, index, name);
   nodes.delete(scope, index, foldName(name));
+  markAbsent(scope, index, nodeTarget(name));
   yield* invalidateNodeSessions(scope, index, existing.Node);
 }
 
@@ -129,7 +133,7 @@ export function restoreRegistration(scope: Scope, lastIndex: number, request: Re
   for (const check of checksOf(request)) checks.put(scope, check.ModifyIndex, check);
 }
 
-function nodeOf(request: RegisterRequest): Node {
+export function nodeOf(request: RegisterRequest): Node {
   return {
     ID: request.ID,
     Node: request.Node,

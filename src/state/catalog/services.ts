@@ -11,13 +11,16 @@ import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { hasOverrides, registeredService, instanceTarget } from "../overrides/table.ts";
+import { projectWeights, projectDrain, drainedBy } from "../overrides/projection.ts";
+import { markAbsent } from "../overrides/lifetime.ts";
 
 const defaultWeights: Weights = { Passing: 1, Warning: 1 };
 /** DNS carries weights in 16 bits. */
 const weightMax = 65535;
 
 /**
- * Upserts a service instance. An identical write is a no-op. Refuses it if the node is missing, the
+ * Upserts a service instance, with its overrides. An identical write is a no-op. Refuses it if the node is missing, the
  * metadata is invalid or virtual IPs are exhausted.
  */
 // oxlint-disable-next-line max-params -- store and index lead every change; node and id together name the row.
@@ -31,7 +34,7 @@ export function ensureService(
   if (problem !== undefined) return new Refusal(problem);
   const node = getNode(scope, nodeName);
   if (node === undefined) return new Refusal(codes.missingNode.text);
-  const existing = getService(scope, nodeName, service.ID);
+  const existing = registeredService(scope, nodeName, service.ID);
   const shortage = virtualIpProblem(scope, service);
   if (shortage !== undefined) return new Refusal(shortage);
   const row = storedService(
@@ -42,7 +45,13 @@ export function ensureService(
   if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.ID !== row.ID)
     services.delete(scope, index, rowKey(nodeName, existing.ID));
-  services.put(scope, index, { node: foldName(node.Node), row });
+  if (!hasOverrides(scope)) return void services.put(scope, index, { node: foldName(node.Node), row });
+  if (existing !== undefined && existing.ID !== "" && existing.Service !== row.Service)
+    markAbsent(scope, index, instanceTarget(nodeName, existing));
+  const instance = { node: node.Node, service: row };
+  const overridden = { ...row, Weights: projectWeights(scope, index, instance) };
+  services.put(scope, index, { node: foldName(node.Node), row: overridden });
+  projectDrain(scope, index, instance);
   return undefined;
 }
 
@@ -70,10 +79,12 @@ export function* deleteService(
   const existing = getService(scope, node, serviceId);
   if (existing === undefined) return;
   for (const check of checksOfService(scope, node, existing.ID))
-    yield* deleteCheck(scope, index, node, check.CheckID);
+    if (drainedBy(scope, check) === undefined) yield* deleteCheck(scope, index, node, check.CheckID);
+    else checks.delete(scope, index, rowKey(node, check.CheckID));
   scope.raiseIndex(checks.index, index);
   services.delete(scope, index, rowKey(node, existing.ID));
 
+  if (existing.ID !== "") markAbsent(scope, index, instanceTarget(node, existing));
   releaseVirtualIps(scope, index, existing);
   yield;
 }
@@ -100,7 +111,7 @@ function usableWeights(weights: Weights | null): Weights {
  * Tests if the catalog already holds this registration. If so, the write is skipped, including virtual IP assignment.
  */
 export function isRegistered(scope: Scope, node: string, service: NodeService): boolean {
-  const existing = getService(scope, node, service.ID);
+  const existing = registeredService(scope, node, service.ID);
   // Consul compares these two by pointer, so they never match.
   const hasPointers = service.Connect.SidecarService !== null || service.Connect.PeerMeta !== null;
   return (

@@ -26,6 +26,7 @@ import {
   type SlicedItems,
   type SlicedWork,
 } from "../../lib/async/sliced-work.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 
 export const missingCheckIdText = "index error: object is missing a value for this index";
 
@@ -118,7 +119,7 @@ export const services: Table<ServiceRow, "byName" | "byTarget" | "byTargetAndNam
 );
 
 /** In `byService`, the checks of a node itself have the service ID "". */
-export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
+export const checks: Table<HealthCheck, "byService" | "leases" | "drains"> = new Table({
   name: "checks",
   level: "scope",
   quota: { Checks: "rows" },
@@ -127,6 +128,7 @@ export const checks: Table<HealthCheck, "byService" | "leases"> = new Table({
   hasOwners: true,
   groups: {
     byService: ({ Node, ServiceID }) => ownerKey(Node, ServiceID),
+    drains: (check) => (isDrainCheck(check) ? "" : undefined),
     leases: (check) => (isLeaseCheck(check) ? "" : undefined),
   },
   logged: ({ key, before, after }) => ({ table: "checks", key, before, after }),

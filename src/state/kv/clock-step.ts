@@ -5,6 +5,7 @@ import type { Scope } from "../store/scope.ts";
 import { Cell } from "../store/cell.ts";
 import { kvHistoryLog, kvs } from "./tables.ts";
 import { nextDueMs } from "../queues/withheld.ts";
+import { stepOverrides, nextOverrideDueMs } from "../overrides/table.ts";
 
 /** Steps that a server remembers. A reading of the cluster time is far younger than that many steps. */
 export const clockStepsMax = 64;
@@ -40,6 +41,7 @@ export function* applyClockStep(
       kvs.amend(scope, { before, after: { ...before, Item: { ...before.Item, DueAt } } });
       yield;
     }
+    yield* stepOverrides(scope, index, toMs - fromMs);
     if (kvHistoryLog.read(scope).timeMs !== 0) kvHistoryLog.write(scope).timeMs = toMs;
     yield;
   }
@@ -47,10 +49,12 @@ export function* applyClockStep(
   steps.list = [...steps.list, { index, byMs: toMs - fromMs }].slice(-clockStepsMax);
 }
 
-/** Returns the leader's time at the last KV command in a namespace with expiring keys or delayed items, if any. */
+/** Returns the leader's time at the last KV command in a namespace in which anything expires or is delayed. */
 export function lastExpiryTimeMs(store: Scope): number | undefined {
   const scopes = namespaceScopes(store).filter(
-    (scope) => kvs.scanIndex(scope, "byExpiry").size > 0 || nextDueMs(scope) !== undefined,
+    (scope) =>
+      kvs.scanIndex(scope, "byExpiry").size > 0 ||
+      (nextDueMs(scope) ?? nextOverrideDueMs(scope)) !== undefined,
   );
   if (scopes.length === 0) return undefined;
   return scopes.reduce((latest, scope) => Math.max(latest, kvHistoryLog.read(scope).timeMs), 0);

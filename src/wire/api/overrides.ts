@@ -22,7 +22,10 @@ const terms = {
   reason: text(`Shown with the override. At most ${overrideLimits.reasonBytes} bytes.`),
   for: duration("Ends the override after this time. By default, it has no end."),
 } as const;
-const drain = { ...terms, force: choice("Also drains the last passing instance of a service.") } as const;
+const drain = {
+  ...terms,
+  force: { ...choice("Also drains the last passing instance of a service."), isTrueIfEmpty: true },
+} as const;
 const drainFields = { Reason: "?reason", Duration: "?for", Force: "?force" } as const;
 const weight = {
   ...terms,

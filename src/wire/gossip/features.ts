@@ -72,6 +72,7 @@ export const features = {
   queues:             { level: 10, audience: "until-logged", unknownPeers: "block", marker: "queue",             text: codes.queuesUnsupported.text },
   queueStalls:        { level: 12, audience: "servers",      unknownPeers: "block", marker: "queue-claim",       text: "An uncounted claim" },
   queueAdvances:      { level: 13, audience: "servers",      unknownPeers: "block", marker: "queue-advance",     text: codes.queuesUnsupported.text },
+  overrides:          { level: 13, audience: "until-logged", unknownPeers: "block", marker: "override",          text: "A drain or weight override" },
 } as const satisfies Record<string, Feature<string>>;
 
 export type LoggedFeature = Extract<(typeof features)[keyof typeof features], { marker: string }>["marker"];

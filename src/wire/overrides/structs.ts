@@ -61,7 +61,12 @@ export const Override = namespacedStruct("Override", {
 export type Override = Infer<typeof Override>;
 
 /** Also the operations of the activity timeline. */
-export type OverrideOp = "drain" | "undrain" | "weight" | "unweight";
+const overrideOps = ["drain", "undrain", "weight", "unweight"] as const;
+export type OverrideOp = (typeof overrideOps)[number];
+
+export function isOverrideOp(op: string): op is OverrideOp {
+  return (overrideOps as readonly string[]).includes(op);
+}
 
 const change = { Weight: int, Reason: str, Duration: durationNs, Force: bool } as const;
 

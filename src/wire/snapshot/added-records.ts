@@ -3,4 +3,5 @@ export const addedRecordNames: Readonly<Record<number, string>> = {
   63: "LockContender",
   56: "Mirror",
   55: "QueueSettings",
+  51: "Override",
 };

@@ -10,7 +10,7 @@ import { peerName, queryMeta, queryOptions, QuerySource, raftIndex } from "./com
 import { HealthFloor } from "./health-floor.ts";
 import { HealthCheckDefinition } from "../definitions/check.ts";
 import { newer } from "../definitions/presence.ts";
-import { Locality, NodeService } from "../definitions/service.ts";
+import { Locality, NodeService, Weights } from "../definitions/service.ts";
 
 export const Node = struct("Node", {
   ID: field(str, { proto: 1 }),
@@ -175,8 +175,12 @@ export const IndexedNodeServices = struct("IndexedNodeServices", {
   ...queryMeta,
 });
 export type IndexedNodeServices = Infer<typeof IndexedNodeServices>;
+const OwnerWeights = namespacedStruct("OwnerWeights", { ID: str, Weights: ptr(Weights) });
+export type OwnerWeights = Infer<typeof OwnerWeights>;
 export const IndexedNodeServiceList = struct("IndexedNodeServiceList", {
   NodeServices: NodeServiceList,
+  /** The registered weights that overrides have replaced. Consul's and older agents ignore them. */
+  OwnerWeights: field(list(OwnerWeights), { omitEmptyWire: true, json: null }),
   ...queryMeta,
 });
 export type IndexedNodeServiceList = Infer<typeof IndexedNodeServiceList>;

@@ -1,0 +1,158 @@
+/** The `Override.*` endpoints. Like maintenance mode, they work on a short disk: the catalog bounds their records. */
+import * as codes from "../../domain/errors/codes.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
+import { type Authorizer, requirePermission } from "../../acl/authorizer.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { nodeRead } from "../../wire/acl/row-checks.ts";
+import { overrideLimits } from "../../domain/overrides/limits.ts";
+import { assert } from "../../lib/assert.ts";
+import { mapSliced } from "../../lib/async/sliced-work.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { notUnderstood } from "../../fsm/command.ts";
+import { overrideCommand } from "../../fsm/overrides/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { features } from "../../wire/gossip/features.ts";
+import { overrideApply, overrideApplyNode } from "../../wire/overrides/methods.ts";
+import {
+  isOverrideOp,
+  type ChangedOverrides,
+  type OverrideRequest,
+  type OverrideTarget,
+} from "../../wire/overrides/structs.ts";
+import type { Scope } from "../../state/store/scope.ts";
+import { getNode, getService } from "../../state/catalog/tables.ts";
+import { getOverride, nodeTarget, settingsOf } from "../../state/overrides/table.ts";
+import { startsOverride, settingKindOf } from "../../state/overrides/change.ts";
+import { endangeredServices, type EndangeredService } from "../../state/overrides/guard.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { rowFilter } from "../endpoints/filter.ts";
+import { selectTargets } from "./selection.ts";
+import { shownOverride, overrideListEndpoint } from "./list.ts";
+
+/** Services that a refusal names. */
+const namedMax = 5;
+const unmeteredDurationNsMin = 60e9;
+
+const applyToInstances = endpoint({
+  method: overrideApply,
+  isUnmetered: startsDrain,
+  handle: async (server, request, caller) => {
+    validate(request);
+    if (request.ServiceName === "" && (request.Node === "" || request.ServiceID === ""))
+      throw invalid("select a service, or a node and a service ID");
+    const filter = rowFilter({ server, caller }, request, CheckServiceNode);
+    const view = await currentView(server, caller);
+    const targets = await caller.job.run(
+      selectTargets(view, request, { authorizer: caller.authorizer, filter }),
+    );
+    if (startsOverride(request.Op) && targets.length > overrideLimits.instances)
+      throw invalid(`a request selects at most ${overrideLimits.instances} instances`);
+    return change({ server, caller, view }, request, targets);
+  },
+});
+
+const applyToNode = endpoint({
+  method: overrideApplyNode,
+  handle: async (server, request, caller) => {
+    validate(request);
+    const view = await currentView(server, caller);
+    const [node, record] = [getNode(view, request.Node), getOverride(view, nodeTarget(request.Node))];
+    const name = (node ?? record)?.Node ?? request.Node;
+    requirePermission(caller.authorizer, "node:write", name);
+    const subject = startsOverride(request.Op) ? node : record?.[settingKindOf(request.Op)];
+    return change({ server, caller, view }, request, subject ? [nodeTarget(name)] : []);
+  },
+});
+
+/** A deposed leader must not answer that there is nothing to end. */
+async function currentView({ consensus }: ServerContext, { scope }: Caller): Promise<Scope> {
+  await consensus.verifyLeader();
+  return scope.unwatched("a write does not block").frozen();
+}
+
+/** As with maintenance, no rate refuses this. To repeat it takes a write that does count, or a minute. */
+function startsDrain({ Op, Node, ServiceID, Duration }: OverrideRequest, scope: Scope): boolean {
+  const service = Op === "drain" && ServiceID !== "" ? getService(scope, Node, ServiceID) : undefined;
+  const isLasting = Duration === 0 || Duration >= unmeteredDurationNsMin;
+  return service !== undefined && isLasting && settingsOf(scope, Node, service).Drain === null;
+}
+
+function invalid(problem: string): RpcError {
+  return new RpcError(`${codes.invalidOverride.text}: ${problem}`);
+}
+
+function validate({ Op, Weight, Reason, Duration }: OverrideRequest): void {
+  if (!isOverrideOp(Op)) throw invalid("unknown operation");
+  if (Op === "weight" && (Weight < 1 || Weight > overrideLimits.weight))
+    throw invalid(
+      `the weight must be from 1 to ${overrideLimits.weight}; drain an instance to stop its traffic`,
+    );
+  if (Duration < 0) throw invalid("the duration must not be negative");
+  if (utf8ByteString(Reason).length > overrideLimits.reasonBytes)
+    throw invalid(`the reason has at most ${overrideLimits.reasonBytes} bytes`);
+  if (/\p{Cc}/u.test(Reason)) throw invalid("the reason must not contain control characters");
+}
+
+async function change(
+  { server, caller, view }: { readonly server: ServerContext; readonly caller: Caller; readonly view: Scope },
+  { Op, Node, ServiceID, Weight, Reason, Duration, Force }: OverrideRequest,
+  Targets: readonly OverrideTarget[],
+): Promise<ChangedOverrides> {
+  const { authorizer, job } = caller;
+  if (startsOverride(Op)) server.consensus.gate.require(features.overrides);
+  if (Targets.length === 0) return unchanged(Op);
+  // The state machine decides. This only keeps a drain that is bound to fail out of the log.
+  if (Op === "drain" && !Force)
+    refuseEndangered(authorizer, await job.run(endangeredServices(view, Targets)));
+  const body = {
+    Op,
+    Targets,
+    Weight,
+    Reason,
+    Duration,
+    Force,
+    Stamp: changeStamp(server, { caller: { authorizer } }),
+  };
+  const outcome = await propose(server.consensus, overrideCommand, body);
+  assert(outcome !== notUnderstood, "a leader understands its own command");
+  refuseEndangered(authorizer, outcome.endangered);
+  if (outcome.changed.length === 0) return unchanged(Op);
+  const showing = mapSliced(outcome.changed, (record) => {
+    const isKnown = Node !== "" && (ServiceID !== "" || record.ServiceID === "");
+    const isShown = isKnown || permits(authorizer, nodeRead, record.Node);
+    return shownOverride(view, isShown ? record : { ...record, Node: "", ServiceID: "" });
+  });
+  return { Overrides: await job.run(showing) };
+}
+
+function unchanged(op: string): ChangedOverrides {
+  if (!startsOverride(op)) return { Overrides: [] };
+  throw new RpcError(`${codes.noOverrideTarget.text}: the catalog has no such instance or node`);
+}
+
+/** Neither names nor counts the services that the caller cannot read. */
+function refuseEndangered(authorizer: Authorizer, endangered: readonly EndangeredService[]): void {
+  if (endangered.length === 0) return;
+  const names: string[] = [];
+  for (const { namespace, name } of endangered) {
+    if (names.length === namedMax) break;
+    if (authorizer.in(namespace).may("service:read", name))
+      names.push(quoteGo(name) + (namespace === "" ? "" : ` in namespace ${quoteGo(namespace)}`));
+  }
+  const subject =
+    names.length === 0
+      ? "a service"
+      : names.join(", ") + (names.length < endangered.length ? " and more" : "");
+  throw new RpcError(
+    `${codes.lastPassingInstance.text}: the drain would leave ${subject} without a passing instance; force it to drain anyway`,
+  );
+}
+
+export const overrideEndpoints: readonly AnyEndpoint[] = [
+  overrideListEndpoint,
+  applyToInstances,
+  applyToNode,
+];
