@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
+import { drainCheckId } from "../../domain/overrides/drain-check.ts";
 import { getService } from "../../state/catalog/tables.ts";
 import { leaseCheckId } from "../../wire/external/marks.ts";
+import { clientOf } from "../testing/in-process.ts";
 import { LeaseWorld } from "../testing/lease-world.ts";
 
 const path = "lease/update/far/web";
@@ -47,4 +49,18 @@ test("says that an older server cannot update a lease", async () => {
   expect(await new LeaseWorld({ hasLeases: false }).put(path, {})).toStartWith(
     "501 Updating a lease requires",
   );
+});
+
+test("an update keeps a drain, and does not adopt an overridden weight", async () => {
+  const world = await leased();
+  const target = "node=far&service-id=web";
+  const weights = (): unknown => getService(world.store, "far", "web")?.Weights;
+  expect(await world.put(`override/weight?${target}&weight=1`)).toStartWith("200");
+  expect(await world.put(`override/drain?${target}&force`)).toStartWith("200");
+  expect(await world.put(path, { Tags: ["b"] })).toContain('"Weights":{"Passing":3,"Warning":2}');
+  expect(world.check("far", drainCheckId("web"))).toMatchObject({ Status: "critical", ServiceTags: ["b"] });
+  await world.put(path, { Weights: { Passing: 7 } });
+  expect(weights()).toEqual({ Passing: 1, Warning: 1 });
+  await clientOf(world.rpc)(`DELETE override/weight?${target}`, "", "");
+  expect(weights()).toEqual({ Passing: 7, Warning: 2 });
 });

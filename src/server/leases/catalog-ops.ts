@@ -15,6 +15,8 @@ import {
   getService,
   servicesOfNode,
 } from "../../state/catalog/tables.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
+import { registeredService } from "../../state/overrides/table.ts";
 import { tenantsOf } from "../../state/namespaces/node-tenants.ts";
 import {
   hasMeta,
@@ -78,13 +80,13 @@ export function registrationOps(scope: Scope, authorizer: Authorizer, rows: Leas
 
 /** Returns the service of a lease, with the values that its owner has registered. */
 export function leasedService(scope: Scope, { Node: node, ServiceID }: HealthCheck): NodeService {
-  return must(getService(scope, node, ServiceID), "a lease has a service");
+  return must(registeredService(scope, node, ServiceID), "a lease has a service");
 }
 
-/** Stores a changed service, and the checks that repeat its former tags. */
+/** Stores a changed service, and the checks that repeat its former tags. The state machine updates a drain's check. */
 export function updateOps(scope: Scope, node: string, Service: NodeService): readonly TxnOp[] {
   const outdated = checksOfService(scope, node, Service.ID).filter(
-    ({ ServiceTags }) => !isSameValue(ServiceTags ?? [], Service.Tags ?? []),
+    (check) => !isDrainCheck(check) && !isSameValue(check.ServiceTags ?? [], Service.Tags ?? []),
   );
   return [TxnOp.make({ Service: { Verb: "cas", Node: node, Service } }), ...outdated.map(checkOp)];
 }
