@@ -7,6 +7,7 @@
 import { aclCommands } from "./commands/acl/registry.ts";
 import { migrateCommands } from "./commands/migrate/registry.ts";
 import { mirrorCommands } from "./commands/mirrors/registry.ts";
+import { serviceCommands } from "./commands/services/registry.ts";
 import { namespaceCommands } from "./commands/namespaces/registry.ts";
 import { sitesCommands } from "./commands/sites/registry.ts";
 import { groupSynopses } from "./help/group-synopses.ts";
@@ -206,6 +207,7 @@ const commands: readonly RegistryEntry[] = [
   ...migrateCommands,
   ...mirrorCommands,
   ...namespaceCommands,
+  ...serviceCommands,
   {
     name: "operator autopilot get-config",
     synopsis: "Shows the Autopilot configuration",
@@ -356,36 +358,6 @@ const commands: readonly RegistryEntry[] = [
     name: "rtt",
     synopsis: "Estimates the round-trip time between nodes",
     load: async () => (await import("./commands/rtt.ts")).rttCommand,
-  },
-  {
-    name: "services deregister",
-    synopsis: "Deregisters services from the agent",
-    load: async () => (await import("./commands/services/deregister.ts")).servicesDeregisterCommand,
-  },
-  {
-    name: "services export",
-    synopsis: "Exports a service to peer clusters",
-    load: async () => (await import("./commands/services/export.ts")).servicesExportCommand,
-  },
-  {
-    name: "services exported-services",
-    synopsis: "Lists the services exported to peers",
-    load: async () => (await import("./commands/services/shared.ts")).exportedServicesCommand,
-  },
-  {
-    name: "services imported-services",
-    synopsis: "Lists the services imported from peers",
-    load: async () => (await import("./commands/services/shared.ts")).importedServicesCommand,
-  },
-  {
-    name: "services register",
-    synopsis: "Registers services with the agent",
-    load: async () => (await import("./commands/services/register.ts")).servicesRegisterCommand,
-  },
-  {
-    name: "services update",
-    synopsis: "Changes a service's tags, metadata or weights",
-    load: async () => (await import("./commands/services/update.ts")).servicesUpdateCommand,
   },
   {
     name: "snapshot agent",

@@ -18,6 +18,7 @@ export type { Kv } from "./kv/kv.ts";
 export type { Mirrors, MirrorSettings } from "./mirrors/mirrors.ts";
 export type * from "./kv/counter-types.ts";
 export type * from "./locks/types.ts";
+export type * from "./overrides/types.ts";
 export type * from "./queues/types.ts";
 export type * from "./txn/types.ts";
 export type * from "./kv/types.ts";

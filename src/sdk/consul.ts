@@ -24,6 +24,8 @@ import type {
   StreamOptions,
   WatchOptions,
 } from "./options.ts";
+import { openOverrides } from "./overrides/overrides.ts";
+import type { Overrides } from "./overrides/types.ts";
 import type { RouteCall } from "./route-call.ts";
 import { register } from "./register.ts";
 import type {
@@ -53,11 +55,14 @@ export class Consul implements AsyncDisposable {
   readonly #exchange: Exchange;
   /** The KV store, with text values: `await consul.kv.get("color")`. `kv.json()` and `kv.bytes()` have other values. */
   readonly kv: Kv<string>;
+  /** Drains and weight overrides of any instance. Needs Proconsul 0.5. */
+  readonly overrides: Overrides;
 
   /** Takes options or just the addresses. Throws `TypeError` for an invalid address. */
   constructor(options: ConsulOptions | string | readonly string[] = {}) {
     this.#exchange = new Exchange(isAddress(options) ? { address: options } : options);
     this.kv = new Kv(this.#exchange, textCodec, "");
+    this.overrides = openOverrides(this.#exchange);
   }
 
   /** Address of the agent that gets the next request. */

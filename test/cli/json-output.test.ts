@@ -100,6 +100,8 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   rtt: ["n1"],
   "services exported-services": [""],
   "services imported-services": [""],
+  "services explain": ["-node=n1 -id=web"],
+  "services overrides": [""],
   "sites diff": ["/", "-kind=config,policies"],
   "sites each": ["-- catalog services", "-- health service web"],
   "sites find": ["web"],
@@ -132,6 +134,7 @@ const others = `
   operator recover apply, operator recover salvage, peering delete, peering establish, peering generate-token, reload,
   services deregister, services export, services register, services update,
   snapshot agent, snapshot restore, snapshot save,
+  services drain, services undrain, services weight,
   operator resume-replication, tls ca create, tls cert create, validate
 `
   .trim()
@@ -263,6 +266,8 @@ beforeAll(async () => {
   await until("the service is in the catalog", async () =>
     (await succeed("health service web")).includes("upgrade"),
   );
+  await succeed("services drain -name=web -force -reason=deploy");
+  await succeed("services weight -node=n1 -id=web -weight=3 -reason=canary");
   await buryAndLock();
   const Coord = { Vec: Array.from({ length: 8 }, () => 0), Error: 1, Adjustment: 0, Height: 0.001 };
   const body = JSON.stringify({ Node: "n1", Coord });
@@ -349,6 +354,7 @@ test.each([
   ["members", "-status=failed", 2],
   ["services exported-services", "", 0],
   ["services imported-services", "", 0],
+  ["services overrides", "-name=none", 0],
 ])("%s %s prints [] for no result", async (name, args, code) => {
   expect(await run(`${name} -format=json ${args}`)).toEqual({ code, stdout: "[]\n", stderr: "" });
 });

@@ -29,7 +29,8 @@ const flags = {
 
 export const activityCommand = defineCommand({
   usage: "activity [options] [WORD...]",
-  about: `Lists what changed, newest first: health, keys, config entries, service instances, nodes and leaders.
+  about: `Lists what changed, newest first: health, keys, config entries, service instances, drains, weights,
+nodes and leaders.
 
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments

@@ -1,11 +1,18 @@
 /** Turns maintenance mode on and off, and shows it. */
 import { agentChecks, agentIdentity, agentMaintenance } from "../../client/agent/agent.ts";
+import { nodeChecks } from "../../client/catalog/health.ts";
+import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { clientFlags, connect, tenancyFlags } from "../client-flags.ts";
-import { CommandFailure, defineCommand, orFail } from "../command.ts";
+import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { boolFlag, stringFlag } from "../../lib/go/flag-table.ts";
 import { formatFlag, isJsonWanted, printJson } from "../output/format.ts";
 import type { Inline } from "../output/columns.ts";
+import { orNoAdvice } from "./overrides/failures.ts";
+
+/** Maintenance mode works without servers, so the note on drains does not wait long for them. */
+const drainReadMs = 2_000;
 
 /** The node or a service in maintenance mode. `ServiceID` is "" for the node. */
 interface Maintenance {
@@ -31,6 +38,25 @@ function render({ Node, ServiceID, Reason }: Maintenance, inline: Inline): strin
   return `${head}\n  Reason: ${inline(Reason)}\n`;
 }
 
+/** Names the drained instances on a terminal. Scripts get Consul's requests and output. */
+async function noteDrains(
+  { host, err }: Pick<CommandContext, "host" | "err">,
+  client: HttpClient,
+  serviceId: string,
+): Promise<void> {
+  if (host.stderr.isTerminal !== true) return;
+  const identity = await orNoAdvice(agentIdentity(client));
+  if (identity === undefined) return;
+  using timeout = new RequestTimeout(host.clock, new AbortController().signal, drainReadMs);
+  const reading = nodeChecks(client, identity.nodeName, { stale: true, signal: timeout.signal });
+  const checks = await orNoAdvice(reading, timeout.signal);
+  for (const { ServiceID } of checks?.value.filter(isDrainCheck) ?? [])
+    if (serviceId === "" || serviceId === ServiceID)
+      err(
+        `Note: ${JSON.stringify(ServiceID)} is drained, which maint does not change. See "services overrides".`,
+      );
+}
+
 export const maintCommand = defineCommand({
   usage: "maint [options]",
   about: `Puts the agent's node, or one of its services, into maintenance mode: a critical check excludes it from DNS
@@ -41,7 +67,7 @@ and from queries for healthy instances.
     $ {program} maint
 
 The mode persists across agent restarts until it is disabled. Without flags, shows what is in maintenance
-mode.`,
+mode. A drain is separate: "services drain" works through any agent, and only "services undrain" ends it.`,
   flags: {
     ...clientFlags,
     ...tenancyFlags,
@@ -68,6 +94,7 @@ mode.`,
       const found = await listMaintenance(client);
       if (isJson) printJson(context, found);
       else for (const one of found) context.out(render(one, context.inline));
+      await noteDrains(context, client, "");
       return 0;
     }
     const what = service === "" ? "node" : "service";
@@ -82,6 +109,7 @@ mode.`,
         ? `Node maintenance is now ${state}`
         : `Service maintenance is now ${state} for ${JSON.stringify(service)}`,
     );
+    if (disable) await noteDrains(context, client, service);
     return 0;
   },
 });

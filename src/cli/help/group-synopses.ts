@@ -29,7 +29,7 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   "operator usage": "Reports usage of the cluster",
   peering: "Manages cluster peering",
   queue: "Appends and processes the items of work queues",
-  services: "Registers and removes services of the agent",
+  services: "Registers, changes and drains service instances",
   sites: "Works with many independent clusters at once",
   snapshot: "Saves, restores and inspects the servers' state",
   tls: "Creates TLS certificates and a certificate authority",

@@ -118,8 +118,8 @@ it becomes a dead letter.`,
   },
   services: {
     tail: withArgs,
-    about: `Registers and removes services of the local agent. For the services of the whole datacenter
-see "{program} catalog".`,
+    about: `Registers, updates and removes services of the local agent, and drains or reweights instances on any
+node. To list the services of the whole datacenter, see "{program} catalog".`,
   },
   sites: {
     tail: withArgs,

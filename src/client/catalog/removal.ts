@@ -5,7 +5,11 @@ import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import type { Read } from "../json/reader.ts";
 import { readerOf } from "../json/derive.ts";
 
-const toExplanation = readerOf(wireResponses.ServiceExplanation, { KeptByFloor: false });
+const toExplanation = readerOf(wireResponses.ServiceExplanation, {
+  KeptByFloor: false,
+  Drain: false,
+  Weight: false,
+});
 /** Owner of a registration, and whether it would be re-registered after removal. */
 export type Explanation = Read<typeof toExplanation>;
 

@@ -1,11 +1,17 @@
 /**
  * `GET /v1/explain/service/NODE/ID`: reports who owns a catalog registration and why it reappears after deregistration.
- * A Proconsul extension.
+ * Also reports its drain and weight override. A Proconsul extension.
  */
 import { requirePermission, permissionDenied, type Authorizer } from "../../acl/authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
+import { isUnknownMethod } from "../../domain/errors/match.ts";
+import { effectiveOverrides, type Effective } from "../../domain/overrides/effective.ts";
 import { displayText } from "../../lib/bytes/byte-string.ts";
 import { explainApi } from "../../wire/api/catalog.ts";
+import { ServiceExplanation } from "../../wire/api/responses.ts";
+import type { NodeService } from "../../wire/definitions/service.ts";
+import { overrideList } from "../../wire/overrides/methods.ts";
+import { OverrideListRequest, type Override, type OverrideSetting } from "../../wire/overrides/structs.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import { ServiceSpecificRequest } from "../../wire/structs/catalog.ts";
 import { NodeSpecificRequest } from "../../wire/structs/common.ts";
@@ -68,7 +74,44 @@ async function explain(agent: Agent, request: RoutedRequest, context: HttpContex
   const Service = InCatalog ? (services[ServiceID]?.Service ?? "") : "";
   const instance = { Node: reply.NodeServices?.Node?.Node ?? "", ServiceID, Service };
   const KeptByFloor = Service === "" ? undefined : await floorReason(request, context, instance);
-  return jsonResponse(request, JSON.stringify({ ...facts, ...conclusion(facts), KeptByFloor }));
+  const records = await nodeOverrides(request, context, Node);
+  const { Drain = null, Weight = null } = overridesOf(
+    records,
+    facts,
+    InCatalog ? services[ServiceID] : undefined,
+  );
+  const explanation = { ...facts, ...conclusion(facts), KeptByFloor: KeptByFloor ?? "", Drain, Weight };
+  return jsonResponse(request, ServiceExplanation.json(explanation));
+}
+
+/** Lists the overrides of a node and its instances. A server without the method has none. */
+async function nodeOverrides(
+  request: RoutedRequest,
+  context: HttpContext,
+  Node: string,
+): Promise<readonly Override[]> {
+  const args = OverrideListRequest.make({
+    ...readParams(request, context),
+    MinQueryIndex: 0,
+    Filter: "",
+    Node,
+  });
+  try {
+    return (await callServer(request, context, { method: overrideList, args })).Overrides ?? [];
+  } catch (error) {
+    if (isUnknownMethod(error)) return [];
+    throw error;
+  }
+}
+
+/** An instance that is not in the catalog has the overrides that await its return. */
+function overridesOf(
+  records: readonly Override[],
+  { Node, ServiceID: ID }: Facts,
+  service: NodeService | null | undefined,
+): Effective<OverrideSetting> {
+  const Service = records.find(({ ServiceID }) => ServiceID === ID)?.ServiceName ?? "";
+  return effectiveOverrides<OverrideSetting>(records)(Node, service ?? { Kind: "", ID, Service, Proxy: {} });
 }
 
 /** Explains why discovery returns a failing instance; `undefined` unless a minimum healthy share keeps it. */

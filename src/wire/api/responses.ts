@@ -4,6 +4,7 @@
  */
 import { AgentService } from "../definitions/agent-service.ts";
 import { ApiHealthCheck } from "../definitions/agent-check.ts";
+import { EffectiveOverride } from "../overrides/structs.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
 import { bool, durationText, float64, int, str } from "../schema/scalars.ts";
 import { field, sparse, struct } from "../schema/struct.ts";
@@ -110,6 +111,8 @@ export const ServiceExplanation = struct("ServiceExplanation", {
   Why: str,
   Advice: str,
   KeptByFloor: field(str, { omitEmptyJson: true }),
+  Drain: field(ptr(EffectiveOverride), { omitEmptyJson: true }),
+  Weight: field(ptr(EffectiveOverride), { omitEmptyJson: true }),
 });
 
 /** Query metadata, which other responses carry in headers. */

@@ -29,6 +29,9 @@ const setting = {
 const StoredSetting = struct("StoredOverrideSetting", setting);
 export type StoredSetting = Infer<typeof StoredSetting>;
 
+/** The drain or the weight that applies to an instance, which may inherit it. */
+export const EffectiveOverride = struct("EffectiveOverride", { ...setting, Author: str, SetOn: str });
+
 /** A drain or a weight as it is read. */
 export const OverrideSetting = struct("OverrideSetting", { ...setting, Author: str });
 export type OverrideSetting = Infer<typeof OverrideSetting>;

@@ -1,12 +1,18 @@
 /** Lists the instances of a service with their health. */
 import { serviceInstancePage, type InstanceSelector } from "../../../client/catalog/health.ts";
 import type { Check, Instance } from "../../../client/catalog/rows.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { listOverrides, type Override } from "../../../client/overrides/overrides.ts";
+import { destinationOf, effectiveOverrides, type Effective } from "../../../domain/overrides/effective.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
 import { boolFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { longWork } from "../../output/long-work.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
+import { isUnsupported } from "../overrides/failures.ts";
+import { describeSettings, withJsonSettings, type Setting } from "../overrides/output.ts";
 import { outputSummary, outputLines, printable } from "./check-output.ts";
 
 /** Bounds the size of each response. */
@@ -31,7 +37,7 @@ type Context = CommandContext<typeof flags>;
 /** Has no check definitions, whose headers may hold credentials. */
 type ShownCheck = Pick<Check, "CheckID" | "Name" | "Status" | "Notes" | "Output">;
 
-interface ShownInstance {
+interface ShownInstance extends Effective<Setting> {
   readonly Node: string;
   readonly ID: string;
   readonly Service: string;
@@ -47,7 +53,7 @@ interface ShownInstance {
 
 const isFailing = ({ Status }: ShownCheck): boolean => Status !== "passing";
 
-function toShown({ Node, Service, Checks }: Instance): ShownInstance {
+function toShown({ Node, Service, Checks }: Instance, overrides: Effective<Setting>): ShownInstance {
   const isCritical = Checks.some(({ Status }) => Status === "critical");
   return {
     Node: Node.Node,
@@ -65,6 +71,7 @@ function toShown({ Node, Service, Checks }: Instance): ShownInstance {
       Notes,
       Output,
     })),
+    ...overrides,
   };
 }
 
@@ -84,22 +91,50 @@ function failingChecks({ Checks }: ShownInstance): string {
 
 function printDetailed({ out }: Context, instance: ShownInstance): void {
   out(cells(instance).join("  "));
+  for (const line of describeSettings(instance)) out(`    ${line}`);
   for (const check of instance.Checks) {
     out(printable(`    ${check.CheckID}: ${check.Status}`));
     for (const line of outputLines(explanationOf(check))) out(`        ${line}`);
   }
 }
 
+function printTable(context: Context, instances: readonly ShownInstance[]): void {
+  const rows = [
+    ["Node", "ID", "Address", "Port", "Status", "Failing Checks", "Overrides"],
+    ...instances.map((one) => [...cells(one), failingChecks(one), describeSettings(one).join("; ") || "-"]),
+  ];
+  const hasOverrides = instances.some(({ Drain, Weight }) => (Drain ?? Weight) !== undefined);
+  context.table(hasOverrides ? rows : rows.map((row) => row.slice(0, -1)));
+}
+
+/** Includes the overrides of the destinations of sidecars. Only warns of a failure, since the health is known. */
+async function readOverrides(
+  context: Context,
+  client: HttpClient,
+  instances: readonly Instance[],
+): Promise<readonly Override[]> {
+  const names = instances.flatMap(({ Service }) => [Service.Service, destinationOf(Service)?.ServiceName]);
+  const lists: (readonly Override[])[] = [];
+  try {
+    for (const service of new Set(names))
+      if (service) lists.push((await listOverrides(client, { service }, staleOption(context.flags))).value);
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    if (!isUnsupported(error)) context.err(`Warning: cannot read drains and weights: ${error.message}`);
+  }
+  return lists.flat();
+}
+
 async function readInstances(
   context: Context,
+  client: HttpClient,
   selector: InstanceSelector,
-): Promise<readonly ShownInstance[]> {
-  const client = await connectForList(context);
+): Promise<readonly Instance[]> {
   return longWork(
     context.host,
     async ({ progress, stop }) => {
       progress.begin("Reading", "instances");
-      const instances: ShownInstance[] = [];
+      const instances: Instance[] = [];
       let after: string | undefined;
       do {
         const options = { ...staleOption(context.flags), limit: pageSize, after, signal: stop };
@@ -107,7 +142,7 @@ async function readInstances(
           serviceInstancePage(client, selector, options),
           (reason) => `Error listing the instances: ${reason}`,
         );
-        for (const one of page.value) instances.push(toShown(one));
+        for (const one of page.value) instances.push(one);
         progress.add(page.value.length, page.total);
         after = page.next;
       } while (after !== undefined);
@@ -125,28 +160,30 @@ export const healthServiceCommand = defineCommand({
     $ {program} health service -passing -tag=v2 web
     $ {program} health service -filter='Service.Meta.zone == "a"' -format=json web
 
-An instance has the worst status of its own checks and those of its node.`,
+An instance has the worst status of its own checks and those of its node. Drains and weight overrides
+are shown with who set them, when and why.`,
   flags,
   run: async (context) => {
     const { detailed, filter, passing, peer, tag } = context.flags;
     const isJson = isJsonWanted(context.flags);
     const service = takeArgument(context.args, "one", "NAME");
     if (service === "") throw new CommandFailure("Missing NAME argument");
-    const instances = await readInstances(context, {
+    const client = await connectForList(context);
+    const rows = await readInstances(context, client, {
       service,
       isPassingOnly: passing,
       tags: tag,
       filter,
       peer,
     });
-    if (isJson) printJson(context, instances);
+    const overridesOf = effectiveOverrides<Setting>(
+      peer === "" ? await readOverrides(context, client, rows) : [],
+    );
+    const instances = rows.map((row) => toShown(row, overridesOf(row.Node.Node, row.Service)));
+    if (isJson) printJson(context, instances.map(withJsonSettings));
     else if (instances.length === 0) context.err(`No instances of ${JSON.stringify(service)} match.`);
     else if (detailed) for (const one of instances) printDetailed(context, one);
-    else
-      context.table([
-        ["Node", "ID", "Address", "Port", "Status", "Failing Checks"],
-        ...instances.map((one) => [...cells(one), failingChecks(one)]),
-      ]);
+    else printTable(context, instances);
     return 0;
   },
 });

@@ -98,8 +98,8 @@ async function overrideWarning(client: HttpClient, updated: UpdatedService): Pro
 
 export const servicesUpdateCommand = defineCommand({
   usage: "services update [options]",
-  about: `Changes the tags, metadata or weights of a service on the local agent, or of one with a lease. Its checks keep
-their state.
+  about: `Changes the tags, metadata or weights of a service on the local agent, or of one with a lease,
+and keeps the state of its checks.
 
     $ {program} services update -id=web -add-tag=canary -meta=version=2
     $ {program} services update -lease=camera-7/camera -weight=5

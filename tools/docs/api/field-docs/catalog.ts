@@ -171,6 +171,17 @@ ComesBack: True if the instance returns after it is deregistered.
 Why: Explanation for people.
 Advice: Steps that remove the instance for good.
 KeptByFloor: Present if the instance is failing, but a minimum healthy share keeps it in discovery.
+Drain: Present if the instance is drained, or would be on its return.
+Weight: Present if its weight is overridden.
+
+[EffectiveOverride]
+Value: The weight. Absent in a drain.
+Reason: Reason that its author gave.
+Time: Time at which it was set.
+ExpiresAt: Time at which it ends, if it has an end.
+AccessorID: Accessor ID of the token that set it.
+Author: Name or description of that token.
+SetOn: Holder of the override: "instance", "node", or "destination" for the instance of a sidecar.
 
 [CheckDamping]
 HalfLife: Time in which the penalty halves. Each change of status adds 1000. Default: 2m.

@@ -23,7 +23,8 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
     operator autopilot get-config, operator autopilot state, operator diagnose, operator external-checks,
     operator feature get, operator feature list, operator raft list-peers, operator security,
     operator usage instances, peering exported-services, peering list, peering read, queue dead, queue status, rtt,
-    services exported-services, services imported-services, top, troubleshoot route`,
+    services explain, services exported-services, services imported-services, services overrides, top,
+    troubleshoot route`,
   ),
   ["health min-healthy", { kind: "read", refusedFlags: ["percent"] }],
   ["maint", { kind: "read", refusedFlags: ["enable", "disable"] }],
@@ -63,6 +64,6 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
     operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
     operator resume-replication, operator rollback check, peering delete, peering establish, peering generate-token,
     queue configure, queue discard, queue push, queue retry, reload, services deregister, services export,
-    services register, services update, snapshot restore`,
+    services drain, services undrain, services weight, services register, services update, snapshot restore`,
   ),
 };
