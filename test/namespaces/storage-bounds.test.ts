@@ -25,7 +25,7 @@ const bounds: Readonly<Record<Bound, string>> = {
   Sessions: "sessions",
   Objects:
     "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks systemMetadata",
-  evicted: "activityLog appliedClockSteps passages sequenceMarks",
+  evicted: "activityLog appliedClockSteps overrides passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
     peerings trustBundles peeringSecrets federationStates autopilotConfigs mirrors`,
   constant: "modes globalEntryChange appliedFeatures tally",

@@ -49,6 +49,8 @@ export function dataWrites({ session }: Ids): readonly Write[] {
     ["PUT session/create", { Node: "n1", NodeChecks: [] }],
     instance("passing"),
     instance("warning"),
+    ["PUT override/drain?service=a&force"],
+    ["PUT override/weight?node=n1&service-id=a&weight=2"],
     ["PUT health/floor/a", { MinHealthyPercent: 50 }],
     [
       "PUT lease/register",
@@ -98,6 +100,8 @@ export function removals(ids: Ids): readonly Write[] {
     "kv/k/?recurse",
     "queue/settings/k/q/",
     "mirror/a",
+    "override/drain?service=a",
+    "override/weight?service=a",
     "health/floor/a",
     "config/service-defaults/a",
     "connect/intentions/exact?source=a&destination=b",

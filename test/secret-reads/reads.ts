@@ -33,6 +33,9 @@ const readingPosts = words(`PUT /v1/txn, POST /v1/discovery-chain/{service}, PUT
 const echoingWrites = words(`
   PUT /v1/namespace, PUT /v1/namespace/{name}, PUT /v1/kv-batch,
   PUT /v1/queue/settings/{key}, PUT /v1/queue/retry/{key}, DELETE /v1/queue/dead/{key},
+  PUT /v1/override/drain, DELETE /v1/override/drain, PUT /v1/override/weight, DELETE /v1/override/weight,
+  PUT /v1/override/node-drain/{node}, DELETE /v1/override/node-drain/{node},
+  PUT /v1/override/node-weight/{node}, DELETE /v1/override/node-weight/{node},
   PUT /v1/mirror/{name}, PUT /v1/mirror/{name}/pause, PUT /v1/mirror/{name}/resume,
   PUT /v1/session/create, PUT /v1/lease/register, PUT /v1/lease/renew/{id}, POST /v1/query,
   PUT /v1/lease/update/{id}, PUT /v1/agent/service-update/{id},
@@ -118,6 +121,7 @@ function samplesOf(ids: Ids, name: string): Readonly<Record<string, Sample>> {
     "/v1/catalog/gateway-services/{gateway}": { at: `${name}-out` },
     "/v1/health/state/{state}": { at: "any" },
     "/v1/mirrors/feeds": { queries: [`folder=${name}-copy/`] },
+    "/v1/overrides": { queries: [`service=${name}`, `node=${name}`] },
     "/v1/leases": { queries: [`search=${name}`] },
     "/v1/activity": { queries: [`search=${name}`] },
     "/v1/activity/counts": { queries: [`search=${name}`] },

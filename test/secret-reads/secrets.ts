@@ -85,6 +85,7 @@ export async function storeSecret(send: Send, ids: Ids, secret: string): Promise
     ],
     [`PUT connect/intentions/${ids.intention}`, { ...intention, Description }],
     [`PUT query/${ids.query}`, { Name: "vault", Service: { Service: "vault", Tags: [secret] } }],
+    [`PUT override/weight?node=vault&service-id=vault&weight=1&reason=${secret}`],
     ["PUT event/fire/vault", secret],
     ["PUT namespace/vault", { Description }],
     ["POST peering/token", { PeerName: "vault", Meta }],

@@ -81,6 +81,7 @@ async function fillCatalog(): Promise<void> {
     { ...entries[1], Name: "outside" },
   ])
     await write("config", entry);
+  await write("override/weight?service=web&weight=2", "");
   await write("coordinate/update", { Node: "n1", Coord });
   await write("lease/register", { Node: "n2", TTL: "1h", Service: { Name: "leased" } });
   const common = { Datacenter: "dc1", Token: world.sender.token };
@@ -182,6 +183,7 @@ const requests: Readonly<Record<string, readonly object[]>> = {
   ],
   "KVS.Purge": [{}, { IsPrefix: true }],
   "Mirror.Write": [{ Mirror }],
+  "Override.Apply": [{ Op: "unweight" }],
   "Peering.Establish": [{ PeerName: "west", PeeringToken }],
   "PreparedQuery.Apply": [{ Op: "create", Query }],
   "PreparedQuery.ExecuteRemote": [{ Query }],

@@ -266,6 +266,13 @@ const catalog: readonly Scenario[] = [
     name: "GET query/web/execute",
     prepare: (world) => world.send("POST query", { Name: "web", Service: { Service: "web" } }),
   },
+  ...requests("PUT override/node-drain/big", "PUT override/node-weight/big?weight=2"),
+  ...requests(
+    "PUT override/drain?service=web&filter=Node.Node!=n000001",
+    "PUT override/weight?service=web&weight=2",
+  ),
+  ...requests("GET overrides", "DELETE override/drain?service=web", "DELETE override/weight?service=web"),
+  ...requests("DELETE override/node-drain/big", "DELETE override/node-weight/big"),
   withBody("PUT health/floor/web", { MinHealthyPercent: 50 }),
   ...requests("GET health/floors", "DELETE health/floor/web"),
   {

@@ -92,6 +92,15 @@ const failedCheck = async (manage: Manage): Promise<readonly string[]> => {
   await manage("PUT", "/v1/health/floor/m-shaky", { MinHealthyPercent: 1 });
   return [];
 };
+const overridden = async (manage: Manage): Promise<readonly string[]> => {
+  await manage("PUT", "/v1/catalog/register", {
+    ...service,
+    Node: "m-host",
+    Service: { Service: "m-drained" },
+  });
+  await manage("PUT", "/v1/override/drain?service=m-drained&force");
+  return ["m-host"];
+};
 const authMethod = (): { readonly Name: string } & Readonly<Record<string, unknown>> => ({
   Name: `m-${text(Math.random()).slice(2)}`,
   Type: "jwt",
@@ -212,6 +221,15 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
     query: "until=2100-01-01T00:00:00Z",
     shows: "m-shaky",
   },
+  "GET /v1/overrides": { names: overridden, query: "service=m-drained", shows: "m-drained" },
+  "PUT /v1/override/drain": { names: overridden, query: "service=m-drained" },
+  "DELETE /v1/override/drain": { names: overridden, query: "service=m-drained" },
+  "PUT /v1/override/weight": { names: overridden, query: "service=m-drained&weight=2" },
+  "DELETE /v1/override/weight": { names: overridden, query: "service=m-drained" },
+  "PUT /v1/override/node-drain/{node}": { names: overridden },
+  "DELETE /v1/override/node-drain/{node}": { names: overridden },
+  "PUT /v1/override/node-weight/{node}": { names: overridden, query: "weight=2" },
+  "DELETE /v1/override/node-weight/{node}": { names: overridden },
   "GET /v1/health/floors": { names: failedCheck, shows: "m-flap" },
   "PUT /v1/health/floor/{service}": { ...names("m-web"), body: () => ({ MinHealthyPercent: 1 }) },
   "DELETE /v1/health/floor/{service}": { ...names("m-web") },

@@ -109,6 +109,7 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "/v1/activity": { queries: [...activityQueries, "after=99999/"] },
     "/v1/activity/counts": { queries: [...activityQueries, "step=1s"] },
     "/v1/health/timelines": { always: distantEnd, queries: ["nodes", "new"] },
+    "/v1/overrides": { filter: "Node == n1", queries: ["service=a", "node=n1", "node=n1&service-id=a"] },
     "/v1/health/floors": { queries: ["service=a"] },
     "/v1/namespaces": { queries: ["usage"] },
     "/v1/namespace/{name}": { at: ["a", "default"], queries: ["usage"] },

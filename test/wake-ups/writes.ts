@@ -127,6 +127,11 @@ export class AimedWrites {
         "PUT connect/ca/configuration",
         { Provider: "consul", Config: { PrivateKeyType: "ec", PrivateKeyBits: 384 } },
       ],
+      ...["drain?service=a&force", "node-drain/n1?force", "node-weight/n1?weight=3"].flatMap((path) => [
+        [`PUT override/${path}`] as const,
+        [`DELETE override/${path}`] as const,
+      ]),
+      ["PUT override/weight?service=a&weight=2"],
       ["PUT health/floor/a", { MinHealthyPercent: 50 }],
       ["PUT kv-history/limits", { Rules: [{ Prefix: "l", MaxVersions: 2 }] }],
       [`PUT kv/k/a?acquire=${this.#ids.session}`, "a"],

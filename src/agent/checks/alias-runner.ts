@@ -48,6 +48,7 @@ class LocalAlias implements CheckRunner {
   readonly #options: AliasOptions;
   readonly #watches: readonly Disposable[];
   #timer: Disposable;
+  #drainWatch: Disposable | undefined;
   #stopped = false;
   #pending = false;
 
@@ -58,11 +59,13 @@ class LocalAlias implements CheckRunner {
     this.#watches = [...new Set([localTarget(options), ""])].map((id) =>
       deps.state.watchService(id, () => this.#scheduleEvaluation()),
     );
+    this.#followDrain();
     this.#timer = deps.clock.after(0, () => this.#evaluate());
   }
 
   stop(): void {
     this.#stopped = true;
+    this.#drainWatch?.[Symbol.dispose]();
     for (const watch of this.#watches) watch[Symbol.dispose]();
     this.#timer[Symbol.dispose]();
   }
@@ -80,6 +83,22 @@ class LocalAlias implements CheckRunner {
     this.#timer = this.#deps.clock.after(0, () => this.#evaluate());
   }
 
+  /** Returns the check of the target's drain. Its sidecar needs no query, since the servers drain that too. */
+  #followDrain(): readonly HealthCheck[] {
+    const { state, drains } = this.#deps;
+    const target = localTarget(this.#options);
+    const check = state.check(this.#options.checkId);
+    if (target === "" || check === undefined) return [];
+    const proxy = state.service(localOwnerId(check))?.Proxy;
+    const isSidecar =
+      proxy?.DestinationServiceID === this.#options.serviceId &&
+      proxy.DestinationServiceName === (state.service(target)?.Service ?? proxy.DestinationServiceName);
+    if (isSidecar) return [];
+    this.#drainWatch ??= drains?.watch(target, () => this.#scheduleEvaluation());
+    const drain = drains?.checkOf(target);
+    return drain === undefined ? [] : [drain];
+  }
+
   #evaluate(): void {
     this.#pending = false;
     if (this.#stopped) return;
@@ -88,7 +107,8 @@ class LocalAlias implements CheckRunner {
     const target = localTarget(this.#options);
     const exists = state.service(target) !== undefined;
     const ownNode = state.check(checkId)?.Node ?? "";
-    const result = aliasStatus(state.checksOf(target, true), { serviceId, node: "", exists, ownNode });
+    const checks = [...state.checksOf(target, true), ...this.#followDrain()];
+    const result = aliasStatus(checks, { serviceId, node: "", exists, ownNode });
     this.#timer = clock.after(refreshMs, () => this.#evaluate());
     state.updateCheck(checkId, result.status, result.output);
   }

@@ -4,6 +4,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import type { CheckIo } from "./io.ts";
 import type { LocalState } from "../registry/local-state.ts";
+import type { DrainWatch } from "./drain-watch.ts";
 
 export interface CheckRunner {
   stop(): void;
@@ -19,4 +20,5 @@ export interface RunnerDeps {
   readonly io: CheckIo;
   readonly state: Pick<LocalState, "check" | "checksOf" | "service" | "updateCheck" | "watchService">;
   readonly datacenter: string;
+  readonly drains?: DrainWatch;
 }

@@ -45,6 +45,7 @@ import { Updater } from "./updater.ts";
 import { Writer, type WriterDeps } from "./writer.ts";
 import { Admission, growthOf } from "./admission.ts";
 import { type LocalName, type QualifiedId, qualifiedId } from "../../domain/qualified-name.ts";
+import { DrainWatch } from "../checks/drain-watch.ts";
 
 export interface RegistrarDeps extends ReportWaitDeps, Omit<WriterDeps, "defaults" | "userToken"> {
   /** `undefined` if ACLs are disabled. */
@@ -72,7 +73,8 @@ export class Registrar {
       isOn: settings.centralServiceConfig,
       submit: (change) => this.#background("failed to merge central defaults", change),
     });
-    this.#writer = new Writer({ ...deps, defaults: this.#defaults, userToken: () => tokens.user });
+    const drains = new DrainWatch({ ...deps, node: settings.nodeName, token: () => tokens.agent });
+    this.#writer = new Writer({ ...deps, drains, defaults: this.#defaults, userToken: () => tokens.user });
     this.#configuration = new Configuration({ state, settings, writer: this.#writer });
     this.#updater = new Updater({ ...deps, writer: this.#writer, configuration: this.#configuration });
   }

@@ -64,11 +64,6 @@ class World extends HttpWorld {
     const { Passing, Warning } = getService(this.store, "n1", id)?.Weights ?? {};
     return `${Passing}/${Warning}`;
   }
-
-  async pass(ms: number): Promise<void> {
-    await this.clock.advance(ms);
-    await this.ok("GET overrides");
-  }
 }
 
 async function start(): Promise<World> {
@@ -209,11 +204,11 @@ test("each setting ends at its own time, and an absent record after 72 hours", a
   const step = KeyHistoryCommand.make({ Op: "clock-step", TimeBefore, Time: TimeBefore + 9 * hourMs });
   await expiryClock.step(clock, 9 * hourMs, () => propose(consensus, kvHistoryCommand, step));
   expiry.start();
-  await world.pass(hourMs - 1);
+  await world.clock.pass(hourMs - 1);
   expect(world.drained()).toEqual(["a"]);
-  await world.pass(1);
+  await world.clock.pass(1);
   expect([world.drained(), world.weights()]).toEqual([[], "4/1"]);
-  await world.pass(hourMs);
+  await world.clock.pass(hourMs);
   expect(world.weights()).toBe("1/1");
   const events = await world.ok<Record<string, string>[]>("GET activity?kind=service&limit=4");
   expect(events.map((one) => `${one["Operation"]} ${one["Output"]}`)).toEqual([
@@ -226,10 +221,10 @@ test("each setting ends at its own time, and an absent record after 72 hours", a
   await world.ok("PUT override/node-drain/n1");
   // Without a stamp, the leader supplies the time afterwards.
   await propose(consensus, deregisterCommand, DeregisterRequest.make({ Node: "n1" }));
-  await world.pass(0);
-  await world.pass(overrideLimits.absentMs - 1);
+  await world.clock.pass(0);
+  await world.clock.pass(overrideLimits.absentMs - 1);
   expect(overrides.all(world.store)).toHaveLength(2);
-  await world.pass(1);
+  await world.clock.pass(1);
   expect(overrides.all(world.store)).toEqual([]);
   expiry.stop();
 });
@@ -246,7 +241,7 @@ test("the oldest absent records make room", async () => {
   }
   await world.ok("PUT override/drain?service=web&force");
   await world.ok("PUT catalog/deregister", { Node: "n2" });
-  await world.pass(1000);
+  await world.clock.pass(1000);
   await world.ok("PUT catalog/deregister", { Node: "n1" });
   expect(overrides.all(world.store)).toHaveLength(overrideLimits.absentRecords);
   expect(await world.ok("GET overrides?node=n2")).toEqual([]);
@@ -292,4 +287,13 @@ test("bad input and an older server log nothing, and a short disk refuses nothin
   await world.ok(`PUT override/drain?${a}`);
   world.members.push(older);
   expect(await world.ok(`DELETE override/drain?${a}`)).toHaveLength(1);
+});
+
+test("an override that changes no catalog row still reaches the streams of its namespace", async () => {
+  const world = await start();
+  await world.ok("PUT namespace", { Name: "team" });
+  const { lastIndex } = world;
+  await world.ok(`PUT override/weight?${a}&weight=1`);
+  expect(world.store.commitsSince(lastIndex)).toMatchObject([{ changes: [{ table: "activity" }] }]);
+  expect(world.store.in("team").commitsSince(lastIndex)).toEqual([]);
 });

@@ -13,6 +13,7 @@ import { storedService } from "../../state/catalog/services.ts";
 import { isEqualIgnoring, isSameNode } from "../../state/catalog/same-rows.ts";
 import { hasOverrides, registeredService, settingsOf } from "../../state/overrides/table.ts";
 import { drainedBy, drainCheckText } from "../../state/overrides/projection.ts";
+import { pause } from "../../lib/async/pause.ts";
 
 /** Throws `RpcError` for a write of a drain's check, or of one that would pass for it. */
 export function refuseDrainCheck(scope: Scope, check: HealthCheck): void {
@@ -69,8 +70,9 @@ function repeatsCheck(scope: Scope, check: HealthCheck, { ID, Service, Tags }: N
   return stored !== undefined && isEqualIgnoring<HealthCheck>({ LastTransition: 0 }, stored, given);
 }
 
-/** Heartbeat rounds to wait for the entries in flight. */
-const roundsMax = 8;
+/** The wait for the entries in flight. A barrier would itself be a log entry. */
+const pollMs = 10;
+const waitMsMax = 2000;
 
 /**
  * Tests if a write may be acknowledged without a log entry: this server still leads, and the write changes nothing
@@ -81,13 +83,14 @@ export async function confirmNoOp(
   { sequence }: Caller,
   isNoOp: () => boolean,
 ): Promise<boolean> {
-  const { consensus, updateOrder } = server.unbound ?? server;
+  const { consensus, clock, updateOrder } = server.unbound ?? server;
   if (sequence !== undefined) updateOrder.admit(sequence);
-  let lastIndex: number | undefined;
-  for (let round = 0; round < roundsMax; round += 1) {
-    await consensus.verifyLeader();
-    lastIndex ??= consensus.status().lastIndex;
-    if (consensus.status().appliedIndex >= lastIndex) return isNoOp();
+  await consensus.verifyLeader();
+  // Updates without a sequence number have no order to keep.
+  const lastIndex = sequence === undefined ? 0 : consensus.status().lastIndex;
+  for (let waitedMs = 0; consensus.status().appliedIndex < lastIndex; waitedMs += pollMs) {
+    if (waitedMs >= waitMsMax) return false;
+    await pause(clock, pollMs);
   }
-  return false;
+  return isNoOp();
 }

@@ -30,6 +30,7 @@ const exempt = {
   deletions: `ACL.AuthMethodDelete ACL.BindingRuleDelete ACL.Logout ACL.PolicyDelete ACL.RoleDelete ACL.TokenDelete
     Catalog.Deregister ConfigEntry.Delete KVS.Purge Lease.Revoke Mirror.Delete Namespace.Delete Peering.PeeringDelete`,
   health: "Catalog.FailCheck Coordinate.Update FederationState.Apply Health.SetFloor Lease.Renew",
+  maintenance: "Override.Apply Override.ApplyNode",
   coordination: "Coordination.Apply Queue.Advance Queue.Apply Session.Renew",
   credentials: `ACL.BootstrapTokens ACL.Login ACL.OIDCAuthURL ACL.OIDCCallback ConnectCA.ConfigurationSet
     ConnectCA.Sign ConnectCA.SignIntermediate Peering.ExchangeSecret`,

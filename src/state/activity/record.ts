@@ -78,7 +78,7 @@ export function recordLeader(
   activityLog.write(scope).append(after);
   scope.setIndex(announcementIndex, Index);
   if (scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, Index);
-  scope.logChange({ table: "leaders", key: Node, before: undefined, after });
+  scope.logChange({ table: "activity", key: Node, before: undefined, after });
 }
 
 /** The size limit of the log does not count a note, so a long one is cut. */
@@ -95,9 +95,10 @@ export function recordOverride(
     note.length > noteLengthMax ? `${note.slice(0, noteLengthMax).replace(/\p{Surrogate}$/u, "")}…` : note;
   if (Kind === "node" && scope.hasNamespaces) scope.raiseIndex(sharedActivityIndex, event.Index);
   const Fields = text === "" ? null : [text];
-  activityLog
-    .write(scope)
-    .append({ ...event, Kind, Name: ServiceName || Node, Node, ServiceID, ConfigKind: "", Fields });
+  const after = { ...event, Kind, Name: ServiceName || Node, Node, ServiceID, ConfigKind: "", Fields };
+  activityLog.write(scope).append(after);
+  // Streams follow the change log, and an override may change no row of the catalog.
+  scope.logChange({ table: "activity", key: `${Node}/${ServiceID}`, before: undefined, after });
 }
 
 /** An undecodable entry must not fail the command that replaces it. */

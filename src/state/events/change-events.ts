@@ -209,7 +209,7 @@ function rowOfTopic(
     }
     case "checks":
       return topic.kind === "checks" ? checkOfState(topic.state, change) : undefined;
-    case "leaders":
+    case "activity":
       return undefined;
     case "configEntries": {
       const named = change.after ?? change.before;

@@ -78,7 +78,7 @@ function touchedInstances(past: PastTables, change: RowChange): readonly string[
     case "kvs":
     case "sessions":
     case "configEntries":
-    case "leaders":
+    case "activity":
       return [];
   }
 }

@@ -120,7 +120,7 @@ function touchedServices(scope: Scope, change: RowChange): readonly NodeService[
     case "kvs":
     case "sessions":
     case "configEntries":
-    case "leaders":
+    case "activity":
       return [];
   }
 }
@@ -186,7 +186,7 @@ function touchesNode(change: RowChange): boolean {
     case "kvs":
     case "sessions":
     case "configEntries":
-    case "leaders":
+    case "activity":
       return false;
   }
 }

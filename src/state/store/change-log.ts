@@ -30,7 +30,7 @@ export interface ChangedRows {
   readonly services: NodeService;
   readonly checks: HealthCheck;
   readonly configEntries: StoredConfigEntry;
-  readonly leaders: ActivityEntry;
+  readonly activity: ActivityEntry;
 }
 type ChangedTable = keyof ChangedRows;
 

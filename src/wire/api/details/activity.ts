@@ -10,6 +10,7 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 | \`leader\` | the server | \`elect\`, or \`restore\` for a restored snapshot | read on the node |
 
 * An update of an entry, an instance or a node names the changed \`Fields\`.
+* An override of an instance or node is a \`drain\`, \`undrain\`, \`weight\` or \`unweight\`, with its reason in \`Output\`.
 * Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
 * \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;

@@ -68,7 +68,7 @@ Time: Time of the change, by the leader's clock; absent if unknown.
 CheckID: ID of the check.
 ConfigKind: Kind of the config entry.
 From: Previous status of the check.
-Output: Output of the check at that moment.
+Output: Output of the check at that moment, or the weight and reason of an override.
 Fields: Names of the fields that an update changed.
 Author: Name or description of the token that made the change.
 
