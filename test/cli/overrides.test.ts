@@ -134,6 +134,7 @@ test("the client library drains and reweights in a namespace", async () => {
   expect(await team.instances("db")).toMatchObject([{ id: "db-2", weight: 7 }]);
   expect(await overrides.list(one)).toMatchObject([{ Drain: { Reason: "deploy" } }]);
   expect(await output("services overrides -namespace=*")).toContain("\nteam db-host1 db-1 db drain");
+  expect(await output("services drain -namespace=team -name=web", 1)).toContain('"team" has no service');
   expect(await rejection(overrides.drain(node))).toThrow("Last passing instance");
   expect(await rejection(consul.overrides.drain(one))).toThrow("Nothing to override");
   expect(await rejection(overrides.drain({ service: "db", id: "" }))).toThrow(TypeError);

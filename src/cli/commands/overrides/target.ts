@@ -65,10 +65,11 @@ async function lookUpNames(
   client: HttpClient,
   { node, serviceId, service }: OverrideTarget,
 ): Promise<string | undefined> {
+  const place = client.namespace ? `Namespace ${JSON.stringify(client.namespace)}` : "The catalog";
   if (service !== undefined) {
     const services = [...(await catalogServices(client)).keys()];
     if (!includesName(services, service))
-      return lacks("The catalog has no service", service, suggestWord(service, services));
+      return lacks(`${place} has no service`, service, suggestWord(service, services));
   }
   if (node === undefined) return undefined;
   const nodes = (await catalogNodes(client)).map(({ Node }) => Node);
@@ -78,7 +79,7 @@ async function lookUpNames(
   const ids = Services.map(({ ID }) => ID);
   if (includesName(ids, serviceId)) return undefined;
   const meant = Services.find(({ Service }) => Service === serviceId)?.ID ?? suggestWord(serviceId, ids);
-  return lacks(`Node ${JSON.stringify(node)} has no instance with the ID`, serviceId, meant);
+  return lacks(`${place} has no instance on ${JSON.stringify(node)} with the ID`, serviceId, meant);
 }
 
 function includesName(names: readonly string[], name: string): boolean {
