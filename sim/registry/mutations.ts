@@ -85,7 +85,11 @@ export const registryMutations: readonly Mutation[] = [
   },
 ];
 
-function patched<T, K extends keyof T>(target: T, name: K, replace: (original: T[K]) => T[K]): Disposable {
+export function patched<T, K extends keyof T>(
+  target: T,
+  name: K,
+  replace: (original: T[K]) => T[K],
+): Disposable {
   const original = target[name];
   target[name] = replace(original);
   return { [Symbol.dispose]: () => void (target[name] = original) };

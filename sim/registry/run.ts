@@ -39,11 +39,11 @@ export type Counts = Record<
   number
 >;
 
-export interface Verdict {
+export interface Verdict<C = Counts> {
   readonly seed: number;
   readonly plan: Plan;
   readonly failure: string | undefined;
-  readonly counts: Readonly<Counts>;
+  readonly counts: Readonly<C>;
 }
 
 /** Long enough for in-flight calls and one disk retry. */
@@ -325,7 +325,7 @@ function isVerifiable(entity: string, seen: Values): boolean {
 }
 
 /** Returns an entity whose values differ. */
-function differenceOf(seen: Values, wanted: Values): string | undefined {
+export function differenceOf(seen: Values, wanted: Values): string | undefined {
   return Object.keys({ ...seen, ...wanted }).find((entity) => seen[entity] !== wanted[entity]);
 }
 
