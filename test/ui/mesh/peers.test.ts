@@ -152,8 +152,8 @@ describeInBrowser("cluster peering pages", () => {
     await page.getByRole("link", { name: "db-1" }).click();
     await page.getByRole("heading", { name: "db-1" }).waitFor();
     await page.getByText("overall").waitFor();
-    // Only the peer cluster can deregister it.
-    expect(await page.getByRole("button", { name: "Deregister…" }).count()).toBe(0);
+    // Only the peer cluster can deregister or drain it.
+    expect(await page.getByRole("button", { name: /Deregister|Drain|weight/u }).count()).toBe(0);
     await page.locator(".up").click();
     await page.getByRole("link", { name: "from east" }).click();
     await page.getByRole("heading", { name: "east" }).waitFor();

@@ -9,6 +9,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { looks } from "./looks.ts";
 import { eventText, text } from "./text.ts";
 
+const EventEnd = lazy(async () => (await import("../overrides/terms.tsx")).EventEnd);
 const KeyDifference = lazy(async () => (await import("./key-difference.tsx")).KeyDifference);
 
 /** The open difference is in the URL, as `open`. */
@@ -36,7 +37,7 @@ export function EventRow({
       </time>
       <span class="event-name">
         <Icon name={looks[category].icon} />
-        {names[name] ?? name}
+        {names[name] ?? names[Operation] ?? name}
       </span>
       <Subject event={event} />
       {Output === "" || category === "passing" ? null : (
@@ -75,7 +76,7 @@ export function EventRow({
 function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  const { Kind, Name, Node, ServiceName, ServiceID, ConfigKind, Fields } = event;
+  const { Kind, Operation, Name, Node, ServiceName, ServiceID, ConfigKind, Fields } = event;
   const detail = ServiceID === "" ? (Kind === "health" ? Name : ConfigKind) : words.on(ServiceID, Node);
   return (
     <div class="event-subject">
@@ -83,6 +84,7 @@ function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
         {ServiceName || Node || Name}
       </a>{" "}
       <span class="quiet">{detail}</span>{" "}
+      {Operation === "drain" || Operation === "weight" ? <EventEnd event={event} /> : null}
       {Fields.map((field) => (
         <span key={field} class="tag">
           {field}

@@ -69,7 +69,7 @@ export const text = messages({
   },
 });
 
-/** Names of events, by kind and operation. */
+/** Names of events, by kind and operation. Overrides have one name for instances and nodes. */
 export const eventText = messages({
   en: {
     "health critical": "Check failing",
@@ -92,6 +92,10 @@ export const eventText = messages({
     "node delete": "Node removed",
     "leader elect": "Leader elected",
     "leader restore": "Snapshot restored",
+    drain: "Drained",
+    undrain: "Drain ended",
+    weight: "Weight set",
+    unweight: "Weight reset",
   },
   zh: {
     "health critical": "检查异常",
@@ -114,5 +118,9 @@ export const eventText = messages({
     "node delete": "节点已移除",
     "leader elect": "Leader 当选",
     "leader restore": "快照已恢复",
+    drain: "已摘流",
+    undrain: "摘流已结束",
+    weight: "权重已设置",
+    unweight: "权重已重置",
   },
 });

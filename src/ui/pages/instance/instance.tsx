@@ -23,12 +23,15 @@ import { useLastKnown } from "../../parts/hooks/use-last-known.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { renderCount } from "../../text/language.ts";
-import { Maintenance } from "./maintenance.tsx";
 import { Metadata } from "./metadata.tsx";
 import { text } from "./text.ts";
 import { apiHref } from "../../../client/http/route.ts";
 
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const InstanceButtons = lazy(async () => (await import("../overrides/buttons.tsx")).InstanceButtons);
+const InstanceOverrides = lazy(
+  async () => (await import("../overrides/override-list.tsx")).InstanceOverrides,
+);
 const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
@@ -52,7 +55,7 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
   const found = live.value.value?.find(({ Node, Service }) => Node.Node === node && Service.ID === id);
   const { value, goneAtMs } = useLastKnown(JSON.stringify([peer, service, node, id]), found);
   const row = value === undefined ? undefined : toInstanceRow(value);
-  const target = useTarget();
+  const subject = { Node: node, ServiceID: id, ServiceName: service };
   return (
     <>
       <a class="up" data-keys="escape" href={router.href({ page: "service", service }, { peer })}>
@@ -70,20 +73,13 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
         <span class="gap" />
         {row === undefined || goneAtMs !== undefined || peer !== "" ? null : (
           <>
-            <Maintenance row={row} />
+            <InstanceButtons row={row} />
             <Remove row={row} service={service} />
           </>
         )}
-        <CopyCommands
-          commands={{
-            curl: curlCommand(
-              target,
-              `${apiHref("GET /v1/health/node/{node}", { node })}?${peer === "" ? "timestamps" : `peer=${peer}`}`,
-            ),
-            ...(peer === "" ? { CLI: cliCommand(target, "catalog services", [`-node=${node}`]) } : {}),
-          }}
-        />
+        <Commands node={node} />
       </PageTitle>
+      {peer === "" ? <InstanceOverrides subject={subject} instance={value} /> : null}
       <Loaded live={live}>
         {() =>
           row === undefined ? (
@@ -107,6 +103,22 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
         }
       </Loaded>
     </>
+  );
+}
+
+function Commands({ node }: { readonly node: string }): JSX.Element {
+  const target = useTarget();
+  const peer = usePeer();
+  return (
+    <CopyCommands
+      commands={{
+        curl: curlCommand(
+          target,
+          `${apiHref("GET /v1/health/node/{node}", { node })}?${peer === "" ? "timestamps" : `peer=${peer}`}`,
+        ),
+        ...(peer === "" ? { CLI: cliCommand(target, "catalog services", [`-node=${node}`]) } : {}),
+      }}
+    />
   );
 }
 

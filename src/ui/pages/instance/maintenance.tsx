@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMaintenance } from "../../../client/agent/agent.ts";
+import { isDrainCheck } from "../../../domain/overrides/drain-check.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { isGossipCheck, healthOfCheck } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
@@ -9,25 +10,32 @@ import { CommandLine } from "../../parts/command-line.tsx";
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useIsOwnNode } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { text } from "./text.ts";
+import { text } from "./maintenance-text.ts";
 import { lazy } from "../../parts/lazy.ts";
 import { useProblemText } from "../../parts/loaded.tsx";
 
 const LastInstanceWarning = lazy(async () => (await import("./last-instance.tsx")).LastInstanceWarning);
 
 /** Renders nothing for instances that have no agent. */
-export function Maintenance({ row }: { readonly row: InstanceRow }): JSX.Element | null {
+export function Maintenance({
+  row,
+  canDrain,
+}: {
+  readonly row: InstanceRow;
+  /** True if a drain replaces the command that starts maintenance on another agent. */
+  readonly canDrain: boolean;
+}): JSX.Element | null {
   const words = useText(text);
   const { live, notices } = useUi();
   const [isOpen, setOpen] = useState(false);
   const { id, node, instance } = row;
   const isOwn = useIsOwnNode(node);
+  const problemText = useProblemText();
   if (!instance.Checks.some(isGossipCheck)) return null;
   const isOn = instance.Checks.some(
-    (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance",
+    (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance" && !isDrainCheck(check),
   );
-  const problemText = useProblemText();
-  if (!isOwn) return <RemoteCommand row={row} isOn={isOn} />;
+  if (!isOwn) return canDrain && !isOn ? null : <RemoteCommand row={row} isOn={isOn} />;
   const resume = (): void => {
     agentMaintenance(live.agent, { enable: false, serviceId: id }).then(
       () => notices.notify(words.resumed(id)),
@@ -71,8 +79,13 @@ function MaintenanceDialog({
   );
 }
 
-/** Shows the CLI command to run on the instance's node. */
-function RemoteCommand({ row, isOn }: { readonly row: InstanceRow; readonly isOn: boolean }): JSX.Element {
+interface CommandProps {
+  readonly row: InstanceRow;
+  readonly isOn: boolean;
+}
+
+/** Shows the CLI command to run on the instance's node, if that has an agent. */
+export function MaintenanceCommand({ row, isOn }: CommandProps): JSX.Element | null {
   const words = useText(text);
   const command = cliCommand(
     {
@@ -84,12 +97,21 @@ function RemoteCommand({ row, isOn }: { readonly row: InstanceRow; readonly isOn
     "maint",
     [isOn ? "-disable" : "-enable", `-service=${row.id}`],
   );
+  return row.instance.Checks.some(isGossipCheck) ? (
+    <>
+      <p>{words.maintainElsewhere(row.node)}</p>
+      <CommandLine command={command} />
+    </>
+  ) : null;
+}
+
+function RemoteCommand({ row, isOn }: CommandProps): JSX.Element {
+  const words = useText(text);
   return (
     <details class="menu">
       <summary class="quiet-button">{isOn ? words.resume : words.maintain}</summary>
       <div class="menu-body">
-        <p>{words.maintainElsewhere(row.node)}</p>
-        <CommandLine command={command} />
+        <MaintenanceCommand row={row} isOn={isOn} />
       </div>
     </details>
   );

@@ -28,6 +28,8 @@ import { usePageStyle } from "../../parts/page-style.ts";
 import barsStyle from "../../style/bars.css" with { type: "text" };
 
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const NodeButton = lazy(async () => (await import("../overrides/buttons.tsx")).NodeButton);
+const NodeOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).NodeOverrides);
 
 const tabNames = [
   "health-checks",
@@ -63,6 +65,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         {peer === "" ? null : <a href={router.href({ page: "peer", peer })}>{words.from(peer)}</a>}
         <span class="quiet">{known?.Address}</span>
         <span class="gap" />
+        {peer === "" && known !== undefined ? <NodeButton node={name} /> : null}
         {peer === "" && known !== undefined && knownChecks !== undefined ? (
           <Removal found={known} checks={knownChecks} />
         ) : null}
@@ -73,6 +76,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
           }}
         />
       </PageTitle>
+      {peer === "" ? <NodeOverrides node={name} /> : null}
       <Loaded
         live={details}
         missing={

@@ -23,11 +23,13 @@ import { NothingFound, SearchField, useSearch } from "../../parts/search-field.t
 import { StatusBadge } from "../../parts/status-badge.tsx";
 import { usePeer, useText, useUi } from "../../parts/ui.ts";
 import { renderCount, type Language } from "../../text/language.ts";
+import type { Action } from "../overrides/dialogs.tsx";
 import { text } from "./text.ts";
 
 const GroupList = lazy(async () => (await import("./group-list.tsx")).GroupList);
 const Removal = lazy(async () => (await import("../instance/removal.tsx")).Removal);
-
+const RowButton = lazy(async () => (await import("../overrides/buttons.tsx")).RowButton);
+const OverrideDialog = lazy(async () => (await import("../overrides/dialogs.tsx")).OverrideDialog);
 const FailingInstances = lazy(async () => (await import("./failing-instances.tsx")).FailingInstances);
 
 const idOf = ({ node, id }: InstanceRow): string => `${node}\u0000${id}`;
@@ -47,12 +49,11 @@ export function InstanceList({
   const peer = usePeer();
   const [removed, setRemoved] = useState<readonly InstanceRow[]>();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const mayRemove = peer === "" && rows.some(isDead);
-  const actions = [
-    removalColumn(words, (row) => setRemoved([row])),
-    selectionColumn(words, selected, setSelected),
-  ];
-  const columns = [...useColumns(), ...(mayRemove ? actions.slice(0, rows.length > 1 ? 2 : 1) : [])];
+  const [action, setAction] = useState<Action>();
+  const maySelect = peer === "" && rows.length > 1 && rows.some(isDead);
+  const columns = [...useColumns()];
+  if (peer === "") columns.push(actionColumn(words, (row) => setRemoved([row]), setAction));
+  if (maySelect) columns.push(selectionColumn(words, selected, setSelected));
   const query = router.query.value;
   const grouping = groupings.find((one) => one === query.get("group"));
   const chosen = traits.flatMap((trait) => {
@@ -71,7 +72,7 @@ export function InstanceList({
         ))}
         <GroupingMenu chosen={grouping ?? ""} />
       </div>
-      {mayRemove && rows.length > 1 && grouping === undefined ? (
+      {maySelect && grouping === undefined ? (
         <FailingInstances
           rows={rows}
           selected={shown.filter((row) => selected.has(idOf(row)))}
@@ -97,6 +98,7 @@ export function InstanceList({
       ) : (
         <GroupList service={service} groups={groupInstances(shown, grouping)} by={grouping} />
       )}
+      {action === undefined ? null : <OverrideDialog action={action} onClose={() => setAction(undefined)} />}
       {removed === undefined ? null : (
         <Removal rows={removed} service={service} onClose={() => setRemoved(undefined)} />
       )}
@@ -124,10 +126,11 @@ function GroupingMenu({ chosen }: { readonly chosen: string }): JSX.Element {
 
 const isDead = ({ health }: InstanceRow): boolean => health === "critical" || health === "unreachable";
 
-/** Offers to deregister failing instances. Healthy ones have the button on their own page only. */
-function removalColumn(
+/** Offers to deregister failing instances, and to drain the others. An instance's own page offers both. */
+function actionColumn(
   words: (typeof text)[Language],
   onRemove: (row: InstanceRow) => void,
+  onDrain: (action: Action) => void,
 ): Column<InstanceRow> {
   return {
     name: "action",
@@ -143,7 +146,9 @@ function removalColumn(
         >
           {words.deregister}
         </button>
-      ) : null,
+      ) : (
+        <RowButton row={row} onOpen={onDrain} />
+      ),
   };
 }
 
@@ -195,14 +200,14 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "instance",
       title: words.instance,
-      width: "minmax(96px, 3fr)",
+      width: "minmax(64px, 3fr)",
       cell: ({ id }) => id,
       compare: (one, other) => compareNames(one.id, other.id),
     },
     {
       name: "state",
       title: words.state,
-      width: "minmax(108px, 1.4fr)",
+      width: "minmax(120px, 1.4fr)",
       cell: ({ health }) => (
         <Changing value={health}>
           <StatusBadge state={health} />
@@ -220,13 +225,13 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "why",
       title: words.why,
-      width: "minmax(120px, 7fr)",
+      width: "minmax(64px, 7fr)",
       cell: (row) => <Reason row={row} />,
     },
     {
       name: "node",
       title: words.node,
-      width: "minmax(72px, 2fr)",
+      width: "minmax(48px, 2fr)",
       cell: ({ node }) => node,
       compare: (one, other) => compareNames(one.node, other.node),
     },
@@ -246,7 +251,7 @@ function useColumns(): readonly Column<InstanceRow>[] {
     {
       name: "tags",
       title: words.tags,
-      width: "minmax(48px, 3fr)",
+      width: "minmax(32px, 3fr)",
       cell: ({ tags }) => (
         <div class="tag-line">
           <FilterTags field="tag" values={tags} room={22} />

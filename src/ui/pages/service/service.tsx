@@ -36,6 +36,7 @@ import { hasPrometheus } from "../../model/metrics-provider.ts";
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
 const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const ServiceOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).ServiceOverrides);
 const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
 const Intentions = lazy(async () => (await import("../intentions/intentions.tsx")).ServiceIntentions);
 const Topology = lazy(async () => (await import("./mesh/topology.tsx")).Topology);
@@ -69,6 +70,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         ) : null}
         <CopyCommands commands={useCommands(service)} />
       </PageTitle>
+      {peer === "" ? <ServiceOverrides service={service} instances={value} /> : null}
       <Loaded live={live}>
         {() =>
           rows === undefined ? (
