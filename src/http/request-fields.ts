@@ -64,7 +64,7 @@ function variableParser(path: string): (request: RoutedRequest) => PathVariables
 function parameterValue(
   query: QueryParams,
   name: string,
-  { kind, isRepeated, isRequired, isTrueIfEmpty }: Parameter,
+  { kind, isRepeated, isRequired }: Parameter,
 ): unknown {
   if (isRequired === true && query.get(name) === "") throw new HttpError(400, `Missing ?${name}`);
   if (kind === "time") return parseTime(query, name);
@@ -72,7 +72,7 @@ function parameterValue(
   if (isRepeated === true) return query.all(name);
   const text = query.get(name);
   if (kind === "text") return text;
-  if (text === "") return kind === "choice" ? isTrueIfEmpty === true && query.has(name) : 0;
+  if (text === "") return kind === "choice" ? false : 0;
   const value = { choice: parseGoBool, integer: parseCount, duration: parseDuration }[kind](text);
   if (value === undefined) throw new HttpError(400, `Invalid ${name} ${JSON.stringify(text)}`);
   return value;

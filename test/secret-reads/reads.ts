@@ -73,7 +73,7 @@ export const withoutSecret = words(`
   GET /v1/agent/security, GET /v1/agent/self, GET /v1/agent/version, GET /v1/catalog/datacenters,
   GET /v1/connect/ca/configuration, GET /v1/connect/ca/roots, GET /v1/connect/intentions/check,
   GET /v1/coordinate/datacenters, GET /v1/coordinate/node/{node}, GET /v1/coordinate/nodes,
-  GET /v1/explain/service/{node}/{id}, GET /v1/exported-services, GET /v1/health/floors,
+  GET /v1/exported-services, GET /v1/health/floors,
   GET /v1/imported-services, GET /v1/internal/federation-state/{datacenter},
   GET /v1/internal/federation-states, GET /v1/internal/federation-states/mesh-gateways,
   GET /v1/internal/ui/catalog-overview, GET /v1/internal/ui/exported-services,

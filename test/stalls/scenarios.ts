@@ -244,6 +244,24 @@ async function registerFleet(world: World): Promise<void> {
   }));
 }
 
+const overrides: readonly Scenario[] = [
+  {
+    name: "PUT override/node-drain/n?force",
+    prepare: (world) =>
+      sendEach(world, "PUT catalog/register", (ID) => ({
+        Node: "n",
+        Address: "10.0.0.1",
+        Service: { ID, Service: "w" },
+      })),
+  },
+  ...requests("DELETE override/node-drain/n", "PUT override/node-weight/n?weight=2"),
+  ...requests("PUT override/drain?service=w&filter=Service.ID!=`000001`"),
+  // This one compacts the activity log, in one turn that the size limit of the log bounds.
+  { name: "PUT override/weight?service=w&weight=3", batchSteps: 20_000 },
+  ...requests("GET overrides", "DELETE override/drain?service=w", "DELETE override/weight?service=w"),
+  { name: "DELETE override/node-weight/n" },
+];
+
 const catalog: readonly Scenario[] = [
   { name: "GET catalog/nodes", prepare: registerFleet },
   ...requests("GET catalog/services", "GET catalog/service/web", "GET catalog/connect/web"),
@@ -266,13 +284,6 @@ const catalog: readonly Scenario[] = [
     name: "GET query/web/execute",
     prepare: (world) => world.send("POST query", { Name: "web", Service: { Service: "web" } }),
   },
-  ...requests("PUT override/node-drain/big", "PUT override/node-weight/big?weight=2"),
-  ...requests(
-    "PUT override/drain?service=web&filter=Node.Node!=n000001",
-    "PUT override/weight?service=web&weight=2",
-  ),
-  ...requests("GET overrides", "DELETE override/drain?service=web", "DELETE override/weight?service=web"),
-  ...requests("DELETE override/node-drain/big", "DELETE override/node-weight/big"),
   withBody("PUT health/floor/web", { MinHealthyPercent: 50 }),
   ...requests("GET health/floors", "DELETE health/floor/web"),
   {
@@ -407,6 +418,7 @@ export const groups: Readonly<Record<string, Group>> = {
   keyWrites: { size: 1_400, scenarios: keyWrites() },
   routines: { size: 1_400, batchSteps: sliceSteps, scenarios: routines },
   catalog: { size: 600, batchSteps: sliceSteps, scenarios: catalog },
+  overrides: { size: 600, batchSteps: sliceSteps, scenarios: overrides },
   // The batches of config entries are longer.
   lists: { size: 640, batchSteps: 1_900, scenarios: lists() },
   ...meshGroups,

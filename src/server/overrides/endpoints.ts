@@ -11,7 +11,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { notUnderstood } from "../../fsm/command.ts";
 import { overrideCommand } from "../../fsm/overrides/command.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, proposeLarge } from "../../fsm/propose.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { features } from "../../wire/gossip/features.ts";
@@ -34,6 +34,9 @@ import { shownOverride, overrideListEndpoint } from "./list.ts";
 
 /** Services that a refusal names. */
 const namedMax = 5;
+/** A command with more targets is encoded in time slices, into a buffer of this typical size for each. */
+const unslicedTargetsMax = 128;
+const targetBytes = 128;
 const unmeteredDurationNsMin = 60e9;
 
 const applyToInstances = endpoint({
@@ -116,7 +119,13 @@ async function change(
     Force,
     Stamp: changeStamp(server, { caller: { authorizer } }),
   };
-  const outcome = await propose(server.consensus, overrideCommand, body);
+  const outcome = await (Targets.length <= unslicedTargetsMax
+    ? propose(server.consensus, overrideCommand, body)
+    : proposeLarge(server.consensus, overrideCommand, {
+        body,
+        capacity: targetBytes * Targets.length,
+        clock: server.clock,
+      }));
   assert(outcome !== notUnderstood, "a leader understands its own command");
   refuseEndangered(authorizer, outcome.endangered);
   if (outcome.changed.length === 0) return unchanged(Op);

@@ -19,8 +19,6 @@ type ParameterKind = "flag" | "choice" | "text" | "integer" | "duration" | "time
 
 /** Type and description of a query parameter. */
 export interface Parameter<Kind extends ParameterKind = ParameterKind> {
-  /** Set for a `choice` that its presence alone turns on. */
-  readonly isTrueIfEmpty?: true;
   readonly kind: Kind;
   readonly description: string;
   /** May be given several times. */

@@ -4,7 +4,7 @@ import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { overrideApply, overrideApplyNode, overrideList } from "../overrides/methods.ts";
 import { Override } from "../overrides/structs.ts";
 import { list } from "../schema/collections.ts";
-import { area, choice, duration, integerParameter, required, text } from "./operation.ts";
+import { area, destructive, duration, integerParameter, required, text } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
 import { rpc } from "./rpc-operation.ts";
 
@@ -24,7 +24,7 @@ const terms = {
 } as const;
 const drain = {
   ...terms,
-  force: { ...choice("Also drains the last passing instance of a service."), isTrueIfEmpty: true },
+  force: destructive("Also drains the last passing instance of a service."),
 } as const;
 const drainFields = { Reason: "?reason", Duration: "?for", Force: "?force" } as const;
 const weight = {
@@ -46,7 +46,7 @@ const writing = {
 
 export const overrideApi = area(
   "Drains and weights",
-  "Proconsul extensions. A write changes all selected instances or none, and returns the records that it changed. It selects by `node` and `service-id`, or by `service`. Its `filter` applies to the rows of `/v1/health/service/{service}` that the token may read.",
+  "Proconsul extensions; see [the guide](../operate/drain.md). A write changes all selected instances or none, and returns the records that it changed. It selects by `node` and `service-id`, or by `service`. Its `filter` applies to the rows of `/v1/health/service/{service}` that the token may read.",
   {
     "/v1/overrides": {
       GET: rpc(overrideList, {

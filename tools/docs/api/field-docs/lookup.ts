@@ -16,11 +16,25 @@ import { mirrors } from "./mirrors.ts";
 import { load } from "./load.ts";
 import { quorum } from "./quorum.ts";
 import { queues } from "./queues.ts";
+import { overrides } from "./overrides.ts";
 
 const docs = new Map<string, string>();
 const suffixes = new Set<string>();
 
-for (const section of [common, catalog, cluster, acl, mesh, external, quorum, load, gateways, mirrors, queues]
+for (const section of [
+  common,
+  catalog,
+  cluster,
+  acl,
+  mesh,
+  external,
+  quorum,
+  load,
+  gateways,
+  mirrors,
+  queues,
+  overrides,
+]
   .join("")
   .split("\n[")
   .slice(1)) {
