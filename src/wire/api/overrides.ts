@@ -4,7 +4,7 @@ import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { overrideApply, overrideApplyNode, overrideList } from "../overrides/methods.ts";
 import { Override } from "../overrides/structs.ts";
 import { list } from "../schema/collections.ts";
-import { area, destructive, duration, integerParameter, required, text } from "./operation.ts";
+import { area, destructive, duration, flag, integerParameter, required, text } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
 import { rpc } from "./rpc-operation.ts";
 
@@ -24,7 +24,7 @@ const terms = {
 } as const;
 const drain = {
   ...terms,
-  force: destructive("Also drains the last passing instance of a service."),
+  force: destructive(flag("Also drains the last passing instance of a service.")),
 } as const;
 const drainFields = { Reason: "?reason", Duration: "?for", Force: "?force" } as const;
 const weight = {
