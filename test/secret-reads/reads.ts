@@ -234,6 +234,8 @@ export function commandReads(ids: Ids, name: string): Readonly<Record<string, re
     "peering list": [""],
     "peering read": [`-name=${name}`],
     "peering exported-services": [`-name=${name}`],
+    "services explain": [`-node=${name} -id=${name}`],
+    "services overrides": [""],
     "services exported-services": [""],
     "services imported-services": [""],
     "acl auth-method list": [""],
@@ -280,7 +282,7 @@ export const otherCommands = words(`
   operator recover inspect, operator recover plan, operator resume-replication,
   operator recover salvage, operator rollback check, operator security, operator upgrade check, operator verify,
   peering delete, peering establish, peering generate-token, reload, rtt, services deregister,
-  services export, services register, services update,
+  services export, services register, services update, services drain, services undrain, services weight,
   snapshot agent, snapshot decode, snapshot diff, snapshot inspect,
   snapshot restore, snapshot save, tls ca create, tls cert create, troubleshoot ports,
   troubleshoot proxy, troubleshoot route, troubleshoot upstreams, validate, version

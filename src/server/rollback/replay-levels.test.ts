@@ -22,6 +22,9 @@ import { queueCommand } from "../../fsm/queues/command.ts";
 import { MirrorCommand } from "../../wire/mirrors/structs.ts";
 import { QueueRequest } from "../../wire/queues/structs.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { overrideCommand } from "../../fsm/overrides/command.ts";
+import { OverrideCommand } from "../../wire/overrides/structs.ts";
+import { completeCommand } from "../../ports/consensus.ts";
 
 type Feature = keyof typeof features;
 
@@ -85,6 +88,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   mirrors: [Uint8Array.of(mirrorCommand.type, emptyMap)],
   sourceRestores: [encodeCommand(mirrorCommand, MirrorCommand.make({ Op: "feeds", Time: 1 }))],
   queueStalls: [encodeCommand(queueCommand, QueueRequest.make({ Op: "configure", MaxStalls: 1 }))],
+  overrides: [encodeCommand(overrideCommand, OverrideCommand.make({ Op: "expire" }))],
   queueAdvances: [Uint8Array.of(advanceCommand.type, emptyMap)],
   queues: [
     Uint8Array.of(queueCommand.type, emptyMap),
@@ -105,7 +109,7 @@ test.each(cases)(
     const [store, restarted] = [new StateStore(), new StateStore()];
     const machine = stateMachine(store);
     setSystemMetadata(store, 1, { Key: historyIdKey, Value: "history" });
-    machine.apply(2, bytes);
+    completeCommand(machine.apply(2, bytes));
     stateMachine(restarted).restore(joinBytes(Array.from(machine.snapshot(), (chunk) => chunk.slice())));
     expect(Math.max(...Array.from(loggedAdditions(restarted), ({ level }) => level))).toBe(
       features[feature].level,

@@ -45,7 +45,10 @@ export function ensureService(
   if (existing !== undefined && isSameService(scope, existing, row)) return undefined;
   if (existing !== undefined && existing.ID !== row.ID)
     services.delete(scope, index, rowKey(nodeName, existing.ID));
-  if (!hasOverrides(scope)) return void services.put(scope, index, { node: foldName(node.Node), row });
+  if (!hasOverrides(scope)) {
+    services.put(scope, index, { node: foldName(node.Node), row });
+    return undefined;
+  }
   if (existing !== undefined && existing.ID !== "" && existing.Service !== row.Service)
     markAbsent(scope, index, instanceTarget(nodeName, existing));
   const instance = { node: node.Node, service: row };
