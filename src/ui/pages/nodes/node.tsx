@@ -285,7 +285,7 @@ function Removal({
   );
 }
 
-const OnlyOnNodeWarning = lazy(async () => (await import("../instance/last-instance.tsx")).OnlyOnNodeWarning);
+const OnlyOnNodeWarning = lazy(async () => (await import("../../parts/last-instance.tsx")).OnlyOnNodeWarning);
 
 const loadSessionTable = async (): Promise<typeof import("../sessions/session-table.tsx")> =>
   import("../sessions/session-table.tsx");

@@ -8,7 +8,7 @@ import { findEntry, nodeSubject, subjectOf, type Subject } from "../../model/ove
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { Maintenance } from "../instance/maintenance.tsx";
+import { Maintenance } from "./maintenance.tsx";
 import { OverrideDialog, type Action } from "./dialogs.tsx";
 import { useSubjectName } from "./terms.tsx";
 import { text } from "./text.ts";

@@ -24,7 +24,7 @@ import { usePageStyle } from "../../parts/page-style.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/overrides.css" with { type: "text" };
 import { cleanServerMessage } from "../../text/server-message.ts";
-import { MaintenanceCommand } from "../instance/maintenance.tsx";
+import { MaintenanceCommand } from "./maintenance.tsx";
 import { Terms, useSubjectName } from "./terms.tsx";
 import { text } from "./text.ts";
 

@@ -14,7 +14,9 @@ import { text } from "./maintenance-text.ts";
 import { lazy } from "../../parts/lazy.ts";
 import { useProblemText } from "../../parts/loaded.tsx";
 
-const LastInstanceWarning = lazy(async () => (await import("./last-instance.tsx")).LastInstanceWarning);
+const LastInstanceWarning = lazy(
+  async () => (await import("../../parts/last-instance.tsx")).LastInstanceWarning,
+);
 
 /** Renders nothing for instances that have no agent. */
 export function Maintenance({
