@@ -189,7 +189,7 @@ export const operatorApi = area(
           "Checks whether a server of Consul 1.16 or an earlier release could join now. A Proconsul extension.",
         query: {
           ...datacenter,
-          to: text("Release to go back to: `consul` (the default), `0.1`, `0.2`, `0.3` or `0.4`."),
+          to: text("Release to go back to: `consul` (the default), or one from `0.1` to `0.5`."),
         },
         request: { To: "?to" },
         response: RollbackVerdict,

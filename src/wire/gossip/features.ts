@@ -87,6 +87,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["0.2", 7],
   ["0.3", 10],
   ["0.4", 12],
+  ["0.5", 13],
 ]);
 
 export function namespaceFeature(name: string): Feature {
