@@ -57,7 +57,8 @@ export function runOverrideSeed(seed: number, { log }: Pick<RunOptions, "log"> =
   while (world.outcome === undefined && scheduler.nowMs < 2 * retentionMs)
     scheduler.run(2 * scheduler.nowMs + 1_000);
   const { error } = world.outcome ?? { error: new Violation("the run never ends") };
-  if (error !== undefined && !(error instanceof Violation)) throw error;
+  if (error !== undefined && !(error instanceof Violation))
+    throw new Error(`seed ${seed} crashed`, { cause: error });
   return { seed, plan, failure: error?.message, counts: world.counts };
 }
 

@@ -21,11 +21,12 @@ export class Servers {
   readonly leader: Server;
   readonly follower: Server;
   readonly send: Send;
+  readonly #store = new StateStore();
   readonly #expiry: ReturnType<typeof overrideExpiry>;
 
   constructor(clock: Clock, plan: Plan) {
-    this.leader = createServer(clock);
-    this.follower = createServer(clock);
+    this.leader = createServer(clock, this.#store);
+    this.follower = createServer(clock, new StateStore());
     const { consensus } = this.leader.context;
     const commit = consensus.propose.bind(consensus);
     consensus.propose = async (command) => {
@@ -44,14 +45,13 @@ export class Servers {
 
   /** Replaces the leader's state with its own snapshot. The follower keeps the state that it built from the log. */
   reloadSnapshot(): void {
-    const machine = stateMachine(this.leader.context.store);
+    const machine = stateMachine(this.#store);
     completeWork(machine.prepare(joinBytes([...machine.snapshot()])))();
     this.#expiry.start();
   }
 }
 
-function createServer(clock: Clock): Server {
-  const store = new StateStore();
+function createServer(clock: Clock, store: StateStore): Server {
   const context = testContext(store, new InstantConsensus(stateMachine(store)));
   // Without pauses, a write is answered in the event that commits it.
   return new Server(gated({ ...context, clock: { ...clock, slicer: untimedSlicer() } }), serverEndpoints());
