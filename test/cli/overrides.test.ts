@@ -7,7 +7,7 @@ import { Consul } from "../../src/sdk/consul.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 
 const root = "7c1d0a52-0000-4000-8000-000000000001";
-const alice = "7c1d0a52-0000-4000-8000-000000000002";
+const oncall = "7c1d0a52-0000-4000-8000-000000000002";
 let agent: AgentProcess;
 let consul: Consul;
 
@@ -18,7 +18,7 @@ beforeAll(async () => {
   });
   consul = new Consul({ address: agent.httpUrl, token: root });
   await until("the server is registered", async () => (await consul.instances("consul")).length > 0);
-  const body = { SecretID: alice, Description: "alice", Policies: [{ Name: "global-management" }] };
+  const body = { SecretID: oncall, Description: "oncall", Policies: [{ Name: "global-management" }] };
   await consul.put("/v1/acl/token", { body });
 });
 
@@ -30,9 +30,9 @@ afterAll(async () => {
 function run(line: string): Promise<FakeOutcome> {
   return runFake(line.split(" "), {
     isTerminal: true,
-    env: { CONSUL_HTTP_TOKEN: alice },
+    env: { CONSUL_HTTP_TOKEN: oncall },
     respond: async ({ method, target }) => {
-      const reply = await fetch(agent.httpUrl + target, { method, headers: { "X-Consul-Token": alice } });
+      const reply = await fetch(agent.httpUrl + target, { method, headers: { "X-Consul-Token": oncall } });
       const headers = [...reply.headers].filter(([name]) => name.startsWith("x-"));
       return { status: reply.status, headers: Object.fromEntries(headers), body: await reply.text() };
     },
@@ -63,18 +63,18 @@ test("every view shows who set a drain and a weight, when and why", async () => 
   );
   await output("services weight -name=web -filter=Service.Port==1 -weight=5 -reason=canary");
   expect(await output("services overrides -name=web")).toBe(`Node ID Service Override By Since Until Reason
-web-host1 web-1 web drain alice T T disk
-web-host1 web-1 web weight 5 (registered 1) alice T - canary
+web-host1 web-1 web drain oncall T T disk
+web-host1 web-1 web weight 5 (registered 1) oncall T - canary
 `);
   for (const line of ["health service web", "health service -detailed web", `services explain ${one}`])
     expect(await output(line)).toMatch(
-      /drained by alice at T until T: disk.*weight 5 set by alice at T: canary/su,
+      /drained by oncall at T until T: disk.*weight 5 set by oncall at T: canary/su,
     );
-  const Drain = { Author: "alice", Reason: "disk", Time: "T", ExpiresAt: "T" };
+  const Drain = { Author: "oncall", Reason: "disk", Time: "T", ExpiresAt: "T" };
   for (const line of ["health service -format=json web", "services overrides -format=json -name=web"])
     expect((JSON.parse(await output(line)) as unknown[])[0]).toMatchObject({ Drain, Weight: { Value: 5 } });
   expect(await output("activity web-1")).toMatch(
-    /web-1 on web-host1 weight alice 5: canary.* drain alice disk/su,
+    /web-1 on web-host1 weight oncall 5: canary.* drain oncall disk/su,
   );
   expect(await output("services drain -name=web", 1)).toContain("Add -force");
   expect(await output("services drain -name=web -filter=Service.Port==9", 1)).toContain("-filter matches no");
@@ -96,8 +96,8 @@ test("names inherited overrides, and those that remain", async () => {
   await output("services drain -node=api-host1 -all -force -reason=kernel");
   await output("services weight -node=api-host1 -all -weight=2");
   for (const line of ["health service proxy", "services explain -node=API-host1 -id=proxy"])
-    expect(await output(line)).toMatch(/destination drained by alice.*node weight 2 set/su);
-  expect(await output("activity -kind=node api-host1")).toContain("node api-host1 drain alice kernel");
+    expect(await output(line)).toMatch(/destination drained by oncall.*node weight 2 set/su);
+  expect(await output("activity -kind=node api-host1")).toContain("node api-host1 drain oncall kernel");
   expect(await output("services undrain -name=api")).toContain("The drain of node api-host1 remains");
   expect(await output("services undrain -node=api-host1 -all")).toBe("Ended the drain of node api-host1\n");
   expect(await output("services undrain -name=api")).toStartWith("Nothing changed");

@@ -49,7 +49,7 @@ describeInBrowser("drains and weights", () => {
     });
     const root = new ApiCaller(agent, secret);
     await root.until("GET acl/token/self", /^200/u);
-    api = await root.withNewToken({ Description: "Ada", Policies: [{ Name: "global-management" }] });
+    api = await root.withNewToken({ Description: "on-call", Policies: [{ Name: "global-management" }] });
     await api.json("PUT agent/service/register", { Name: "web", ID: "web-1", Port: 80 });
     await register("edge", { Service: "web", ID: "web-2", Weights: { Passing: 10, Warning: 1 } });
     const Proxy = { DestinationServiceName: "web", DestinationServiceID: "web-2" };
@@ -85,12 +85,14 @@ describeInBrowser("drains and weights", () => {
         await page.getByRole("heading", { name, exact: true }).waitFor();
         await list(page).getByText(markup).waitFor();
         await list(page)
-          .getByText(/by Ada · .+ · until \d\d:\d\d/u)
+          .getByText(/by on-call · .+ · until \d\d:\d\d/u)
           .waitFor();
       }
       expect(await accessibilityViolations(page)).toEqual([]);
       await followLink(page, urlOf("activity"));
-      await page.locator(".event", { hasText: /Drained.*web-3 on pod.*until \d.*<img.*by Ada/u }).waitFor();
+      await page
+        .locator(".event", { hasText: /Drained.*web-3 on pod.*until \d.*<img.*by on-call/u })
+        .waitFor();
       await followLink(page, urlOf("services/web"));
       await list(page).getByRole("button", { name: "Undrain web-3 on pod" }).click();
       await confirm(page, "Undrain");

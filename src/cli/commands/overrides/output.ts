@@ -23,7 +23,7 @@ export function renderTarget({ Node, ServiceID, ServiceName }: Override): string
   return printable(ServiceID === "" ? `node ${Node}` : `${ServiceID} on ${Node}`);
 }
 
-/** Returns a line for each setting, such as `drained by alice at TIME until TIME: reason`. */
+/** Returns a line for each setting, such as `drained by AUTHOR at TIME until TIME: reason`. */
 export function describeSettings(settings: Settings): readonly string[] {
   return overrideKinds.flatMap((kind) => {
     const setting = settings[kind];

@@ -11,7 +11,7 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { Maintenance } from "./maintenance.tsx";
 import { OverrideDialog, type Action } from "./dialogs.tsx";
 import { useSubjectName } from "./terms.tsx";
-import { text } from "./text.ts";
+import { settingText, text } from "./text.ts";
 
 /** Opens the dialog of an action, or is disabled with the reason. */
 export function ActionButton({
@@ -36,7 +36,7 @@ export function ActionButton({
       : { Resource: "service", Access: "write", Segment: subject.ServiceName },
   );
   const reason = useUi().live.connection.value.isStale ? words.leaderless : denial;
-  const label = words[kind][verb];
+  const label = useText(settingText[kind])[verb];
   return (
     <button
       type="button"

@@ -26,7 +26,7 @@ import style from "../../style/overrides.css" with { type: "text" };
 import { cleanServerMessage } from "../../text/server-message.ts";
 import { MaintenanceCommand } from "./maintenance.tsx";
 import { Terms, useSubjectName } from "./terms.tsx";
-import { text } from "./text.ts";
+import { invalidText, settingText, text } from "./text.ts";
 
 /** Captured at the click, so that a live update cannot turn an open dialog into its opposite. */
 export interface Action {
@@ -54,7 +54,7 @@ function targetOf({ Node: node, ServiceID: serviceId, ServiceName: service }: Su
 }
 
 function EndDialog({ action: { kind, subject, current }, onClose, onEnded }: DialogProps): JSX.Element {
-  const words = useText(text)[kind];
+  const words = useText(settingText[kind]);
   const { live, notices } = useUi();
   const name = useSubjectName(subject);
   const end = async (): Promise<void> => {
@@ -82,6 +82,8 @@ function draftOf({ row, current }: Action): Draft {
 function SetDialog({ action, onClose }: DialogProps): JSX.Element {
   const { kind, subject, current, row } = action;
   const words = useText(text);
+  const labels = useText(settingText[kind]);
+  const problems = useText(invalidText);
   const { live, notices } = useUi();
   const name = useSubjectName(subject);
   const [draft, setDraft] = useState(draftOf(action));
@@ -92,11 +94,11 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
     const terms = { reason: draft.reason || undefined, duration: draft.duration.trim() || undefined };
     if (kind === "Drain") await drain(live.agent, targetOf(subject), { ...terms, force });
     else await setWeight(live.agent, targetOf(subject), { ...terms, weight: Number(draft.weight) });
-    notices.notify(words[kind].setDone(name));
+    notices.notify(labels.setDone(name));
   };
   const submit = async (): Promise<void> => {
     const field = invalidField(draft, kind);
-    if (field !== undefined) throw new Error(words.invalid[field]);
+    if (field !== undefined) throw new Error(problems[field]);
     await write(false).catch((error: unknown) => {
       const body = error instanceof StatusError ? error.body : "";
       setOlderServer(hasCode(body, codes.olderServer));
@@ -109,12 +111,12 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
     return <ForceDialog name={name} refusal={refusal.current} onAct={() => write(true)} onClose={onClose} />;
   return (
     <ConfirmDialog
-      title={words[kind].setTitle(name)}
-      act={words[kind].set}
+      title={labels.setTitle(name)}
+      act={labels.set}
       onAct={submit}
       onClose={() => (refusal.current === "" ? onClose() : setForcing(true))}
     >
-      <p>{words[kind].setWhat}</p>
+      <p>{labels.setWhat}</p>
       {subject.ServiceID === "" ? <p>{words.wholeNode}</p> : null}
       {current === undefined ? null : (
         <div class="banner">
