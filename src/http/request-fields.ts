@@ -11,18 +11,20 @@ import type { Codec, JsonValue } from "../wire/schema/codec.ts";
 import { fromJsonValue } from "../wire/schema/struct.ts";
 import { assertKnownFields, fieldsOf } from "./known-fields.ts";
 import { parseJson } from "./respond.ts";
+import { checkStrictQuery } from "./errors/strict-query.ts";
 import { decodePath, HttpError, type QueryParams, type RoutedRequest } from "./types.ts";
 import { parseRfc3339 } from "../lib/text/rfc3339.ts";
 
 /** Returns a parser for the request fields that an operation declares. It throws `HttpError` 400 or `DecodeError`. */
 export function declaredFields(
-  { path, operation: { query = {}, body: codec } }: Entry,
+  { path, operation: { query = {}, body: codec, hasStrictQuery } }: Entry,
   { request: inputs = {}, missing }: RpcBinding,
 ): (request: RoutedRequest) => Promise<Fields> {
   const variablesOf = variableParser(path);
   const readers = Object.entries(inputs).map(([name, input]) => ({ name, read: inputReader(input, query) }));
   const spreadsBody = codec !== undefined && !Object.values(inputs).includes("body");
   return async (request) => {
+    if (hasStrictQuery === true) checkStrictQuery(request.query, query);
     const variables = variablesOf(request);
     if (missing !== undefined && Object.values(variables).includes("")) throw new HttpError(400, missing);
     const body =

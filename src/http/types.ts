@@ -174,6 +174,9 @@ export class QueryParams {
   get(name: string): string {
     return this.#values.get(name)?.[0] ?? "";
   }
+  names(): Iterable<string> {
+    return this.#values.keys();
+  }
   all(name: string): readonly string[] {
     return this.#values.get(name) ?? [];
   }

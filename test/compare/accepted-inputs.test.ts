@@ -66,6 +66,8 @@ test("only flags that destroy data refuse an unclear value", async () => {
     "DELETE queue/dead/a?recurse",
     "PUT agent/leave?force",
     "PUT kv-history/purge?recurse",
+    "PUT override/drain?force",
+    "PUT override/node-drain/a?force",
     "PUT queue/retry/a?recurse",
   ]);
   for (const line of refusing)

@@ -12,7 +12,7 @@ import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { notUnderstood } from "../../fsm/command.ts";
 import { overrideCommand } from "../../fsm/overrides/command.ts";
 import { propose, proposeLarge } from "../../fsm/propose.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { features } from "../../wire/gossip/features.ts";
 import { overrideApply, overrideApplyNode } from "../../wire/overrides/methods.ts";
@@ -24,19 +24,20 @@ import {
 } from "../../wire/overrides/structs.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { getNode, getService } from "../../state/catalog/tables.ts";
-import { getOverride, nodeTarget, settingsOf } from "../../state/overrides/table.ts";
+import { getOverride, instanceTarget, nodeTarget, settingsOf } from "../../state/overrides/table.ts";
 import { startsOverride, settingKindOf } from "../../state/overrides/change.ts";
 import { endangeredServices, type EndangeredService } from "../../state/overrides/guard.ts";
 import { changeStamp } from "../change-stamp.ts";
 import { rowFilter } from "../endpoints/filter.ts";
-import { selectTargets } from "./selection.ts";
+import { invalidOverride, matchesSelector, measureTargets, selectTargets } from "./selection.ts";
 import { shownOverride, overrideListEndpoint } from "./list.ts";
 
 /** Services that a refusal names. */
 const namedMax = 5;
-/** A command with more targets is encoded in time slices, into a buffer of this typical size for each. */
-const unslicedTargetsMax = 128;
-const targetBytes = 128;
+/** Larger targets wait for room in the log, and are encoded in time slices. */
+const smallTargetsBytesMax = 8 * 1024;
+/** Size of a command without its targets. */
+const termsBytesMax = 1024;
 const unmeteredDurationNsMin = 60e9;
 
 const applyToInstances = endpoint({
@@ -45,14 +46,12 @@ const applyToInstances = endpoint({
   handle: async (server, request, caller) => {
     validate(request);
     if (request.ServiceName === "" && (request.Node === "" || request.ServiceID === ""))
-      throw invalid("select a service, or a node and a service ID");
+      throw invalidOverride("select a service, or a node and a service ID");
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
     const view = await currentView(server, caller);
     const targets = await caller.job.run(
       selectTargets(view, request, { authorizer: caller.authorizer, filter }),
     );
-    if (startsOverride(request.Op) && targets.length > overrideLimits.instances)
-      throw invalid(`a request selects at most ${overrideLimits.instances} instances`);
     return change({ server, caller, view }, request, targets);
   },
 });
@@ -64,6 +63,7 @@ const applyToNode = endpoint({
     const view = await currentView(server, caller);
     const [node, record] = [getNode(view, request.Node), getOverride(view, nodeTarget(request.Node))];
     const name = (node ?? record)?.Node ?? request.Node;
+    if (!permits(caller.authorizer, nodeRead, name)) throw new PermissionDeniedError();
     requirePermission(caller.authorizer, "node:write", name);
     const subject = startsOverride(request.Op) ? node : record?.[settingKindOf(request.Op)];
     return change({ server, caller, view }, request, subject ? [nodeTarget(name)] : []);
@@ -77,26 +77,25 @@ async function currentView({ consensus }: ServerContext, { scope }: Caller): Pro
 }
 
 /** As with maintenance, no rate refuses this. To repeat it takes a write that does count, or a minute. */
-function startsDrain({ Op, Node, ServiceID, Duration }: OverrideRequest, scope: Scope): boolean {
+function startsDrain(request: OverrideRequest, scope: Scope): boolean {
+  const { Op, Node, ServiceID, Filter, Duration } = request;
   const service = Op === "drain" && ServiceID !== "" ? getService(scope, Node, ServiceID) : undefined;
+  if (service === undefined || Filter !== "" || !matchesSelector(request, instanceTarget(Node, service)))
+    return false;
   const isLasting = Duration === 0 || Duration >= unmeteredDurationNsMin;
-  return service !== undefined && isLasting && settingsOf(scope, Node, service).Drain === null;
-}
-
-function invalid(problem: string): RpcError {
-  return new RpcError(`${codes.invalidOverride.text}: ${problem}`);
+  return isLasting && settingsOf(scope, Node, service).Drain === null;
 }
 
 function validate({ Op, Weight, Reason, Duration }: OverrideRequest): void {
-  if (!isOverrideOp(Op)) throw invalid("unknown operation");
+  if (!isOverrideOp(Op)) throw invalidOverride("unknown operation");
   if (Op === "weight" && (Weight < 1 || Weight > overrideLimits.weight))
-    throw invalid(
+    throw invalidOverride(
       `the weight must be from 1 to ${overrideLimits.weight}; drain an instance to stop its traffic`,
     );
-  if (Duration < 0) throw invalid("the duration must not be negative");
+  if (Duration < 0) throw invalidOverride("the duration must not be negative");
   if (utf8ByteString(Reason).length > overrideLimits.reasonBytes)
-    throw invalid(`the reason has at most ${overrideLimits.reasonBytes} bytes`);
-  if (/\p{Cc}/u.test(Reason)) throw invalid("the reason must not contain control characters");
+    throw invalidOverride(`the reason has at most ${overrideLimits.reasonBytes} bytes`);
+  if (/\p{Cc}/u.test(Reason)) throw invalidOverride("the reason must not contain control characters");
 }
 
 async function change(
@@ -107,9 +106,14 @@ async function change(
   const { authorizer, job } = caller;
   if (startsOverride(Op)) server.consensus.gate.require(features.overrides);
   if (Targets.length === 0) return unchanged(Op);
+  const bytes = await job.run(measureTargets(Op, Targets));
   // The state machine decides. This only keeps a drain that is bound to fail out of the log.
   if (Op === "drain" && !Force)
     refuseEndangered(authorizer, await job.run(endangeredServices(view, Targets)));
+  const isLarge = bytes > smallTargetsBytesMax;
+  // The request does not tell this size. Targets carry their authorized names, so they stay valid during the wait.
+  using claim = isLarge ? job.claimProposal() : undefined;
+  await claim?.acquire(bytes, caller.signal);
   const body = {
     Op,
     Targets,
@@ -119,13 +123,13 @@ async function change(
     Force,
     Stamp: changeStamp(server, { caller: { authorizer } }),
   };
-  const outcome = await (Targets.length <= unslicedTargetsMax
-    ? propose(server.consensus, overrideCommand, body)
-    : proposeLarge(server.consensus, overrideCommand, {
+  const outcome = await (isLarge
+    ? proposeLarge(server.consensus, overrideCommand, {
         body,
-        capacity: targetBytes * Targets.length,
+        capacity: bytes + termsBytesMax,
         clock: server.clock,
-      }));
+      })
+    : propose(server.consensus, overrideCommand, body));
   assert(outcome !== notUnderstood, "a leader understands its own command");
   refuseEndangered(authorizer, outcome.endangered);
   if (outcome.changed.length === 0) return unchanged(Op);

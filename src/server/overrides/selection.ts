@@ -1,10 +1,13 @@
 /** Selects the instances or records that a request names, and authorizes their change. */
+import * as codes from "../../domain/errors/codes.ts";
+import { overrideLimits } from "../../domain/overrides/limits.ts";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import { permits, enforce } from "../../acl/declared-checks.ts";
 import type { RowFilter } from "../../acl/visible.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { serviceWrite, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
-import { PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { OverrideRequest, OverrideTarget, StoredOverride } from "../../wire/overrides/structs.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -71,6 +74,8 @@ export function* selectTargets(
     const { Node, ServiceID, ServiceName } = found;
     const record = isStart ? undefined : getOverride(scope, found);
     if (!matchesSelector(request, found) || record?.[settingKindOf(request.Op)] === null) continue;
+    // The name also selects its other spellings, which are other services to ACL rules.
+    if (request.ServiceName !== "" && !permits(authorizer, serviceRead, ServiceName)) continue;
     if (filter !== undefined) {
       const row = permits(authorizer, serviceNodeRead, found) ? healthRowOf(scope, found) : undefined;
       if (row === undefined || !filter(row)) continue;
@@ -84,6 +89,30 @@ export function* selectTargets(
   }
   if (foreign !== undefined && named === undefined && targets.length === 0) requireWrite(authorizer, foreign);
   return targets;
+}
+
+/** Encoded size of a target without its names. */
+const targetOverheadBytes = 36;
+
+/** Estimates the size of targets in a log entry. Throws `RpcError` for a selection above the limits. */
+export function* measureTargets(op: string, targets: readonly OverrideTarget[]): SlicedWork<number> {
+  const { instances, selectionBytes } = overrideLimits;
+  if (startsOverride(op) && targets.length > instances)
+    throw invalidOverride(`a request selects at most ${instances} instances`);
+  let bytes = 0;
+  for (const { Node, ServiceID, ServiceName } of targets) {
+    bytes += targetOverheadBytes + utf8ByteString(Node + ServiceID + ServiceName).length;
+    if (bytes > selectionBytes && targets.length > 1)
+      throw invalidOverride(
+        `the selected names and IDs exceed ${selectionBytes} bytes; select fewer instances`,
+      );
+    yield;
+  }
+  return bytes;
+}
+
+export function invalidOverride(problem: string): RpcError {
+  return new RpcError(`${codes.invalidOverride.text}: ${problem}`);
 }
 
 /** Names a stored service only to callers that may read it. */

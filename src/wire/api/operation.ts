@@ -26,6 +26,8 @@ export interface Parameter<Kind extends ParameterKind = ParameterKind> {
   readonly isRequired?: true;
   /** The flag destroys data, so a value that is neither true nor false is rejected. */
   readonly isDestructive?: true;
+  /** Limits a write, so an operation with `hasStrictQuery` rejects an empty, zero or repeated value. */
+  readonly isNarrowing?: true;
   /** Response when this parameter is set, if its shape differs from the default. */
   readonly response?: Content;
 }
@@ -54,6 +56,7 @@ export const integerParameter = (description: string, response?: Content): Param
 export const duration = (description: string): Parameter<"duration"> => ({ kind: "duration", description });
 export const time = (description: string): Parameter<"time"> => ({ kind: "time", description });
 export const required = <P extends Parameter>(parameter: P): P => ({ ...parameter, isRequired: true });
+export const narrowing = <P extends Parameter>(parameter: P): P => ({ ...parameter, isNarrowing: true });
 export const destructive = (parameter: Parameter<"flag">): Parameter<"flag"> => ({
   ...parameter,
   isDestructive: true,
@@ -110,6 +113,8 @@ export interface Operation {
   /** The response is a function of the request and the replies of retainable methods. */
   readonly isRetainable?: boolean;
   readonly query?: Parameters;
+  /** Rejects undeclared parameters. Only for an operation that is declared with `rpc`. */
+  readonly hasStrictQuery?: true;
   readonly body?: Content;
   readonly response: Content;
   /** Status 404 with an empty body means that the resource does not exist. */

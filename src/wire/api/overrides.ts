@@ -4,23 +4,32 @@ import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { overrideApply, overrideApplyNode, overrideList } from "../overrides/methods.ts";
 import { Override } from "../overrides/structs.ts";
 import { list } from "../schema/collections.ts";
-import { area, destructive, duration, flag, integerParameter, required, text } from "./operation.ts";
+import {
+  area,
+  destructive,
+  duration,
+  flag,
+  integerParameter,
+  narrowing,
+  required,
+  text,
+} from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
 import { rpc } from "./rpc-operation.ts";
 
 const selectors = {
-  node: text("Selects the instances on this node."),
-  "service-id": text("Selects the instances with this ID."),
-  service: text("Selects the instances of this service."),
+  node: narrowing(text("Selects the instances on this node.")),
+  "service-id": narrowing(text("Selects the instances with this ID.")),
+  service: narrowing(text("Selects the instances of this service.")),
 } as const;
 const selectorFields = { Node: "?node", ServiceID: "?service-id", ServiceName: "?service" } as const;
 
-const instances = { ...datacenter, ...selectors, ...filter } as const;
+const instances = { ...datacenter, ...selectors, filter: narrowing(filter.filter) } as const;
 const instanceFields = { ...selectorFields, Filter: "?filter" } as const;
 
 const terms = {
   reason: text(`Shown with the override. At most ${overrideLimits.reasonBytes} bytes.`),
-  for: duration("Ends the override after this time. By default, it has no end."),
+  for: narrowing(duration("Ends the override after this time. By default, it has no end.")),
 } as const;
 const drain = {
   ...terms,
@@ -39,6 +48,7 @@ const weightFields = { Reason: "?reason", Duration: "?for", Weight: "?weight" } 
 
 const missing = "Missing node name";
 const writing = {
+  hasStrictQuery: true,
   response: list(Override),
   reply: "Overrides",
   errors: [codes.invalidOverride, codes.noOverrideTarget, codes.lastPassingInstance],
@@ -46,7 +56,7 @@ const writing = {
 
 export const overrideApi = area(
   "Drains and weights",
-  "Proconsul extensions; see [the guide](../operate/drain.md). A write changes all selected instances or none, and returns the records that it changed. It selects by `node` and `service-id`, or by `service`. Its `filter` applies to the rows of `/v1/health/service/{service}` that the token may read.",
+  "Proconsul extensions; see [the guide](../operate/drain.md). A write changes all selected instances or none, and returns the records that it changed. It selects by `node` and `service-id`, or by `service`. Its `filter` applies to the rows of `/v1/health/service/{service}` that the token may read. An unknown parameter, or an empty or repeated selector, gets status 400.",
   {
     "/v1/overrides": {
       GET: rpc(overrideList, {

@@ -1,0 +1,96 @@
+import { expect, test } from "bun:test";
+import { overrideLimits } from "../../domain/overrides/limits.ts";
+import { overrides } from "../../state/overrides/table.ts";
+import { HttpWorld } from "../testing/world.ts";
+
+class World extends HttpWorld {
+  async status(line: string, token?: string): Promise<number> {
+    return (await this.send(line, "", token)).status;
+  }
+
+  async add(Node: string, service: object, query = ""): Promise<void> {
+    const body = { Node, Address: "192.0.2.1", Service: { Service: "web", ...service } };
+    expect((await this.send(`PUT catalog/register${query}`, body)).text).toBe("true");
+  }
+}
+
+async function start(): Promise<World> {
+  const world = new World();
+  await world.add("n1", { ID: "a" });
+  return world;
+}
+
+const writes = ["PUT override/drain?force", "PUT override/weight?weight=2"];
+const ends = ["DELETE override/drain?", "DELETE override/weight?"];
+
+test("an empty, repeated or unknown selector does not widen a write", async () => {
+  const world = await start();
+  for (const line of [...writes, ...ends]) {
+    for (const part of ["node=", "service-id", "filter=", "id=b", "tag=v2", "peer=p", "node=n1&node=n2"])
+      expect(await world.status(`${line}&service=web&${part}`), `${line} ${part}`).toBe(400);
+    expect(await world.status(`${line}&node=n1&service-id=a&service=`)).toBe(400);
+    expect(await world.status(`${line}&service=web&filter=+`)).not.toBe(200);
+    expect(await world.status(`${line.replace(/(\w+)\?/u, "node-$1/n1?")}&service=db`)).toBe(400);
+  }
+  expect(overrides.all(world.store)).toEqual([]);
+  expect(await world.status("PUT override/drain?service=web&force&reason=&dc=&ns=&pretty")).toBe(200);
+});
+
+test("a duration never rounds to no end, and a weight is an integer", async () => {
+  const world = await start();
+  const line = "PUT override/weight?service=web&weight=";
+  for (const rest of [
+    "2&for=",
+    "2&for=0s",
+    "2&for=0.5ns",
+    "2&for=9999999h",
+    "1.5",
+    "1e3",
+    "-1",
+    "9".repeat(15),
+  ])
+    expect(await world.status(line + rest), rest).toBe(400);
+  for (const duration of ["1ns", "1.5ms", "9223372036854775807ns"]) {
+    expect(await world.status(`${line}2&for=${duration}`), duration).toBe(200);
+    const { Time = 0, ExpiresAt = 0 } = overrides.all(world.store)[0]?.Weight ?? {};
+    expect([Number.isSafeInteger(ExpiresAt), ExpiresAt > Time]).toEqual([true, true]);
+  }
+});
+
+test("a hidden name in another case neither shows nor blocks a write", async () => {
+  const world = await start();
+  const token = 'service "WEB" { policy = "write" } node "N1" { policy = "write" }';
+  expect(await world.status("PUT override/drain?service=WEB&force", token)).toBe(404);
+  await world.add("n2", { ID: "b", Service: "WEB" });
+  const reader = `${token} service "web" { policy = "read" }`;
+  expect(await world.status("PUT override/drain?service=WEB&force", reader)).toBe(403);
+  expect(await world.status("PUT override/drain?service=web&force")).toBe(200);
+  expect(await world.status("DELETE override/drain?service=WEB", token)).toBe(200);
+  expect(overrides.all(world.store)).toMatchObject([{ ServiceName: "web" }]);
+  const { status, text } = await world.send("PUT override/node-drain/N1", "", token);
+  expect([status, text.includes("n1")]).toEqual([403, false]);
+});
+
+test("long IDs do not make an unbounded log entry", async () => {
+  const world = new World();
+  const count = 16;
+  const ID = "x".repeat(overrideLimits.selectionBytes / count);
+  for (let at = 0; at < count; at += 1) {
+    await world.add(`n${at}`, { ID });
+    expect(await world.status(`PUT override/weight?service=web&weight=2&node=n${at}`)).toBe(200);
+  }
+  for (const line of ["PUT override/drain?service=web&force", "DELETE override/weight?service=web"])
+    expect(await world.status(line)).toBe(400);
+  expect(await world.status("DELETE override/weight?service=web&node=n1")).toBe(200);
+});
+
+test("a drain that may select nothing counts toward the rate", async () => {
+  const world = new World();
+  await world.send("PUT namespace", { Name: "team", Quota: { RequestsPerSecond: 1 } });
+  await world.add("n1", { ID: "a" }, "?ns=team");
+  const line = "PUT override/drain?ns=team&node=n1&service-id=a&force";
+  const statuses: number[] = [];
+  for (const rest of ["&filter=Service.ID==b", "&service=db", "", ""])
+    statuses.push(await world.status(line + rest));
+  expect(statuses).toEqual([429, 429, 200, 429]);
+});
