@@ -20,6 +20,8 @@ const paths = {
   },
 } as const;
 
+const targetFields = ["node", "id", "service", "filter", "all"];
+
 type Route = Omit<RouteCall, "method">;
 
 export function openOverrides(exchange: Exchange): Overrides {
@@ -54,6 +56,9 @@ function routeOf(
   target: OverrideSelector & { readonly all?: boolean },
   terms: RouteCall["parameters"] = {},
 ): Route {
+  const unknown = Object.keys(target).find((name) => !targetFields.includes(name));
+  if (unknown !== undefined)
+    throw new TypeError(`overrides: unknown target field "${unknown}"; use ${targetFields.join(", ")}`);
   for (const name of ["node", "id", "service", "filter"] as const)
     if (name in target && !target[name]) throw new TypeError(`overrides: ${name} must not be empty`);
   if (target.all !== true)
