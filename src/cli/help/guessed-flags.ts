@@ -11,6 +11,10 @@ const guesses: readonly (readonly [guessed: readonly string[], meant: string])[]
   [["lease", "ex", "expire"], "ttl"],
   [["y", "force"], "yes"],
   [["verbose", "wide"], "detailed"],
+  [["service"], "name"],
+  [["service-id", "instance"], "id"],
+  [["duration", "ttl", "until"], "for"],
+  [["tag", "tags"], "add-tag"],
 ];
 
 /** Returns the line that follows the error for an unknown flag. */

@@ -1,6 +1,8 @@
 /** Sends the write of `services drain`, `undrain` or `weight`, and reports its outcome. */
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { listOverrides, type Override, type OverrideTarget } from "../../../client/overrides/overrides.ts";
+import { invalidFilter } from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { clientOf, clientSettings } from "../../client-flags.ts";
 import { CommandFailure } from "../../command.ts";
@@ -17,6 +19,8 @@ interface Change {
   readonly send: (client: HttpClient, target: OverrideTarget) => Promise<readonly Override[]>;
   readonly render: (row: Override) => string;
 }
+
+const filterAdvice = `\nFields start with Node, Service or Checks, as in -filter='"canary" in Service.Tags'.`;
 
 const nouns = { Drain: "drain", Weight: "weight override" } as const;
 
@@ -40,7 +44,8 @@ export async function applyChange(
     if (isNoMatch(error)) await requireKnownNames();
     if (isNoMatch(error) && target.filter !== undefined)
       throw new CommandFailure(`Error ${action}: -filter matches no instance that the token may read.`);
-    throw new CommandFailure(`Error ${action}: ${failureText(error)}`);
+    const text = failureText(error);
+    throw new CommandFailure(`Error ${action}: ${text}${hasCode(text, invalidFilter) ? filterAdvice : ""}`);
   }
   // Ending an override twice succeeds, but a misspelled name must not.
   if (changed.length === 0) await requireKnownNames();

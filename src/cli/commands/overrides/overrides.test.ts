@@ -16,6 +16,10 @@ test.each([
   ["drain -name=web -filter=", "-filter must not be empty"],
   ["drain -name=web -for=0s", "-for must be positive"],
   ["drain -name=web -format=xml", "Invalid -format"],
+  ["drain -service=web", "Did you mean -name?"],
+  ["drain -service-id=web", "Did you mean -id?"],
+  ["drain -duration=20s", "Did you mean -for?"],
+  ["update -tag=v2", "Did you mean -add-tag?"],
   ["weight -name=web", "Specify -weight"],
   ["weight -name=web -weight=0", 'use "services drain"'],
   ["weight -name=web -reset -for=1m", "cannot be combined"],
@@ -31,6 +35,14 @@ test("a write goes to the given namespace and datacenter", async () => {
   });
   const query = new URL(sent[0]?.target ?? "", "http://agent").searchParams;
   expect(Object.fromEntries(query)).toEqual({ service: "web", ns: "team", dc: "dc2" });
+});
+
+test("an invalid filter gets an example", async () => {
+  const body = 'Failed to create boolean expression evaluator: Selector "Tags" is not valid';
+  const { exit, stderr } = await run("services drain -name=web -filter=Tags==x", {
+    respond: () => ({ status: 400, body }),
+  });
+  expect([exit, stderr]).toEqual([1, expect.stringContaining("in Service.Tags")]);
 });
 
 const health = (overrides: FakeReply): Promise<FakeOutcome> =>
