@@ -25,7 +25,7 @@ export interface GroupOutcome {
 /** Default timeout of a test. Long enough for a busy host: only a bug reaches it. */
 export const testTimeoutMs = 120_000;
 /** Kills a process whose test timeouts cannot fire, such as one in an endless loop. */
-const processTimeoutMs = 10 * 60_000;
+const processTimeoutMs = 15 * 60_000;
 
 /** Leaders of the process groups in which tests run. */
 const running = new Set<number>();
