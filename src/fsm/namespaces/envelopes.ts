@@ -33,6 +33,7 @@ import { assert } from "../../lib/assert.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { afterWork } from "../../lib/async/sliced-work.ts";
 import { checks } from "../../state/catalog/tables.ts";
+import { hasOverrides } from "../../state/overrides/table.ts";
 
 /** A refusal by the envelope. The proposer throws it, since the inner command's result may be of any type. */
 export class NamespaceRefusal extends Refusal {}
@@ -95,7 +96,8 @@ export function withinQuota(
       afterWork(apply(), (result) => {
         // The check of a drain counts from the next write on, and never refuses the one that adds it.
         const usage = usageOf(store);
-        const after = { ...usage, Checks: usage.Checks - Math.max(0, drainCount() - drainsBefore) };
+        const addedCount = hasOverrides(store) ? Math.max(0, drainCount() - drainsBefore) : 0;
+        const after = { ...usage, Checks: usage.Checks - addedCount };
         const problem = quotaProblem(store, limits, { before, after });
         return problem === undefined ? result : new NamespaceRefusal(problem);
       }),

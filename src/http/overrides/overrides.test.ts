@@ -129,12 +129,27 @@ test("no catalog write changes, moves or forges the check", async () => {
   for (const Check of [own, { ...own, ServiceID: "" }, { ...own, CheckID: checkId.toUpperCase() }]) {
     const { text } = await world.send("PUT catalog/register", { Node: "n1", SkipNodeUpdate: true, Check });
     expect(text).toContain("reserved for a drain");
-    for (const Verb of ["set", "delete"])
-      expect((await world.send("PUT txn", [{ Check: { Verb, Check } }])).status).toBe(409);
+    expect((await world.send("PUT txn", [{ Check: { Verb: "set", Check } }])).status).toBe(409);
+    await world.ok("PUT txn", [{ Check: { Verb: "delete", Check } }]);
   }
   const Check = { ...own, CheckID: `${checkId}-2`, Type: "drain" };
   await world.send("PUT catalog/register", { Node: "n1", SkipNodeUpdate: true, Check });
   expect(nodeChecks(world.store, "n1")).toEqual(before);
+});
+
+test("a transaction reads a drain's check, and deletes it with its instance unless it fails", async () => {
+  const world = await start();
+  await world.ok(`PUT override/drain?${a}`);
+  const Check = { Node: "n1", CheckID: checkId, ServiceID: "a" };
+  const ops = [
+    { Check: { Verb: "get", Check } },
+    { Check: { Verb: "delete", Check } },
+    { Service: { Verb: "delete", Node: "n1", Service: { ID: "a", Service: "web" } } },
+  ];
+  expect((await world.send("PUT txn", [...ops, { KV: { Verb: "get", Key: "missing" } }])).status).toBe(409);
+  expect([world.drained(), await world.ok("GET overrides")]).toMatchObject([["a"], [{ IsAbsent: false }]]);
+  await world.ok("PUT txn", ops);
+  expect([world.drained(), await world.ok("GET overrides")]).toMatchObject([[], [{ IsAbsent: true }]]);
 });
 
 test.each([true, false])("the check leaves its ID to another one (drained first: %p)", async (isFirst) => {

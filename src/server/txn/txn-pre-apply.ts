@@ -104,8 +104,10 @@ function checkedOp(checking: Checking, op: TxnOp): TxnOp {
   }
   if (op.Check !== null) {
     const Check = checkedCheck(checking, op.Check.Check);
-    if (op.Check.Verb === "set" || op.Check.Verb === "cas") refusePlainLease(caller.scope, Check);
-    refuseDrainCheck(caller.scope, Check);
+    if (op.Check.Verb === "set" || op.Check.Verb === "cas") {
+      refusePlainLease(caller.scope, Check);
+      refuseDrainCheck(caller.scope, Check);
+    }
     return { ...op, Check: { ...op.Check, Check } };
   }
   if (op.Session !== null) {

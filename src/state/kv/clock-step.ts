@@ -22,7 +22,7 @@ class AppliedSteps {
 /** The latest steps that this server has applied since it loaded a snapshot. */
 export const appliedClockSteps = new Cell("clock-steps", "cluster", () => new AppliedSteps());
 
-/** Like a renewal, it raises no index and records no version. */
+/** Keys keep their indexes and get no version, as in a renewal. Overrides with an end get the step's index. */
 export function* applyClockStep(
   store: Scope,
   index: number,
