@@ -16,6 +16,8 @@ import { fast, network } from "../../tools/harness/server-cluster.ts";
 const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const timeoutMs = 240_000;
 const config = `acl { enabled = true, default_policy = "deny", tokens { initial_management = "${secret}", agent = "${secret}" } }`;
+/** An election on a busy host would fail the download. */
+const steady = "performance { raft_multiplier = 5 }";
 
 async function logIn(page: Page): Promise<void> {
   await page.getByLabel("Token", { exact: true }).fill(secret);
@@ -39,7 +41,11 @@ describeInBrowser("a cluster of three servers", () => {
     cluster = new Cluster(network(3));
     const join = ["-server", "-bootstrap-expect=3", `-retry-join=${cluster.network.address(1)}`];
     const start = (host: number): ClusterAgent =>
-      cluster.start({ name: `s${host}`, host, args: [...join, ...fast(cluster), "-ui", `-hcl=${config}`] });
+      cluster.start({
+        name: `s${host}`,
+        host,
+        args: [...join, ...fast(cluster), "-ui", `-hcl=${config}`, `-hcl=${steady}`],
+      });
     servers = [start(1), start(2), start(3)];
     await put("/v1/kv/color", "blue");
     await put("/v1/operator/backup", '{"MaxAge": "24h"}');
@@ -57,7 +63,9 @@ describeInBrowser("a cluster of three servers", () => {
       await page.getByText(/^\d+ of \d+ checks pass\.$/u).waitFor();
       await page.getByText("Mesh root CA").waitFor();
       await page.getByRole("button", { name: "Download a snapshot…" }).click();
-      const download = page.waitForEvent("download");
+      const download = page.waitForEvent("download").catch(async (cause: unknown) => {
+        throw new Error(`no download: ${(await page.getByRole("dialog").allInnerTexts()).join()}`, { cause });
+      });
       await page.getByRole("button", { name: "Download", exact: true }).click();
       expect(Bun.gunzipSync(readFileSync(await (await download).path())).length).toBeGreaterThan(0);
       await page.getByRole("group", { name: "Last verified backup" }).getByText("Verified at").waitFor();

@@ -5,5 +5,6 @@ export function saveFile(name: string, parts: BlobPart[]): void {
   link.href = url;
   link.download = name;
   link.click();
-  URL.revokeObjectURL(url);
+  // A browser may start the download only after the click has returned.
+  setTimeout(() => URL.revokeObjectURL(url), 40_000);
 }
