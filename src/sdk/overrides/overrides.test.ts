@@ -1,13 +1,14 @@
 import { expect, test } from "bun:test";
 import type { Exchange } from "../exchange.ts";
 import { openOverrides } from "./overrides.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
 
 test.each(["serviceId", "tag", "namespace"])("the target field %s is refused, not ignored", async (name) => {
   const overrides = openOverrides({} as Exchange);
   const target = { service: "web", [name]: "x" };
   const message = `unknown target field "${name}"`;
-  await expect(overrides.drain(target)).rejects.toThrow(message);
-  await expect(overrides.undrain(target)).rejects.toThrow(message);
-  await expect(overrides.setWeight(target, 2)).rejects.toThrow(message);
-  await expect(overrides.resetWeight(target)).rejects.toThrow(message);
+  expect(String(await rejection(overrides.drain(target)))).toContain(message);
+  expect(String(await rejection(overrides.undrain(target)))).toContain(message);
+  expect(String(await rejection(overrides.setWeight(target, 2)))).toContain(message);
+  expect(String(await rejection(overrides.resetWeight(target)))).toContain(message);
 });
