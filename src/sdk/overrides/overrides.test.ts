@@ -7,8 +7,8 @@ test.each(["serviceId", "tag", "namespace"])("the target field %s is refused, no
   const overrides = openOverrides({} as Exchange);
   const target = { service: "web", [name]: "x" };
   const message = `unknown target field "${name}"`;
-  expect(String(await rejection(overrides.drain(target)))).toContain(message);
-  expect(String(await rejection(overrides.undrain(target)))).toContain(message);
-  expect(String(await rejection(overrides.setWeight(target, 2)))).toContain(message);
-  expect(String(await rejection(overrides.resetWeight(target)))).toContain(message);
+  expect(await rejection(overrides.drain(target))).toThrow(message);
+  expect(await rejection(overrides.undrain(target))).toThrow(message);
+  expect(await rejection(overrides.setWeight(target, 2))).toThrow(message);
+  expect(await rejection(overrides.resetWeight(target))).toThrow(message);
 });
