@@ -51,6 +51,5 @@ export function gatewayCluster(
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),
     ...more,
   };
-  if (named.length > 0) return { cluster, endpoints: [] };
-  return { cluster, endpoints: [loadAssignment(name, { ...instances, hasPanicMode: true }, context)] };
+  return { cluster, endpoints: named.length === 0 ? [loadAssignment(name, instances, context)] : [] };
 }
