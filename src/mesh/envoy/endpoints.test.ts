@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { hostnameInstances } from "./clusters/dns-clusters.ts";
 import { loadAssignment } from "./endpoints.ts";
+import { withCriticalCheck } from "./testing/critical-check.ts";
+import { instance } from "./testing/states.ts";
 
 const instancesAt = (Address: string): readonly CheckServiceNode[] =>
   [-1, 65_535, 65_536].map((Port) => CheckServiceNode.fromJson({ Service: { Address, Port } }, ""));
@@ -16,4 +18,15 @@ test("omits instances with an invalid port, for which Envoy would reject the who
   expect(JSON.stringify(assignment).match(/"portValue":[-\d]+/gu)).toEqual(['"portValue":65535']);
   expect(warnings).toHaveLength(2);
   expect(hostnameInstances(instancesAt("db.example"), "dc1")).toMatchObject([{ Service: { Port: 65_535 } }]);
+});
+
+test("a drained mesh gateway does not take the health of the service behind it", () => {
+  const gateway = instance("gateway", { address: "192.0.2.1" });
+  const nodes = [gateway, withCriticalCheck(gateway, "drain")];
+  const assignment = loadAssignment(
+    "db",
+    { nodes, onlyPassing: false, health: "HEALTHY" },
+    { here: { datacenter: "dc1" }, warn: () => undefined, assignments: new WeakMap() },
+  );
+  expect(JSON.stringify(assignment).match(/\w*HEALTHY/gu)).toEqual(["HEALTHY", "UNHEALTHY"]);
 });

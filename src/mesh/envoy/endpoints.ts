@@ -1,4 +1,5 @@
 /** Builds load assignments (EDS): endpoint addresses, health and weights. */
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { collectSliced, completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
@@ -14,8 +15,10 @@ export interface Instances {
   readonly nodes: readonly CheckServiceNode[];
   /** Treats instances in warning state as unhealthy. */
   readonly onlyPassing: boolean;
-  /** Overrides the health of all endpoints, for gateways in front of the real instances. */
+  /** Overrides the health of all endpoints that are not drained, for gateways in front of the real instances. */
   readonly health?: Health;
+  /** Omits drained instances, since Envoy then ignores health once less than half of the endpoints are healthy. */
+  readonly hasPanicMode?: boolean;
 }
 
 export type Health = "HEALTHY" | "UNHEALTHY";
@@ -30,8 +33,8 @@ interface Viewer {
 }
 
 export function loadAssignment(cluster: string, instances: Instances, from: Viewer): Message {
-  const { nodes, onlyPassing, health } = instances;
-  const key = JSON.stringify([cluster, onlyPassing, health, from.here.datacenter]);
+  const { nodes, onlyPassing, health, hasPanicMode } = instances;
+  const key = JSON.stringify([cluster, onlyPassing, health, hasPanicMode, from.here.datacenter]);
   const known = getOrCreate(from.assignments, nodes, () => new Map());
   return getOrCreate(known, key, () => assignmentOf(cluster, instances, from));
 }
@@ -78,6 +81,8 @@ function lbEndpointOf(
     from,
   }: { readonly cluster: string; readonly instances: Instances; readonly from: Viewer },
 ): Message | undefined {
+  const isDrained = (node.Checks ?? []).some(isDrainCheck);
+  if (isDrained && instances.hasPanicMode === true) return undefined;
   const { address, port } = addressFrom(node, from.here.datacenter);
   // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
   if (parseIp(address) === undefined) {
@@ -94,7 +99,7 @@ function lbEndpointOf(
   const { health, weight } = healthOf(node, instances.onlyPassing);
   return {
     endpoint: { address: socketAddress(address, port) },
-    healthStatus: instances.health ?? health,
+    healthStatus: isDrained ? health : (instances.health ?? health),
     loadBalancingWeight: weight,
   };
 }

@@ -51,5 +51,6 @@ export function gatewayCluster(
       : hostnameClusterFields(name, { ...instances, nodes: named }, { ...from, type })),
     ...more,
   };
-  return { cluster, endpoints: named.length === 0 ? [loadAssignment(name, instances, context)] : [] };
+  if (named.length > 0) return { cluster, endpoints: [] };
+  return { cluster, endpoints: [loadAssignment(name, { ...instances, hasPanicMode: true }, context)] };
 }
