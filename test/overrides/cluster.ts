@@ -104,11 +104,11 @@ export class ConsulAgent {
     await agent.until("a sync", () =>
       Promise.resolve(/Synced node info|Node info in sync/u.test(agent.output)),
     );
-    // Consul 1.7 starts with the legacy ACL protocol, and switches on a timer once it knows a server.
-    if (/Version: 'v?1\.7\./u.test(agent.output))
-      await agent.until("current ACLs", () =>
-        Promise.resolve(agent.output.includes("out of legacy ACL mode")),
-      );
+    // Consul 1.7 starts with the legacy ACL protocol, and denies all tokens until it has switched.
+    const api = new ApiCaller({ httpUrl: host.url }, root);
+    await agent.until("a resolved token", async () =>
+      (await api.send("GET agent/self")).includes("NodeName"),
+    );
   }
 
   /** Forces a full sync by changing the agent's token. It ends by deregistering the drain checks of `ids`. */
