@@ -176,6 +176,6 @@ export function requestKey(
 }
 
 export function isSameVariant({ vary }: Pick<Recording, "vary">, request: HttpRequest): boolean {
-  for (const [name, value] of vary) if (request.header(name) !== value) return false;
+  for (const name of vary.keys()) if (request.header(name) !== vary.get(name)) return false;
   return true;
 }

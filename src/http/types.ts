@@ -145,7 +145,7 @@ export class QueryParams {
   readonly unclearFlags: string[] = [];
   constructor(search: string) {
     if (search === "") return;
-    const parts = search.split("&", parametersMax + 1);
+    const parts = search.includes("&") ? search.split("&", parametersMax + 1) : [search];
     if (parts.length > parametersMax)
       throw new HttpError(400, `Too many query parameters: at most ${parametersMax}`);
     for (const part of parts) {

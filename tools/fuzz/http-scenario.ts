@@ -10,6 +10,7 @@ import { Gzip } from "../../src/runtime/http/gzip.ts";
 import { FakeSocket } from "./fake-socket.ts";
 import { SyncEventLoop } from "./sync-event-loop.ts";
 import { LastResponse } from "../../src/runtime/http/last-response.ts";
+import { FieldRenderer } from "../../src/wire/http/response-head.ts";
 
 const headBytesMax = 8 * 1024;
 const bodyBytesMax = 2_000;
@@ -44,7 +45,7 @@ function answersTo(input: Uint8Array, cut: () => number, rng?: Rng): readonly st
   const socket = new FakeSocket();
   const connection = new HttpConnection(
     socket.asSocket,
-    { ...shared, last: new LastResponse(), repeats: undefined },
+    { ...shared, fields: new FieldRenderer(), last: new LastResponse(), repeats: undefined },
     { app: handle, defer: turns.defer },
   );
   for (let at = 0; at < input.length;) {

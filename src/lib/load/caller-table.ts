@@ -23,7 +23,7 @@ export interface Row {
   readonly accessor: string;
   readonly address: string;
   readonly operation: string;
-  readonly cells: number[];
+  readonly cells: Float64Array;
   watches: number;
   isEvicted: boolean;
 }
@@ -94,7 +94,14 @@ export class CallerTable {
   }
 
   #newRow(accessor: string, address: string, operation: string): Row {
-    return { accessor, address, operation, cells: [...this.#inherited], watches: 0, isEvicted: false };
+    return {
+      accessor,
+      address,
+      operation,
+      cells: Float64Array.from(this.#inherited),
+      watches: 0,
+      isEvicted: false,
+    };
   }
 
   #insert(row: Row): void {
@@ -123,17 +130,17 @@ export class CallerTable {
   }
 }
 
-function increase(cells: number[], at: number, by: number): void {
+function increase(cells: Float64Array, at: number, by: number): void {
   cells[at] = (cells[at] ?? 0) + by;
 }
 
-function sumOf(cells: readonly number[], first: number): number {
+function sumOf(cells: ArrayLike<number>, first: number): number {
   let sum = 0;
   for (let at = first; at < cells.length; at += width) sum += cells[at] ?? 0;
   return sum;
 }
 
-function usageOf(cells: readonly number[]): Usage {
+function usageOf(cells: ArrayLike<number>): Usage {
   return {
     requests: sumOf(cells, column.requests),
     errors: sumOf(cells, column.errors),
@@ -142,6 +149,6 @@ function usageOf(cells: readonly number[]): Usage {
   };
 }
 
-function rankOf(cells: readonly number[], watches: number): number {
+function rankOf(cells: ArrayLike<number>, watches: number): number {
   return weightOf(usageOf(cells), watches) + sumOf(cells, column.credit);
 }

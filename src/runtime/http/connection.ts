@@ -15,7 +15,7 @@ import type { Socket } from "node:net";
 import type { HttpBody, HttpResponse } from "../../http/types.ts";
 import type { RepeatCache } from "../../lib/retention/repeat-cache.ts";
 import { RequestHeadParser } from "../../wire/http/request-head.ts";
-import { fieldLines, hasBody, errorBody, statusLine } from "../../wire/http/response-head.ts";
+import { hasBody, errorBody, statusLine, type FieldRenderer } from "../../wire/http/response-head.ts";
 import { HttpSyntaxError } from "../../wire/http/syntax-error.ts";
 import type { RequestBody } from "./body.ts";
 import type { Channel } from "./channel.ts";
@@ -46,6 +46,7 @@ export interface ConnectionOptions {
   /** Write timeout: a client that reads nothing for this long is dropped. */
   readonly unreadMs: number;
   readonly date: HttpDate;
+  readonly fields: FieldRenderer;
   readonly last: LastResponse;
   readonly gzip: Gzip;
   readonly repeats: RepeatCache<RepeatedResponse> | undefined;
@@ -59,6 +60,7 @@ export class HttpConnection {
   readonly #heads = new RequestHeadParser();
   readonly #input = new HttpInput();
   readonly #watch = new SlowClientDetector();
+  #remoteAddress: string | undefined;
   #requestCount = 0;
   /** The request in progress. */
   #current: ConnectionRequest | undefined;
@@ -124,7 +126,7 @@ export class HttpConnection {
   }
 
   get remoteAddress(): string {
-    return this.#socket.remoteAddress ?? "";
+    return (this.#remoteAddress ??= this.#socket.remoteAddress ?? "");
   }
 
   get remotePort(): number | undefined {
@@ -271,7 +273,8 @@ export class HttpConnection {
   #headLines(request: ConnectionRequest, { status, headers }: HttpResponse, keeps: boolean): string {
     const { minor } = request.head;
     const connection = keeps ? (minor === 0 ? "Connection: keep-alive\r\n" : "") : "Connection: close\r\n";
-    return `${statusLine(minor, status)}${fieldLines(headers)}Vary: Accept-Encoding\r\nDate: ${this.#options.date.text()}\r\n${connection}`;
+    const { fields, date } = this.#options;
+    return `${statusLine(minor, status)}${fields.render(headers)}Vary: Accept-Encoding\r\nDate: ${date.text()}\r\n${connection}`;
   }
 
   /** Returns `undefined` if fully written, else a promise that is true once the rest is written. */

@@ -13,6 +13,7 @@ import type { Http2Acceptor } from "./http2/server.ts";
 import { httpsRequiredResponse, refuse } from "./refusals.ts";
 import { sweepIntervalMs, sweepRules, type ReadTimeouts } from "./slow-clients.ts";
 import { LastResponse } from "./last-response.ts";
+import { FieldRenderer } from "../../wire/http/response-head.ts";
 
 /** Grace period for responses in progress when the listener closes. */
 const closeGraceMs = 250;
@@ -57,6 +58,7 @@ export class HttpConnections {
       headBytesMax: limits.headerBytesMax ?? headBytesMaxDefault,
       unreadMs: limits.unreadMs ?? unreadMsDefault,
       date: new HttpDate(),
+      fields: new FieldRenderer(),
       last: new LastResponse(),
       gzip: new Gzip(retention),
       repeats: permitWords && new RepeatCache(retention, permitWords),

@@ -59,8 +59,8 @@ export class HttpInput {
     this.#lineEnd ??= this.#firstLineEnd(from);
     const isBare = this.#lineEnd === "\n";
     const terminator = isBare ? "\n\n" : "\r\n\r\n";
-    const at = this.#buffer.indexOf(terminator, from, "latin1");
-    if (at < 0 || at + terminator.length > this.#end) {
+    const at = this.#indexOf(terminator, from);
+    if (at < 0) {
       const isMixed = isBare
         ? this.#buffer.subarray(from, this.#end).includes(0x0d)
         : this.#hasBareLineFeed(from);
@@ -99,16 +99,26 @@ export class HttpInput {
   }
 
   #firstLineEnd(from: number): "\r\n" | "\n" | undefined {
-    const at = this.#buffer.indexOf(0x0a, from);
-    if (at < 0 || at >= this.#end) return undefined;
+    const at = this.#indexOf("\n", from);
+    if (at < 0) return undefined;
     return at === this.#start || this.#buffer[at - 1] === 0x0d ? "\r\n" : "\n";
   }
 
   #hasBareLineFeed(from: number): boolean {
-    for (let at = this.#buffer.indexOf(0x0a, from); at >= 0 && at < this.#end;) {
+    for (let at = this.#indexOf("\n", from); at >= 0; at = this.#indexOf("\n", at + 1))
       if (at === this.#start || this.#buffer[at - 1] !== 0x0d) return true;
-      at = this.#buffer.indexOf(0x0a, at + 1);
-    }
     return false;
+  }
+
+  /** Finds a sequence of CR and LF, or returns -1. For a usual head, this costs less than a call of `Buffer.indexOf`. */
+  #indexOf(lineEnds: string, from: number): number {
+    const buffer = this.#buffer;
+    const { length } = lineEnds;
+    for (let at = from; at + length <= this.#end; at += (buffer[at + length - 1] ?? 0) > 0x0d ? length : 1) {
+      let left = length;
+      while (left > 0 && buffer[at + left - 1] === lineEnds.charCodeAt(left - 1)) left -= 1;
+      if (left === 0) return at;
+    }
+    return -1;
   }
 }

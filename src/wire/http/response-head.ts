@@ -33,6 +33,7 @@ const allLineBreaks = /[\r\n\0]/g;
 
 /** Renders the status line with its CR LF. Not used for 1xx responses. */
 export function statusLine(minor: 0 | 1, status: number): string {
+  if (status === 200 && minor === 1) return "HTTP/1.1 200 OK\r\n";
   return `HTTP/1.${minor} ${status} ${reasons[status] ?? `status code ${status}`}\r\n`;
 }
 
@@ -42,14 +43,35 @@ export function errorBody(status: number, detail: string): string {
   return detail === reason ? `${status} ${reason}` : `${status} ${reason}: ${detail}`;
 }
 
-/** Renders header lines. Replaces line breaks in values with spaces, against header injection. */
-export function fieldLines(headers: Readonly<Record<string, string>>): string {
-  let text = "";
-  for (const name in headers) {
-    const value = headers[name] as string;
-    text += `${name}: ${lineBreaks.test(value) ? value.replace(allLineBreaks, " ") : value}\r\n`;
+interface Field {
+  readonly name: string;
+  readonly value: string;
+  readonly line: string;
+}
+
+/** Renders header lines. Keeps the last line of each position, since most responses differ only in their index. */
+export class FieldRenderer {
+  readonly #last: Field[] = [];
+
+  render(headers: Readonly<Record<string, string>>): string {
+    let text = "";
+    let at = 0;
+    for (const name in headers) {
+      const value = headers[name] as string;
+      let field = this.#last[at];
+      if (field?.name !== name || field.value !== value) this.#last[at] = field = renderField(name, value);
+      text += field.line;
+      at += 1;
+    }
+    return text;
   }
-  return text;
+}
+
+/** Replaces line breaks in the value with spaces, against header injection. */
+function renderField(name: string, value: string): Field {
+  const safe = lineBreaks.test(value) ? value.replace(allLineBreaks, " ") : value;
+  // Unlike `+`, `join` returns a flat string, which each response copies in one piece.
+  return { name, value, line: [name, ": ", safe, "\r\n"].join("") };
 }
 
 export function hasBody(status: number): boolean {
