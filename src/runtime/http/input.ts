@@ -110,7 +110,7 @@ export class HttpInput {
     return false;
   }
 
-  /** Finds a sequence of CR and LF, or returns -1. For a usual head, this costs less than a call of `Buffer.indexOf`. */
+  /** Finds a sequence of CR and LF, or returns -1. For a usual head, this costs less than `Buffer.indexOf`. */
   #indexOf(lineEnds: string, from: number): number {
     const buffer = this.#buffer;
     const { length } = lineEnds;
