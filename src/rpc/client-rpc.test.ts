@@ -10,8 +10,16 @@ import { kvsApply, kvsGet } from "../wire/rpc/methods.ts";
 import { IndexedDirEntries, KeyRequest, KVSRequest, DirEntry } from "../wire/kv/structs.ts";
 import { callTimeoutMs } from "./call-timeout.ts";
 import { ClientRpc } from "./client-rpc.ts";
+import { RemoteDatacenters } from "./failover/remote-datacenters.ts";
 import type { RpcServer } from "./service.ts";
-import { testMethod, startTestRpcServer, type TestRpcServer } from "./testing/kit.ts";
+import { defaultRpcListenerOptions, RpcListener } from "./rpc-server.ts";
+import {
+  noSnapshots,
+  testMethod,
+  testService,
+  startTestRpcServer,
+  type TestRpcServer,
+} from "./testing/kit.ts";
 
 const timeouts = {
   rpcClientTimeoutMs: 60_000,
@@ -95,6 +103,39 @@ test("fails over from an unreachable server and keeps using the new one", async 
   expect(await reply).toMatchObject({ Index: 3, ConsistencyLevel: "stale" });
   expect(servers.map(({ name }) => name)).toEqual(["s1", "gone"]);
   expect(calls).toHaveLength(1);
+});
+
+const callers = {
+  "a client agent": client,
+  "another datacenter": ({ pool, clock }: TestRpcServer, servers: RpcServer[]) =>
+    new RemoteDatacenters({
+      pool,
+      clock,
+      serversOf: () => servers,
+      isKnown: () => true,
+      gossipRoundTripMs: () => 1,
+      random: () => 0,
+    }).rpc("dc2"),
+};
+
+test.each(Object.entries(callers))("%s takes an unknown method only to a newer server", async (_, caller) => {
+  let writes = 0;
+  const old = await startTestRpcServer({ methods: [] });
+  const service = testService([testMethod(kvsApply, async () => (writes += 1) > 0)]);
+  const { address } = await new RpcListener(
+    { service, snapshots: noSnapshots, clock: old.clock, log: silentLog, metrics: noMetrics },
+    defaultRpcListenerOptions,
+  ).listen(old.network.host("10.0.0.3"), { host: "10.0.0.3", port: 8300 });
+  const serversWith = (featureLevel: number): RpcServer[] => [
+    { ...old.server, featureLevel: 12 },
+    { name: "s2", rpc: address, featureLevel },
+  ];
+
+  const refusal = await failure(caller(old, serversWith(12)).call(kvsApply, KVSRequest.zero));
+  expect(refusal.message).toContain("rpc: can't find service");
+  const servers = serversWith(13);
+  expect(await caller(old, servers).call(kvsApply, KVSRequest.zero)).toBe(true);
+  expect([writes, servers[0]?.name]).toEqual([1, "s1"]);
 });
 
 test("retries without a leader until the hold timeout", async () => {

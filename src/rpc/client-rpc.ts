@@ -31,9 +31,10 @@ import { isServerFailure, type ServerCaller } from "./call-server.ts";
 import { IndexVerifier } from "./index-verifier.ts";
 import { readStale, suitsReplicas, type ReadRequest, type ReplicaSource } from "./replica-reads.ts";
 import type { PoolCall } from "./rpc-pool.ts";
+import { findNewerServers } from "./failover/newer-servers.ts";
 import { OutageProbe } from "./failover/outage-probe.ts";
 import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
-import { tryEach } from "./failover/try-each.ts";
+import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
@@ -187,9 +188,10 @@ export class ClientRpc implements Rpc {
     const firstMs = clock.monotonicMs();
     let sinceMs = firstMs;
     let tried: Set<string> | undefined;
+    let newer: RpcServer | undefined;
     for (let attempt = 1; ; attempt += 1) {
       const server =
-        (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
+        newer ?? (to === "voters" ? servers.findVoter(tried) : undefined) ?? this.#serverFor(method, request);
       if (server === undefined) {
         metrics.count("client.rpc.failed");
         metrics.count("client.rpc.unavailable");
@@ -219,10 +221,11 @@ export class ClientRpc implements Rpc {
         tried ??= new Set();
         const isFirst = !tried.has(server.name);
         tried.add(server.name);
+        newer = findNewerServers(error, server, withoutNames(servers.servers, tried))[0];
+        if (newer !== undefined) continue;
         const isRetryable = wasInFlight(error) || (isFirst && error instanceof RpcConnectionError);
         if (isRetryable && nowMs - startMs > timeouts.rpcHoldTimeoutMs) sinceMs = nowMs;
-        const text = messageOf(error);
-        const fields = { method: method.name, server: server.name, error: text };
+        const fields = { method: method.name, server: server.name, error: messageOf(error) };
         // Overloaded servers stall in turn. Abandoning them must not fail a call that waiting would have completed.
         const windowMs = Math.max(
           timeouts.rpcHoldTimeoutMs,

@@ -18,6 +18,8 @@ export interface RpcServer {
   readonly rpc: { readonly host: string; readonly port: number };
   /** Defaults to the local datacenter. */
   readonly datacenter?: string;
+  /** As advertised in gossip. Defaults to 0, the level of Consul. */
+  readonly featureLevel?: number;
 }
 
 /** Options of a snapshot request. `allowStale` lets a follower serve it. */

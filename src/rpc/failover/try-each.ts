@@ -1,6 +1,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import { mayRetry, RpcConnectionError } from "../../wire/rpc/error-text.ts";
 import type { RpcServer } from "../service.ts";
+import { findNewerServers } from "./newer-servers.ts";
 import type { ServerMonitor } from "./server-monitor.ts";
 
 /** Least time for a refusal. A server that takes longer has waited for a leader, and the next would wait again. */
@@ -37,11 +38,19 @@ export async function tryEach<T>(
     } catch (error) {
       const tookMs = clock.monotonicMs() - startMs;
       const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalTimeoutMs;
-      if (wasHeld || signal?.aborted === true || !mayRetry(error, isIdempotent)) throw error;
+      if (wasHeld || signal?.aborted === true) throw error;
       tried.add(server.name);
-      left = servers().filter(({ name }) => !tried.has(name));
+      const untried = withoutNames(servers(), tried);
+      left = mayRetry(error, isIdempotent) ? untried : findNewerServers(error, server, untried);
       if (left.length === 0) throw error;
       spentMs += tookMs;
     }
   }
+}
+
+export function withoutNames(
+  servers: readonly RpcServer[],
+  names: ReadonlySet<string>,
+): readonly RpcServer[] {
+  return servers.filter(({ name }) => !names.has(name));
 }

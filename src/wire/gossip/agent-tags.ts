@@ -42,6 +42,7 @@ export interface ServerInfo {
   readonly raftVersion: number;
   /** `major.minor.patch`. */
   readonly build: string;
+  readonly featureLevel: number;
   readonly useTls: boolean;
   readonly wanJoinPort: number | undefined;
 }
@@ -67,6 +68,7 @@ export function parseServer({ name, address, tags }: Member): ServerInfo | undef
     nonVoter: tags["nonvoter"] !== undefined || tags["read_replica"] !== undefined,
     raftVersion,
     build,
+    featureLevel: featureLevelOf({ tags }),
     useTls: tags["use_tls"] !== undefined,
     wanJoinPort: wanJoinPort === 0 ? undefined : wanJoinPort,
   };
