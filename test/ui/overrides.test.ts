@@ -231,4 +231,16 @@ describeInBrowser("drains and weights", () => {
     },
     timeoutMs,
   );
+
+  test(
+    "waits for changes with a blocking query",
+    async () => {
+      await register("idle-host", { ID: "idle-1", Service: "idle" });
+      const page = await open("services/idle");
+      const blocking = page.waitForRequest(/\/v1\/overrides\?.*index=/u);
+      await api.json("PUT override/weight?service=idle&weight=1&reason=pinned");
+      await Promise.all([blocking, list(page).getByText("pinned").waitFor()]);
+    },
+    timeoutMs,
+  );
 });

@@ -220,7 +220,10 @@ export class FakeAgent implements HttpTransport {
       };
       const timer = this.#clock.after(waitMs, done);
       this.#waiting.add(done);
-      signal?.addEventListener("abort", () => reject(refused()));
+      signal?.addEventListener("abort", () => {
+        reject(refused());
+        done();
+      });
     });
   }
 }

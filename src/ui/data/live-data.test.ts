@@ -348,3 +348,24 @@ test("a cached value is shown immediately and marked as not live", async () => {
   await fixture.clock.pass(20);
   expect(stateOf(late)).toEqual(live(["a/1=y"]));
 });
+
+test("beside the stream, a visible tab has one blocking query, and further sources poll", async () => {
+  await using fixture = new Fixture();
+  const { data, tab } = fixture.openTab();
+  const shown = ["x", "y"].map((key) =>
+    data.open({ ...reread, key, topics: [], pollIntervalMs: 1_000, canBlock: true }),
+  );
+  await fixture.clock.pass(3_000);
+  expect(fixture.agent.waitingCount).toBe(1);
+  await fixture.put("a/1", "x");
+  await fixture.clock.pass(1_100);
+  expect(shown.map(stateOf)).toEqual(shown.map(() => live(["a/1=x"])));
+  for (const [presence, count] of [
+    ["hidden", 0],
+    ["seen", 1],
+  ] as const) {
+    tab.presence.value = presence;
+    await fixture.clock.pass(3_000);
+    expect(fixture.agent.waitingCount).toBe(count);
+  }
+});

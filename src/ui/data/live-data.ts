@@ -18,8 +18,6 @@ export interface LiveDataOptions {
   readonly environment: Environment;
 }
 
-/** Maximum concurrent blocking queries: half of a browser's connections per host. */
-const slotsMax = 3;
 /** Time that a source stays open after its last user, so that returning to a page is instant. */
 const lingerMs = 5_000;
 /** Maximum number of cached values, shown immediately when their page is reopened. */
@@ -50,7 +48,7 @@ class Sources implements LiveData {
   constructor(address: WebClientOptions, environment: Environment) {
     this.#address = address;
     const subscriptions = new Subscriptions(address, environment);
-    this.#parts = { subscriptions, environment, slots: { free: slotsMax } };
+    this.#parts = { subscriptions, environment, slots: { used: 0 } };
     this.connection = computed(() => {
       const connection = connectionOf(subscriptions.status.value, subscriptions.mode.value);
       const [rejection] = subscriptions.tokenRejections.value;

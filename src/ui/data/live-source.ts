@@ -5,6 +5,9 @@ import { ValueStore, type CachedValue } from "./value-store.ts";
 import type { Subscriptions, SyncMode } from "./subscriptions.ts";
 import type { Environment } from "./environment.ts";
 
+/** Maximum concurrent blocking queries of a tab. A browser has six connections per host. */
+const slotsMax = { wait: 3, stream: 1 } as const;
+
 export interface LiveSourceParts {
   readonly subscriptions: Subscriptions;
   readonly environment: Environment;
@@ -31,8 +34,13 @@ export class LiveSource<T> {
       const turn = new AbortController();
       const mode = subscriptions.mode.value;
       const { signal } = turn;
+      // Hidden tabs would use up the browser's connections.
+      const mayBlock =
+        source.canBlock === true
+          ? environment.presence.value === "seen"
+          : mode === "wait" && source.pollIntervalMs === undefined;
       const sync = { source, agent, clock, subscriptions, slots, store, isStale: isStale.value, signal };
-      untracked(() => void keep(sync, mode).catch(failed));
+      untracked(() => void keep(sync, mode, mayBlock).catch(failed));
       return () => {
         turn.abort();
         store.markStale();
@@ -41,8 +49,8 @@ export class LiveSource<T> {
   }
 }
 
-async function keep<T>(sync: SyncContext<T>, mode: SyncMode): Promise<void> {
+async function keep<T>(sync: SyncContext<T>, mode: SyncMode, mayBlock: boolean): Promise<void> {
   if (mode === "none") return;
   if (mode === "stream" && sync.source.topics.length > 0) await syncByStream(sync);
-  else await syncByQueries(sync, mode);
+  else await syncByQueries(sync, mayBlock ? slotsMax[mode] : 0);
 }

@@ -16,7 +16,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { Latch } from "./latch.ts";
 import type { AgentApi, Source } from "./live.ts";
 import type { ValueStore } from "./value-store.ts";
-import type { Subscriptions, SyncMode } from "./subscriptions.ts";
+import type { Subscriptions } from "./subscriptions.ts";
 
 export interface SyncContext<T> {
   readonly source: Source<T>;
@@ -30,9 +30,9 @@ export interface SyncContext<T> {
   readonly signal: AbortSignal;
 }
 
-/** Remaining blocking-query slots of this tab. */
+/** Counts the blocking queries of this tab. */
 export interface QuerySlots {
-  free: number;
+  used: number;
 }
 
 /** Longest wait for the stream to start before the first read. */
@@ -167,13 +167,13 @@ class StreamReader<T> {
   }
 }
 
-/** Syncs the value with blocking queries where allowed, otherwise by polling. */
-export async function syncByQueries<T>(sync: SyncContext<T>, mode: SyncMode): Promise<void> {
+/** Syncs the value with blocking queries while the tab has fewer than `slotsMax`, otherwise by polling. */
+export async function syncByQueries<T>(sync: SyncContext<T>, slotsMax: number): Promise<void> {
   const { source, clock, store, isStale, signal } = sync;
-  const mayWait = mode === "wait" && source.pollIntervalMs === undefined;
+  const mayWait = slotsMax > 0;
   const pollIntervalMs = source.pollIntervalMs ?? pollMs;
   const read = async (options: ReadOptions): Promise<Reading<T>> =>
-    mayWait ? blockingRead(sync, options) : readNow(sync);
+    mayWait ? blockingRead(sync, options, slotsMax) : readNow(sync);
   while (!signal.aborted) {
     try {
       for await (const event of watch(read, {
@@ -197,18 +197,23 @@ export async function syncByQueries<T>(sync: SyncContext<T>, mode: SyncMode): Pr
   }
 }
 
-async function blockingRead<T>(sync: SyncContext<T>, options: ReadOptions): Promise<Reading<T>> {
+async function blockingRead<T>(
+  sync: SyncContext<T>,
+  options: ReadOptions,
+  slotsMax: number,
+): Promise<Reading<T>> {
   const { source, agent, clock, slots, isStale, signal } = sync;
   if (options.index === undefined) return readNow(sync);
-  if (slots.free === 0) {
-    await pause(clock, pollMs, signal);
+  if (slots.used >= slotsMax) {
+    // The watch has already paused for the minimum interval.
+    await pause(clock, Math.max(0, (source.pollIntervalMs ?? pollMs) - queryIntervalMinMs), signal);
     return readNow(sync);
   }
-  slots.free -= 1;
+  slots.used += 1;
   try {
     return await source.read(agent, { ...options, waitMs, stale: isStale });
   } finally {
-    slots.free += 1;
+    slots.used -= 1;
   }
 }
 

@@ -1,4 +1,4 @@
-/** Source for drains and weight overrides. It polls, since their records have no stream topic. */
+/** Source for drains and weight overrides. Their records have no stream topic. */
 import { listOverrides, type Override } from "../../../client/overrides/overrides.ts";
 import type { Source } from "../live.ts";
 
@@ -11,6 +11,7 @@ export function overridesOf(scope: {
     key: `overrides ${JSON.stringify([scope.service, scope.node])}`,
     topics: [],
     pollIntervalMs: 1_000,
+    canBlock: true,
     read: (agent, options) => listOverrides(agent, scope, options),
   };
 }
