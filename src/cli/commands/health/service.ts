@@ -3,6 +3,7 @@ import { serviceInstancePage, type InstanceSelector } from "../../../client/cata
 import type { Check, Instance } from "../../../client/catalog/rows.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { listOverrides, type Override } from "../../../client/overrides/overrides.ts";
+import { drainCheckId } from "../../../domain/overrides/drain-check.ts";
 import { destinationOf, effectiveOverrides, type Effective } from "../../../domain/overrides/effective.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { boolFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
@@ -75,16 +76,21 @@ function toShown({ Node, Service, Checks }: Instance, overrides: Effective<Setti
   };
 }
 
-/** A maintenance check has its reason in the notes, and no output. */
-const explanationOf = ({ Output, Notes }: ShownCheck): string => Output || Notes;
+/** A maintenance check has its reason in the notes, and no output. Omits a reason that is shown with the drain. */
+function explanationOf({ CheckID, Output, Notes }: ShownCheck, { ID, Drain }: ShownInstance): string {
+  const isRepeated = CheckID.startsWith(drainCheckId(ID)) && Notes === Drain?.Reason;
+  return Output || (isRepeated ? "" : Notes);
+}
 
 function cells({ Node, ID, Address, Port, Status }: ShownInstance): readonly string[] {
   return [Node, ID, Address, String(Port), Status].map(printable);
 }
 
-function failingChecks({ Checks }: ShownInstance): string {
-  const failing = Checks.filter(isFailing).map((check) =>
-    [printable(check.CheckID), outputSummary(explanationOf(check))].filter((part) => part !== "").join(": "),
+function failingChecks(instance: ShownInstance): string {
+  const failing = instance.Checks.filter(isFailing).map((check) =>
+    [printable(check.CheckID), outputSummary(explanationOf(check, instance))]
+      .filter((part) => part !== "")
+      .join(": "),
   );
   return failing.join("; ") || "-";
 }
@@ -94,7 +100,7 @@ function printDetailed({ out }: Context, instance: ShownInstance): void {
   for (const line of describeSettings(instance)) out(`    ${line}`);
   for (const check of instance.Checks) {
     out(printable(`    ${check.CheckID}: ${check.Status}`));
-    for (const line of outputLines(explanationOf(check))) out(`        ${line}`);
+    for (const line of outputLines(explanationOf(check, instance))) out(`        ${line}`);
   }
 }
 

@@ -19,6 +19,7 @@ import {
 } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
+import { isUnsupported } from "../overrides/failures.ts";
 
 const flags = {
   ...clientFlags,
@@ -55,15 +56,24 @@ function parseUpdate(values: FlagValues<typeof flags>): JsonRecord {
   return update;
 }
 
-function adviceFor(error: unknown, isLease: boolean): string {
-  const kind = problemOf(error)?.kind;
-  if (kind === "absent") {
+/** The ID is part of a URL path, so no segment is empty, "." or "..". */
+function isLeaseId(id: string): boolean {
+  return id.includes("/") && !id.split("/").some((segment) => /^\.{0,2}$/u.test(segment));
+}
+
+function failureText(reason: string, error: unknown, isLease: boolean): string {
+  if (isUnsupported(error) || problemOf(error)?.kind === "absent") {
     const where = isLease ? "the agent and the servers" : "the agent";
-    return `\nAn update requires Proconsul 0.5 or later on ${where}. Register the whole service again instead.`;
+    return `${reason}
+An update requires Proconsul 0.5 or later on ${where}. Register the whole service again instead.`;
   }
-  return kind === "missing" && !isLease
-    ? "\nRun this on the instance's agent, or use -lease=NODE/SERVICE-ID for a lease."
-    : "";
+  if (problemOf(error)?.kind !== "missing") return reason;
+  if (!isLease)
+    return `${reason}\nRun this on the instance's agent, or use -lease=NODE/SERVICE-ID for a lease.`;
+  // The servers' advice, to register again, is meant for the lease's owner.
+  return `no lease has this ID.
+Check the node and ID with "health service NAME", and also -namespace and -datacenter.
+For an instance without a lease, use -id on its agent.`;
 }
 
 function describe({ ID, Tags, Meta, Weights }: UpdatedService): readonly string[] {
@@ -113,12 +123,16 @@ If a configuration file defines the service, the next reload or restart undoes t
     if (isLease === (id !== "")) throw new CommandFailure("Specify either -id or -lease.");
     if (!isLease && context.flags.datacenter)
       throw new CommandFailure("-datacenter requires -lease: -id names a service on this agent.");
+    if (isLease && !isLeaseId(lease))
+      throw new CommandFailure(
+        `-lease must be NODE/SERVICE-ID, not ${JSON.stringify(lease)}. For a service on this agent, use -id.`,
+      );
     const update = parseUpdate(context.flags);
     const client = await connect(context);
     const updated = await orFail(
       isLease ? updateLeasedService(client, lease, update) : updateAgentService(client, id, update),
       (reason, error) =>
-        `Error updating service ${JSON.stringify(id || lease)}: ${reason}${adviceFor(error, isLease)}`,
+        `Error updating service ${JSON.stringify(id || lease)}: ${failureText(reason, error, isLease)}`,
     );
     for (const line of describe(updated)) context.out(line);
     if (updated.FromFile)
