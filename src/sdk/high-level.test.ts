@@ -156,6 +156,9 @@ describe("register", () => {
       ...service,
       lease: hasLease && { node: name },
     });
+    const misspelled = { changes: { weight: 2, addTag: "b" }, options: { timeoutMs: 9_000, timeout: 1 } };
+    expect(await rejection(update(misspelled.changes))).toThrow('unknown field "addTag"');
+    expect(await rejection(update({ weight: 2 }, misspelled.options))).toThrow('unknown option "timeout"');
     expect(await rejection(update({ weight: 0 }))).toThrow(withCode("BAD_REQUEST"));
     await Promise.all([
       update({ addTags: ["b"], weight: 5 }),

@@ -5,6 +5,7 @@ import { ConsulError } from "./errors.ts";
 import type { Exchange } from "./exchange.ts";
 import { atExit } from "./exit-hooks.ts";
 import { toConsulError } from "./failures.ts";
+import { checkFields } from "./known-fields.ts";
 import type { CallOptions } from "./options.ts";
 import {
   defaultTtlMs,
@@ -105,6 +106,7 @@ class RegisteredInstance {
 
   readonly update: Registration["update"] = (changes, limits) =>
     this.#inOrder(async () => {
+      checkFields(limits ?? {}, { signal: true, timeoutMs: true }, "update: unknown option");
       // Another process may have the ID by now.
       if (this.#stop.signal.aborted)
         throw new ConsulError(`update: ${this.id} is deregistered`, { code: "NOT_FOUND" });

@@ -1,12 +1,23 @@
 /** Converts a `Service` to the requests that register it, keep it healthy and deregister it. */
 import type { RoutePath } from "../client/http/route.ts";
 import { renderGoDurationMs } from "../lib/go/duration.ts";
+import { checkFields, type Fields } from "./known-fields.ts";
 import type { Lease, UpdatedService } from "./routes.schema.ts";
 import type { HealthStatus, Service, ServiceChanges } from "./service-types.ts";
 
 export const defaultTtlMs = 15_000;
 /** The agent's minimum. */
 const defaultDeregisterAfterMs = 60_000;
+
+const changeFields: Fields<ServiceChanges> = {
+  tags: true,
+  addTags: true,
+  removeTags: true,
+  meta: true,
+  removeMeta: true,
+  weight: true,
+  warningWeight: true,
+};
 
 /** Returns the instance ID. A restarted process gets the same one, and so replaces its old registration. */
 export function instanceIdOf(service: Service): string {
@@ -85,6 +96,7 @@ export function registrationApiOf({ lease = false }: Service): RegistrationApi {
 }
 
 export function updateBodyOf(changes: ServiceChanges): unknown {
+  checkFields(changes, changeFields, "update: unknown field");
   return {
     Tags: changes.tags,
     AddTags: changes.addTags,

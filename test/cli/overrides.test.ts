@@ -70,6 +70,8 @@ web-host1 web-1 web weight 5 (registered 1) oncall T - canary
     expect(await output(line)).toMatch(
       /drained by oncall at T until T: disk.*weight 5 set by oncall at T: canary/su,
     );
+  for (const line of ["health service web", "health service -detailed web"])
+    expect((await output(line)).match(/disk/gu)).toHaveLength(1);
   const Drain = { Author: "oncall", Reason: "disk", Time: "T", ExpiresAt: "T" };
   for (const line of ["health service -format=json web", "services overrides -format=json -name=web"])
     expect((JSON.parse(await output(line)) as unknown[])[0]).toMatchObject({ Drain, Weight: { Value: 5 } });
@@ -143,6 +145,11 @@ test("the client library drains and reweights in a namespace", async () => {
   expect(await overrides.undrain({ service: "db" })).toHaveLength(2);
   await overrides.resetWeight(node);
   expect(await team.instances("db")).toMatchObject([{ weight: 1 }, { weight: 1 }]);
+  for (const instance of await team.instances("db")) {
+    expect(await overrides.drain(instance)).toMatchObject([{ ServiceID: instance.id }]);
+    expect(await overrides.list(instance)).toHaveLength(1);
+    await overrides.undrain(instance);
+  }
 });
 
 test("the client library does not take Consul's empty 404 for success", async () => {

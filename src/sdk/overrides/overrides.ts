@@ -1,12 +1,13 @@
 /** Drains and weight overrides. */
 import { durationParameter } from "../../client/http/duration-parameter.ts";
 import type { RoutePath } from "../../client/http/route.ts";
-import type { Method } from "../calls.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
+import { checkFields } from "../known-fields.ts";
 import type { CallOptions } from "../options.ts";
 import type { RouteCall } from "../route-call.ts";
 import type { Override } from "../routes.schema.ts";
+import { callFields, drainFields, selectorFieldsOf, weightFields } from "./fields.ts";
 import type { OverrideOptions, Overrides, OverrideSelector } from "./types.ts";
 
 const paths = {
@@ -20,13 +21,16 @@ const paths = {
   },
 } as const;
 
-const targetFields = ["node", "id", "service", "filter", "all"];
-
 type Route = Omit<RouteCall, "method">;
 
 export function openOverrides(exchange: Exchange): Overrides {
-  const send = async (method: Method, route: Route, options: CallOptions = {}): Promise<Override[]> => {
-    const { value } = await exchange.request({ method, ...route }, options);
+  const send = async (
+    call: RouteCall,
+    options: CallOptions = {},
+    fields = callFields,
+  ): Promise<Override[]> => {
+    checkFields(options, fields, "overrides: unknown option");
+    const { value } = await exchange.request(call, options);
     // Consul without its UI responds with an empty 404.
     if (value === undefined)
       throw new ConsulError("overrides: the agent must run Proconsul 0.5 or newer", {
@@ -35,14 +39,21 @@ export function openOverrides(exchange: Exchange): Overrides {
     return value as Override[];
   };
   return {
-    list: async (selector = {}, options) =>
-      send("GET", { path: "/v1/overrides" satisfies RoutePath, parameters: queryOf(selector) }, options),
-    drain: async (target, options = {}) =>
-      send("PUT", routeOf("drain", target, { ...termsOf(options), force: options.force }), options),
-    undrain: async (target, options) => send("DELETE", routeOf("drain", target), options),
-    setWeight: async (target, weight, options = {}) =>
-      send("PUT", routeOf("weight", target, { ...termsOf(options), weight }), options),
-    resetWeight: async (target, options) => send("DELETE", routeOf("weight", target), options),
+    list: async (selector = {}, options) => {
+      checkFields(selector, selectorFieldsOf(selector), "overrides: unknown selector field");
+      const path = "/v1/overrides" satisfies RoutePath;
+      return send({ method: "GET", path, parameters: queryOf(selector) }, options);
+    },
+    drain: async (target, options = {}) => {
+      const route = routeOf("drain", target, { ...termsOf(options), force: options.force });
+      return send({ method: "PUT", ...route }, options, drainFields);
+    },
+    undrain: async (target, options) => send({ method: "DELETE", ...routeOf("drain", target) }, options),
+    setWeight: async (target, weight, options = {}) => {
+      const route = routeOf("weight", target, { ...termsOf(options), weight });
+      return send({ method: "PUT", ...route }, options, weightFields);
+    },
+    resetWeight: async (target, options) => send({ method: "DELETE", ...routeOf("weight", target) }, options),
   };
 }
 
@@ -56,9 +67,7 @@ function routeOf(
   target: OverrideSelector & { readonly all?: boolean },
   terms: RouteCall["parameters"] = {},
 ): Route {
-  const unknown = Object.keys(target).find((name) => !targetFields.includes(name));
-  if (unknown !== undefined)
-    throw new TypeError(`overrides: unknown target field "${unknown}"; use ${targetFields.join(", ")}`);
+  checkFields(target, { ...selectorFieldsOf(target), all: true }, "overrides: unknown target field");
   for (const name of ["node", "id", "service", "filter"] as const)
     if (name in target && !target[name]) throw new TypeError(`overrides: ${name} must not be empty`);
   if (target.all !== true)
