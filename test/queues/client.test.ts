@@ -465,3 +465,33 @@ describe.each([
     expect(second - first).toBeGreaterThan(1900);
   }, 120_000);
 });
+
+test("a stream and a watch follow a worker whose acknowledgements claim the next item", async () => {
+  const keys: string[] = [];
+  for (const value of [0, 1, 2]) keys.push(await consul.queue<number>("client-followed").push(value));
+  let advances = 0;
+  proxy.answer = (url) => void (advances += Number(url.searchParams.has("next")));
+  await using watcher = new Consul(proxy.target);
+  const stream = watcher.stream(["kv:client-followed/"]);
+  const watch = watcher.kv.watchPrefix("client-followed/");
+  const next = async () => (await stream.next()).value;
+  for (const key of keys) expect(await next()).toMatchObject({ op: "put", key });
+  expect(await next()).toMatchObject({ op: "ready" });
+  const gates = keys.map(() => Promise.withResolvers<void>());
+  await using _ = proxied("client-followed").work((value) => gates[value]?.promise);
+  using _gates = {
+    [Symbol.dispose]: () => {
+      for (const gate of gates) gate.resolve();
+    },
+  };
+  for (const [at, key] of keys.entries()) {
+    const claim = await next();
+    expect(claim).toMatchObject({ op: "put", key });
+    expect(claim).toHaveProperty("row.Session");
+    expect((await watch.next()).value).toHaveProperty("size", keys.length - at);
+    gates[at]?.resolve();
+    expect(await next()).toMatchObject({ op: "delete", key });
+  }
+  expect((await watch.next()).value).toEqual(new Map());
+  expect(advances).toBeGreaterThanOrEqual(2);
+});
