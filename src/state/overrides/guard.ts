@@ -1,4 +1,5 @@
 /** Finds the services that a drain would leave without a passing instance. */
+import { isMaintenanceCheck } from "../../domain/well-known-names.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { OverrideTarget } from "../../wire/overrides/structs.ts";
@@ -6,6 +7,7 @@ import type { Scope } from "../store/scope.ts";
 import { keySeparator } from "../store/table.ts";
 import { foldName } from "../store/fold-name.ts";
 import { services, checksOfService } from "../catalog/tables.ts";
+import { floorPercent } from "../catalog/health-floors.ts";
 import { isHealthy } from "../../wire/summaries/healthy.ts";
 import { proxiedTarget } from "./table.ts";
 import { instancesAt } from "./projection.ts";
@@ -15,10 +17,12 @@ export interface EndangeredService {
   readonly name: string;
 }
 
-/** 2 for passing, 1 for warning, which DNS still serves, and 0 for critical. */
-function rankOf(scope: Scope, node: string, { ID }: NodeService): number {
+/** 3 for passing, 2 for warning, which DNS still serves, 1 if a minimum healthy share may keep it, and else 0. */
+function rankOf(scope: Scope, node: string, { ID, Service }: NodeService): number {
   const all = [...checksOfService(scope, node, ""), ...checksOfService(scope, node, ID)];
-  return Number(isHealthy(all, true)) + Number(isHealthy(all, false));
+  if (isHealthy(all, true)) return 3;
+  if (isHealthy(all, false)) return 2;
+  return Number(floorPercent(scope, Service) > 0 && !all.some(({ CheckID }) => isMaintenanceCheck(CheckID)));
 }
 
 /** Returns the services whose best status would get worse. A sidecar counts only if it is a target itself. */
