@@ -221,7 +221,9 @@ export interface Endpoint<Q, R> {
   /** Gets the namespace's rows even for a token without any permission there, as a login does. */
   readonly servesStrangers?: true;
   /** Returns `true` if the namespace's rate must not refuse the request, such as the renewal of a session. */
-  isUnmetered?(request: Q, scope: Scope): boolean;
+  isUnmetered?(request: Q, scope: Scope, caller: Pick<Caller, "authorizer">): boolean;
+  /** Limits `isUnmetered` to one running request for each key, since the state does not show those in flight. */
+  exemptionKey?(request: Q): string;
   /** The reply of each namespace repeats all nodes, which bounds a wildcard read. */
   readonly joinsAllNodes?: true;
   /** Returns a node whose namespaces are the only ones that a wildcard read must visit. */

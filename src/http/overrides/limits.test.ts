@@ -94,3 +94,56 @@ test("a drain that may select nothing counts toward the rate", async () => {
     statuses.push(await world.status(line + rest));
   expect(statuses).toEqual([429, 429, 200, 429]);
 });
+
+/** The registrations use up the rate, and the clock stands still. */
+async function startExhausted(): Promise<World> {
+  const world = new World();
+  await world.send("PUT namespace", { Name: "team", Quota: { RequestsPerSecond: 2 } });
+  for (const ID of ["a", "b"]) await world.add("n1", { ID }, "?ns=team");
+  return world;
+}
+
+const teamDrain = "PUT override/drain?ns=team&node=n1&service-id=";
+
+test("only the first lasting drain of a single instance is exempt from the rate", async () => {
+  const world = await startExhausted();
+  for (const [line, status] of [
+    [`${teamDrain}a&for=59999ms`, 429],
+    ["PUT override/drain?ns=team&service=web&force", 429],
+    ["PUT override/weight?ns=team&node=n1&service-id=a&weight=2", 429],
+    [`${teamDrain}a&for=1m`, 200],
+    [`${teamDrain}a`, 429],
+    ["DELETE override/drain?ns=team&node=n1&service-id=a", 429],
+    [`${teamDrain}b`, 409],
+    [`${teamDrain}b&force`, 200],
+  ] as const)
+    expect(await world.status(line), line).toBe(status);
+});
+
+test("simultaneous drains get one exemption for each instance", async () => {
+  const world = await startExhausted();
+  const drains = ["a", "a", "A", "b", "b"].map((id) => world.status(`${teamDrain}${id}&force`));
+  expect(await Promise.all(drains)).toEqual([200, 429, 429, 200, 429]);
+});
+
+test("a denied drain does not take the exemption from a permitted one", async () => {
+  const world = await startExhausted();
+  const drains = ["read", "write"].map((policy) =>
+    world.status(`${teamDrain}a`, `namespace "team" { service "web" { policy = "${policy}" } }`),
+  );
+  expect(await Promise.all(drains)).toEqual([429, 200]);
+});
+
+test("a drain needs force for the last instance that a minimum healthy share keeps", async () => {
+  const world = await start();
+  await world.add("n1", { ID: "b" });
+  const Check = { Name: "disk", Status: "critical" };
+  await world.send("PUT catalog/register", { Node: "n1", Address: "192.0.2.1", Check });
+  await world.send("PUT health/floor/web", { MinHealthyPercent: 50 });
+  const line = "PUT override/drain?service=web&node=n1";
+  expect(await world.status(line)).toBe(409);
+  expect(await world.status(`${line}&service-id=a`)).toBe(200);
+  expect(await world.status(`${line}&service-id=b`)).toBe(409);
+  await world.send("DELETE health/floor/web");
+  expect(await world.status(`${line}&service-id=b`)).toBe(200);
+});

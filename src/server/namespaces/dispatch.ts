@@ -7,6 +7,7 @@ import { anyNamespace, foldNamespace, namespaceNameProblem, namespaceText } from
 import { TokenBucket } from "../../lib/async/token-bucket.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { getNamespace, namespaces } from "../../state/namespaces/table.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import type { Namespace } from "../../wire/namespaces/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
@@ -17,7 +18,12 @@ import { BoundCaller, contextIn } from "./binding.ts";
 import { acrossNamespaces } from "./wildcard.ts";
 import { rateClassOf, type RateClass } from "./rate-class.ts";
 
-type TokenCall = EndpointCall & { readonly caller: TokenCaller; readonly isFollowUp?: true | undefined };
+type TokenCall = EndpointCall & {
+  readonly caller: TokenCaller;
+  readonly isFollowUp?: true | undefined;
+  /** Collects the keys that the request holds until it ends. */
+  readonly exemptions?: string[];
+};
 
 type BucketName = RateClass | `${RateClass} follow-up`;
 
@@ -30,6 +36,8 @@ export class NamespaceDispatcher {
   readonly #contexts = new WeakMap<Namespace, RootContext>();
   /** By name, so that an update of a namespace does not refill its rate. */
   readonly #buckets = new Map<string, Map<BucketName, TokenBucket>>();
+  /** Keys of the running requests that are exempt from a rate. */
+  readonly #exemptions = new Set<string>();
 
   constructor(root: RootContext) {
     this.#root = root;
@@ -37,6 +45,21 @@ export class NamespaceDispatcher {
 
   /** `given` is the namespace of the called method. Throws or rejects with `RpcError` if the endpoint refuses it. */
   handle(call: TokenCall, given: string | undefined): Promise<unknown> {
+    return call.endpoint.exemptionKey === undefined
+      ? this.#dispatch(call, given)
+      : this.#dispatchKeyed(call, given);
+  }
+
+  async #dispatchKeyed(call: TokenCall, given: string | undefined): Promise<unknown> {
+    const exemptions: string[] = [];
+    try {
+      return await this.#dispatch({ ...call, exemptions }, given);
+    } finally {
+      for (const key of exemptions) this.#exemptions.delete(key);
+    }
+  }
+
+  #dispatch(call: TokenCall, given: string | undefined): Promise<unknown> {
     const { endpoint, request, caller } = call;
     const namespace = given === undefined ? "" : resolveNamespace(call, given);
     if (endpoint.spansNamespaces === true && namespace !== anyNamespace) {
@@ -70,14 +93,15 @@ export class NamespaceDispatcher {
   }
 
   /** Counts a request against the namespace's rate, and returns its context. */
-  #admit({ endpoint, request, caller, isFollowUp }: TokenCall, namespace: string): RootContext {
+  #admit(call: TokenCall, namespace: string): RootContext {
+    const { endpoint, request, caller, isFollowUp } = call;
     const root = this.#root;
     const row = getNamespace(caller.scope, namespace);
     if (row === undefined) return contextIn(root, namespace);
     const rate = row.Quota?.RequestsPerSecond ?? 0;
     let context = this.#contexts.get(row);
     if (context === undefined) this.#contexts.set(row, (context = contextIn(root, namespace)));
-    if (rate === 0 || endpoint.isUnmetered?.(request, context.store) === true) return context;
+    if (rate === 0 || this.#claimExemption(call, context.store)) return context;
     // A stranger must not use up the rate.
     if (isStranger(caller.authorizer, namespace)) return context;
     caller.isMetered = true;
@@ -91,6 +115,16 @@ export class NamespaceDispatcher {
     if (bucket.take(root.clock.monotonicMs())) return context;
     root.metrics.count("namespace.rate_limited", 1, [{ name: "namespace", value: namespace }]);
     throw new RpcError(errorText(codes.namespaceRateExceeded, namespace, rate));
+  }
+
+  #claimExemption({ endpoint, request, caller, exemptions }: TokenCall, scope: Scope): boolean {
+    if (endpoint.isUnmetered?.(request, scope, new BoundCaller(caller, scope)) !== true) return false;
+    if (exemptions === undefined) return true;
+    const key = JSON.stringify([scope.namespace, endpoint.method.name, endpoint.exemptionKey?.(request)]);
+    if (this.#exemptions.has(key)) return false;
+    this.#exemptions.add(key);
+    exemptions.push(key);
+    return true;
   }
 
   #bucketOf(name: string, bucketName: BucketName, rate: number): TokenBucket {

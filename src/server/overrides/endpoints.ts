@@ -3,7 +3,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { type Authorizer, requirePermission } from "../../acl/authorizer.ts";
 import { permits } from "../../acl/declared-checks.ts";
-import { nodeRead } from "../../wire/acl/row-checks.ts";
+import { nodeRead, serviceWrite } from "../../wire/acl/row-checks.ts";
 import { overrideLimits } from "../../domain/overrides/limits.ts";
 import { assert } from "../../lib/assert.ts";
 import { mapSliced } from "../../lib/async/sliced-work.ts";
@@ -23,7 +23,7 @@ import {
   type OverrideTarget,
 } from "../../wire/overrides/structs.ts";
 import type { Scope } from "../../state/store/scope.ts";
-import { getNode, getService } from "../../state/catalog/tables.ts";
+import { getNode, getService, ownerKey } from "../../state/catalog/tables.ts";
 import { getOverride, instanceTarget, nodeTarget, settingsOf } from "../../state/overrides/table.ts";
 import { startsOverride, settingKindOf } from "../../state/overrides/change.ts";
 import { endangeredServices, type EndangeredService } from "../../state/overrides/guard.ts";
@@ -43,6 +43,7 @@ const unmeteredDurationNsMin = 60e9;
 const applyToInstances = endpoint({
   method: overrideApply,
   isUnmetered: startsDrain,
+  exemptionKey: ({ Node, ServiceID }) => ownerKey(Node, ServiceID),
   handle: async (server, request, caller) => {
     validate(request);
     if (request.ServiceName === "" && (request.Node === "" || request.ServiceID === ""))
@@ -77,11 +78,13 @@ async function currentView({ consensus }: ServerContext, { scope }: Caller): Pro
 }
 
 /** As with maintenance, no rate refuses this. To repeat it takes a write that does count, or a minute. */
-function startsDrain(request: OverrideRequest, scope: Scope): boolean {
+function startsDrain(request: OverrideRequest, scope: Scope, caller: Pick<Caller, "authorizer">): boolean {
   const { Op, Node, ServiceID, Filter, Duration } = request;
   const service = Op === "drain" && ServiceID !== "" ? getService(scope, Node, ServiceID) : undefined;
   if (service === undefined || Filter !== "" || !matchesSelector(request, instanceTarget(Node, service)))
     return false;
+  // A request that will be denied must not hold the instance's exemption.
+  if (!permits(caller.authorizer, serviceWrite, service.Service)) return false;
   const isLasting = Duration === 0 || Duration >= unmeteredDurationNsMin;
   return isLasting && settingsOf(scope, Node, service).Drain === null;
 }
