@@ -38,10 +38,10 @@ export async function tryEach<T>(
     } catch (error) {
       const tookMs = clock.monotonicMs() - startMs;
       const wasHeld = !(error instanceof RpcConnectionError) && tookMs > refusalTimeoutMs;
-      if (wasHeld || signal?.aborted === true) throw error;
+      if (signal?.aborted === true) throw error;
       tried.add(server.name);
       const untried = withoutNames(servers(), tried);
-      left = mayRetry(error, isIdempotent) ? untried : findNewerServers(error, server, untried);
+      left = !wasHeld && mayRetry(error, isIdempotent) ? untried : findNewerServers(error, server, untried);
       if (left.length === 0) throw error;
       spentMs += tookMs;
     }
