@@ -1,7 +1,5 @@
 /** Migrates from Consul 1.7.3, the oldest supported version: by snapshot, and by replacing its agents. */
 import { expect, test } from "bun:test";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +7,8 @@ import { until } from "../../src/runtime/testing/until.ts";
 import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { startAgent } from "../../tools/harness/agent-process.ts";
 import { ApiCaller } from "../support/api-caller.ts";
+import { startConsulClient } from "../support/consul-client.ts";
+import { LaunchedAgent } from "../../tools/harness/launch.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
 import { program } from "../../tools/harness/program.ts";
 import { toolCache } from "../../tools/harness/tool-cache.ts";
@@ -22,10 +22,10 @@ const portsPerAgent = 3;
 /** Three servers and a client agent, whose configuration is the same for both programs. */
 function openCluster(firstPort: number) {
   const folder = mkdtempSync(join(tmpdir(), "consul-1.7-"));
-  const stops = new Map<number, () => Promise<unknown>>();
+  const agents = new Map<number, LaunchedAgent>();
   const port = (node: number, offset = 0): number => firstPort + node * portsPerAgent + offset;
   const url = (node: number): string => `http://127.0.0.1:${port(node)}`;
-  const start = (executable: string, node: number): void => {
+  const start = (executable: string, node: number): LaunchedAgent => {
     const config = {
       node_name: `n${node}`,
       data_dir: join(folder, `${node}`),
@@ -46,13 +46,11 @@ function openCluster(firstPort: number) {
     };
     const file = join(folder, `${node}.json`);
     writeFileSync(file, JSON.stringify(config));
-    const child = spawn(executable, ["agent", `-config-file=${file}`, ...noGrpcTls(executable)], {
-      stdio: "ignore",
-    });
-    const exit = once(child, "exit");
-    stops.set(node, () => (child.kill("SIGKILL"), exit));
+    const agent = new LaunchedAgent([executable, "agent", `-config-file=${file}`, ...noGrpcTls(executable)]);
+    agents.set(node, agent);
+    return agent;
   };
-  const stop = async (node: number): Promise<unknown> => stops.get(node)?.();
+  const stop = async (node: number): Promise<unknown> => agents.get(node)?.end("SIGKILL");
   return {
     url,
     start,
@@ -64,7 +62,7 @@ function openCluster(firstPort: number) {
       start(program, node);
     },
     [Symbol.asyncDispose]: async () => {
-      await Promise.all([...stops.keys()].map(stop));
+      await Promise.all([...agents.keys()].map(stop));
       rmSync(folder, { recursive: true, force: true });
     },
   };
@@ -82,8 +80,11 @@ async function expectReply(
   wanted: RegExp,
 ): Promise<void> {
   const api = new ApiCaller({ httpUrl }, root);
-  await until(`${line} at ${httpUrl} matches ${wanted}`, async () =>
-    wanted.test(await api.send(line, body).catch(String)),
+  let reply = "";
+  await until(
+    `${line} at ${httpUrl} matches ${wanted}`,
+    async () => wanted.test((reply = await api.send(line, body).catch(String))),
+    { explain: () => reply },
   );
 }
 
@@ -98,7 +99,8 @@ test.skipIf(!hasConsul)(
   "a cluster of Consul 1.7 migrates by snapshot and agent by agent",
   async () => {
     await using cluster = openCluster(await freePortRun(4 * portsPerAgent));
-    for (const node of [...servers, client]) cluster.start(consul, node);
+    for (const node of servers) cluster.start(consul, node);
+    await startConsulClient(() => cluster.start(consul, client));
     const [first, atClient] = [cluster.url(0), cluster.url(client)];
     const intention = { SourceName: "web", DestinationName: "db", Action: "allow" };
     await expectReply(first, ["PUT acl/policy", { Name: "reader" }], /^200|already exists/);

@@ -5,6 +5,7 @@ import { freePortRun } from "../../tools/harness/free-ports.ts";
 import type { LaunchedAgent, LoopbackHost } from "../../tools/harness/launch.ts";
 import { program } from "../../tools/harness/program.ts";
 import { ApiCaller } from "../support/api-caller.ts";
+import { startConsulClient } from "../support/consul-client.ts";
 
 const root = "0c6f2a41-93d7-4b58-8e1a-5f7b3d9c2e60";
 const acl = { enabled: true, default_policy: "deny" };
@@ -93,14 +94,16 @@ export class ConsulAgent {
     const { host, server } = this.#deps;
     await this.#process?.end(signal);
     const token = await this.#newToken();
-    const agent = (this.#process = launch(host, [this.#deps.program, "agent", "-node=consul"], {
+    const argv = [this.#deps.program, "agent", "-node=consul"];
+    const config = {
       bind_addr: "127.0.0.1",
       log_level: "debug",
       ports: { http: host.port("http"), serf_lan: host.port("serf-lan"), dns: -1 },
       retry_join: [`127.0.0.1:${server.port("serf-lan")}`],
       retry_interval: "200ms",
       acl: { ...acl, tokens: { agent: token, default: token } },
-    }));
+    };
+    const agent = (this.#process = await startConsulClient(() => launch(host, argv, config)));
     await agent.until("a sync", () =>
       Promise.resolve(/Synced node info|Node info in sync/u.test(agent.output)),
     );
