@@ -302,3 +302,24 @@ describe("discovery reads", () => {
     expect((await read("/v1/kv/a?dc=b", context)).Datacenter).toBe("b");
   });
 });
+
+test.each([
+  ["payroll/", "payroll%2Frates", 403],
+  ["payroll/", "%70ayroll/rates", 403],
+  ["team a/", "team%20a/plan", 403],
+  ["team%20a/", "team%20a/plan", 403],
+  ["löhne/", "l%c3%B6hne/a", 403],
+  ["payroll/", "payroll%252Frates", 200],
+  ["team a/", "team+a/plan", 200],
+])("with the keys under %s blocked, %s returns %d", async (prefix, key, status) => {
+  const blockedEndpoints = [`/v1/kv/${prefix}`];
+  const guarded = createApp({
+    routes,
+    context,
+    blockedEndpoints,
+    responseHeaders: {},
+    unprintableCharFilter: true,
+  });
+  for (const method of ["GET", "PUT"])
+    expect((await guarded(request(method, `/v1/kv/${key}`))).status).toBe(status);
+});

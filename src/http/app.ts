@@ -8,7 +8,7 @@ import { legacyAclAdvice } from "./acl/legacy-routes.ts";
 import { errorResponseParts } from "./errors/status.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
-import { displayText } from "../lib/bytes/byte-string.ts";
+import { displayText, utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
@@ -99,7 +99,7 @@ export function createApp(options: AppOptions): App {
   const log = new RequestLog(options.context.log, clock);
   const renderings = new Renderings(options.retention ?? new Retention(), options);
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
-  const isBlocked = (path: string): boolean => options.blockedEndpoints.some((one) => path.startsWith(one));
+  const isBlocked = prefixMatcher(options.blockedEndpoints);
   const rpc = withMaxStale(options.context.rpc);
   const context = { clock, ...options.context, rpc, renderings, slicer, isBlocked };
   const retained = new RetainedResponses({ ...options, context });
@@ -142,6 +142,18 @@ export function createApp(options: AppOptions): App {
     const response = settled(route.isRetainable === true ? share : handle, { complete, failed });
     job.trace?.endStep();
     return response;
+  };
+}
+
+/** Tests a path both as it was sent and decoded: handlers decode it, and a prefix may be written in either form. */
+function prefixMatcher(prefixes: readonly string[]): (path: string) => boolean {
+  if (prefixes.length === 0) return () => false;
+  const bytePrefixes = prefixes.map(utf8ByteString);
+  return (path) => {
+    const decoded = decodePath(path);
+    return (
+      prefixes.some((one) => path.startsWith(one)) || bytePrefixes.some((one) => decoded.startsWith(one))
+    );
   };
 }
 
