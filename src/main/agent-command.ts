@@ -344,7 +344,7 @@ class Session implements Disposable {
     const idle = ignoredKeyWarnings(next.config).filter((warning) => !warned.includes(warning));
     const waiting = restartWarnings(config, next.config);
     for (const warning of [...next.warnings, ...idle, ...waiting]) this.#log.warn(warning);
-    this.#logFile?.reopen();
+    await this.#logFile?.reopen();
     // Also if the reload fails: a certificate that is missing may be written next.
     this.#autoReload?.follow(next.config);
     await running.reload(next, this.#prepareLogs(next.config));
@@ -352,11 +352,12 @@ class Session implements Disposable {
   }
 
   /** Opens the log file for the whole run: a second writer would overtake the first. Throws `LogFileError`. */
-  #openLogFile({ log }: Config): void {
+  #openLogFile({ log, dataDir }: Config): void {
     if (log.file === undefined) return;
     const filesMax = log.rotateFilesMax;
     this.#logFile = openLogFile({
       path: log.file,
+      dataDir,
       rotateBytes: log.rotateBytes,
       rotateDurationMs: log.rotateDurationMs,
       retainedMax: filesMax.kind === "all" ? undefined : filesMax.kind === "none" ? 0 : filesMax.count,

@@ -1,6 +1,6 @@
 /** Operator workflows through the CLI: forming a cluster, a node that fails and recovers, and replacing a server. */
 import { expect, test } from "bun:test";
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
@@ -29,18 +29,19 @@ interface AutopilotHealth {
 test.concurrent("a server and two clients from the shell: members, leader, KV, services, a machine that dies and returns", async () => {
   await using cluster = new Cluster(loopbackNetwork(3));
   const at = (host: number): string => cluster.network.address(host);
+  // The harness adds `-node=NAME` and `-data-dir=FOLDER/NAME`: the log file has the path of the data directory.
+  const logFile = (name: string): string => `-log-file=${join(cluster.folder, name)}`;
   const root = cluster.start({
     name: "root",
     host: 1,
-    args: [
-      "-server",
-      "--bootstrap-expect=1",
-      `-log-file=${join(cluster.folder, "root.log")}`,
-      ...fast(cluster),
-    ],
+    args: ["-server", "--bootstrap-expect=1", "-bind", at(1), logFile("root"), ...fast(cluster)],
   });
   const client = (name: string, host: number): ClusterAgent =>
-    cluster.start({ name, host, args: [`-retry-join=${at(1)}`, ...fast(cluster)] });
+    cluster.start({
+      name,
+      host,
+      args: ["-bind", at(host), "-retry-join", at(1), logFile(name), ...fast(cluster)],
+    });
   const clients = [client("t22", 2), client("t33", 3)];
   const [t22, t33] = clients as [ClusterAgent, ClusterAgent];
   const all = [root, ...clients];
@@ -116,8 +117,8 @@ test.concurrent("a server and two clients from the shell: members, leader, KV, s
   expect(left.stdout).toContain("Graceful leave complete");
   await until("t33 left by itself", async () => (await statusOf(root, "t33")) === "left");
   await until("the process has ended", () => !again.isRunning());
-  const log = readdirSync(cluster.folder).find((name) => /^root.*\.log$/u.test(name)) ?? "no log file";
-  expect(readFileSync(join(cluster.folder, log), "utf8")).toContain("Consul agent running!");
+  for (const { dataDir } of all)
+    expect(readFileSync(`${dataDir}.log`, "utf8")).toContain("Consul agent running!");
 }, 240_000);
 
 test.concurrent("a server is replaced without a failed write for a client that retries once", async () => {

@@ -1,5 +1,14 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LogFileError, openLogFile } from "./log-file.ts";
@@ -43,7 +52,7 @@ describe("a log file", () => {
     append("100");
     await append.flushed();
     rmSync(where, { recursive: true });
-    append.reopen();
+    await append.reopen();
     append("101");
     await append.flushed();
     expect(readdirSync(where)).toEqual(["a.log"]);
@@ -71,6 +80,33 @@ describe("a log file", () => {
     await append.flushed();
     expect(readFileSync(join(folder, "bare.log"), "utf8")).toBe("old\nnew\n");
   });
+
+  test.each([
+    ["root", "root", "root"],
+    ["root", "./root/", "root"],
+    ["link/root", "root", "root"],
+    ["root", "root/data", "root"],
+    ["10.0.0.1", "10.0.0.1", "10.0.0.1"],
+  ])(
+    "at %s leaves its name to the data directory %s, over a restart and a rotation",
+    async (log, data, stem) => {
+      const where = mkdtempSync(join(folder, "shared-"));
+      symlinkSync(where, join(where, "link"));
+      const options = { ...plain, path: `${where}/${log}`, dataDir: `${where}/${data}`, rotateBytes: 4 };
+      for (const line of ["100", "101"]) {
+        const append = openLogFile(options);
+        append(line);
+        await append.flushed();
+      }
+      expect(statSync(options.dataDir).mode & 0o777).toBe(0o700);
+      const names = readdirSync(where).filter((name) => name.endsWith(".log"));
+      expect(names.map((name) => name.replace(/\d{19}/u, "N")).sort()).toEqual([
+        `${stem}-N.log`,
+        `${stem}.log`,
+      ]);
+      expect(readFileSync(join(where, `${stem}.log`), "utf8")).toBe("101\n");
+    },
+  );
 
   test("loses no lines when the process exits immediately", async () => {
     const path = join(folder, "end.log");

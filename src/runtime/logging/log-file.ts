@@ -18,6 +18,8 @@ import { withSlashes } from "../windows/system.ts";
 export interface LogFileOptions {
   /** A file, or a directory if it ends in "/". */
   readonly path: string;
+  /** Created before the file, so that the log cannot take its name or a parent's. */
+  readonly dataDir?: string | undefined;
   /** `undefined` means no limit. */
   readonly rotateBytes: number | undefined;
   readonly rotateDurationMs: number;
@@ -30,8 +32,8 @@ export interface LogFile {
   (line: string): void;
   /** Resolves when all queued lines are written or dropped. */
   flushed(): Promise<void>;
-  /** Creates the file again if it was moved away, and keeps the queue and the file's age. Throws `LogFileError`. */
-  reopen(): void;
+  /** Creates the file again if it was moved away. Keeps the queue and the file's age. Rejects with `LogFileError`. */
+  reopen(): Promise<void>;
 }
 
 /** As in Consul. */
@@ -70,12 +72,8 @@ class LogWriter {
   readonly #reportedErrors = new Set<string>();
 
   constructor(options: LogFileOptions) {
-    const file = withSlashes(options.path).endsWith("/") ? join(options.path, "consul.log") : options.path;
-    const withExtension = extname(file) === "" ? `${file}.log` : file;
-    // An existing `NAME.log` is continued, and a directory cannot be the log.
-    const isNamedFile = existsSync(file) ? !statSync(file).isDirectory() : !existsSync(withExtension);
-    this.#file = isNamedFile ? file : withExtension;
-    this.#rotated = isSpecialFile(this.#file) ? undefined : new RotatedFiles(withExtension);
+    this.#file = resolveFile(options);
+    this.#rotated = isSpecialFile(this.#file) ? undefined : new RotatedFiles(withExtension(this.#file));
     this.#options = options;
     this.#createdMs = performance.now() - createFile(this.#file).ageMs;
     this.#writing = this.#writeAll(this.#prune());
@@ -95,8 +93,13 @@ class LogWriter {
     while (this.#writing !== undefined) await this.#writing;
   }
 
-  reopen(): void {
-    createFile(this.#file);
+  async reopen(): Promise<void> {
+    try {
+      await mkdir(dirname(this.#file), { recursive: true });
+      await appendFile(this.#file, "", { mode: logMode });
+    } catch (cause) {
+      if (!isDiskFull(cause)) throw openError(this.#file, cause);
+    }
   }
 
   async #writeAll(after = Promise.resolve()): Promise<void> {
@@ -188,6 +191,28 @@ class LogWriter {
   }
 }
 
+function withExtension(file: string): string {
+  return extname(file) === "" ? `${file}.log` : file;
+}
+
+/** Returns `NAME.log` if `NAME` is a directory, or if only `NAME.log` exists. */
+function resolveFile({ path, dataDir }: LogFileOptions): string {
+  const file = withSlashes(path).endsWith("/") ? join(path, "consul.log") : path;
+  try {
+    // First, so that a common parent does not get the data directory's mode.
+    mkdirSync(dirname(file), { recursive: true });
+    if (dataDir !== undefined) mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  } catch {
+    // Opening the file or claiming the directory reports the reason.
+  }
+  if (existsSync(file)) return statSync(file).isDirectory() ? `${file}.log` : file;
+  return existsSync(withExtension(file)) ? withExtension(file) : file;
+}
+
+function openError(file: string, cause: unknown): LogFileError {
+  return new LogFileError(`Failed to setup logging: ${goFileErrorMessage("open", file, cause)}`, { cause });
+}
+
 /** Creates the file if it is absent. */
 function createFile(file: string): { readonly ageMs: number } {
   try {
@@ -199,6 +224,6 @@ function createFile(file: string): { readonly ageMs: number } {
   } catch (cause) {
     // The first successful write will create it.
     if (isDiskFull(cause)) return { ageMs: 0 };
-    throw new LogFileError(`Failed to setup logging: ${goFileErrorMessage("open", file, cause)}`, { cause });
+    throw openError(file, cause);
   }
 }
