@@ -364,7 +364,7 @@ class Routed implements RoutedRequest {
     onProgress?: (bytes: number) => void,
   ): Promise<Uint8Array> {
     const { tolerateBody: tolerate, admitBody: admit } = this.#target.route;
-    const received = this.#target.running.readBody(this.#target.route, bytesMax, onProgress);
+    const received = this.#target.running.readBody(bytesMax, onProgress);
     const reading = tolerate === undefined ? received : received.then((body) => tolerate(this, body));
     return admit === undefined
       ? reading

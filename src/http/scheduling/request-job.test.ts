@@ -1,15 +1,12 @@
 import { expect, test } from "bun:test";
 import { ManualClock, settled } from "../../lib/testing/manual-clock.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Slicer } from "../../lib/scheduling/slicer.ts";
 import { kvSet } from "../../state/kv/kv.ts";
 import { DirEntry, KVSRequest } from "../../wire/kv/structs.ts";
 import { kvsApply } from "../../wire/rpc/methods.ts";
-import { plainResponse } from "../respond.ts";
 import { authorizerOf, clientOf } from "../testing/in-process.ts";
 import { HttpWorld } from "../testing/world.ts";
-import type { HttpRequest, Route } from "../types.ts";
+import type { HttpRequest } from "../types.ts";
 import { RequestJob } from "./request-job.ts";
 
 test("unread lists hold their caller's room until they are read or their client leaves", async () => {
@@ -71,7 +68,7 @@ test("writes overtake another caller's backlog before the log", async () => {
     return disk.promise.then(() => propose(command));
   };
   const write = (address: string, kb: number) => {
-    const DirEnt = DirEntry.make({ Key: utf8ByteString("k"), Value: new Uint8Array(kb * 1_000) });
+    const DirEnt = DirEntry.make({ Key: utf8ByteString(`k${kb}`), Value: new Uint8Array(kb * 1_000) });
     return rpc.call(
       { ...kvsApply, job: clock.slicer.startJob(address) },
       KVSRequest.make({ Op: "set", DirEnt }),
@@ -89,73 +86,29 @@ test("writes overtake another caller's backlog before the log", async () => {
   expect(clock.slicer.claimCount).toBe(0);
 });
 
-test("a caller's uploads are read only while they fit its share", async () => {
+test("stalled uploads block neither other uploads nor replies", () => {
   const { slicer } = new ManualClock();
   let readCount = 0;
-  const request: HttpRequest = {
-    method: "PUT",
-    path: "/v1/kv/k",
-    search: "",
-    remoteAddress: "",
-    signal: new AbortController().signal,
-    header: (name) => (name === "content-length" ? "500000" : undefined),
-    body: async (_, onProgress) => {
-      readCount += 1;
-      onProgress?.(500_000);
-      return new Uint8Array(500_000);
-    },
-  };
-  const jobs = Array.from({ length: 100 }, () => new RequestJob(slicer, request));
-  const reads = jobs.map((job) => job.readBody({ pattern: "/v1/kv/" } as Route, Infinity, undefined));
-  await settled();
-  expect(readCount).toBe(65);
-  await Promise.all(jobs.map((job, at) => reads[at]!.then(() => job.finish(plainResponse(200, "")))));
-  expect([readCount, slicer.claimCount]).toEqual([100, 0]);
-});
-
-/** Starts an upload that stalls after 500 kB, and fails once its client has gone. */
-function stalledUpload(
-  slicer: Slicer,
-  secret: string,
-  { pattern = "/v1/kv/", signal = new AbortController().signal } = {},
-): Promise<unknown> {
-  const job = new RequestJob(slicer, {
-    method: "PUT",
-    path: pattern,
-    search: "",
-    remoteAddress: "192.0.2.1",
-    signal,
-    header: (name) => (name === "content-length" ? "500001" : undefined),
-    body: (_, onProgress) => {
-      onProgress?.(500_000);
-      return signal.aborted ? Promise.reject(new Error("unexpected EOF")) : new Promise(() => undefined);
-    },
-  });
-  job.identify(secret);
-  return job.readBody({ pattern } as Route, Infinity, undefined).catch(messageOf);
-}
-
-test.each(["tokens", "routes"])("one address cannot fill the budget with uploads of many %s", (varied) => {
-  const { slicer } = new ManualClock();
-  for (let at = 0; at < 400; at += 1)
-    if (varied === "tokens") void stalledUpload(slicer, `invented ${at}`);
-    else void stalledUpload(slicer, "", { pattern: `/v1/${at % 8}` });
-  for (const address of ["192.0.2.1", "192.0.2.2"]) {
-    const job = slicer.startJob(address, "valid");
-    job.startRead({ signal: undefined });
-    expect(job.reserve()).toBeUndefined();
-    expect(job.claimUpload("/v1/kv/").acquire(500_000)).toBeUndefined();
+  for (let at = 0; at < 800; at += 1) {
+    const job = new RequestJob(slicer, {
+      method: "PUT",
+      path: "/v1/kv/k",
+      search: "",
+      remoteAddress: `192.0.2.${at % 8}`,
+      signal: new AbortController().signal,
+      header: (name) => (name === "content-length" ? "500001" : undefined),
+      body: (_, onProgress) => {
+        readCount += 1;
+        onProgress?.(500_000);
+        return new Promise(() => undefined);
+      },
+    });
+    void job.readBody(Infinity, undefined);
   }
-});
-
-test("an upload stops waiting for room when its client has gone", async () => {
-  const { slicer } = new ManualClock();
-  for (let at = 0; at < 70; at += 1) void stalledUpload(slicer, "");
-  const leaving = new AbortController();
-  const upload = stalledUpload(slicer, "", { signal: leaving.signal });
-  leaving.abort();
-  expect(slicer.claimCount).toBe(70);
-  expect(await upload).toBe("unexpected EOF");
+  expect([readCount, slicer.budgets().transfers.heldBytes]).toEqual([800, 800 * 500_000]);
+  const job = slicer.startJob("192.0.2.1");
+  job.startRead({ signal: undefined });
+  expect(job.reserve()).toBeUndefined();
 });
 
 test("an upload that arrives in one piece counts in full", async () => {
@@ -169,6 +122,6 @@ test("an upload that arrives in one piece counts in full", async () => {
     header: (name) => (name === "content-length" ? "300000" : undefined),
     body: async () => new Uint8Array(300_000),
   };
-  await new RequestJob(slicer, request).readBody({ pattern: "/v1/kv/" } as Route, Infinity, undefined);
+  await new RequestJob(slicer, request).readBody(Infinity, undefined);
   expect(slicer.budgets().transfers.heldBytes).toBe(300_000);
 });

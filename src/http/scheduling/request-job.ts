@@ -1,15 +1,13 @@
 /** Ties an HTTP request to its job: names its caller, counts its upload, and keeps its room until it is answered. */
 import { hashText } from "../../lib/retention/recurrence.ts";
 import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
-import type { HttpRequest, HttpResponse, Route } from "../types.ts";
+import type { HttpRequest, HttpResponse } from "../types.ts";
 import type { RequestTrace } from "../../lib/load/request-trace.ts";
 import { callerAddress } from "../../lib/scheduling/callers.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
 
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
-/** Other uploads only count: they may be parked, or have limits and evictions of their own. */
-const pacedRoutes: ReadonlySet<string> = new Set(["/v1/kv/", "/v1/txn"]);
 
 type OnProgress = ((bytes: number) => void) | undefined;
 
@@ -23,6 +21,7 @@ export class RequestJob {
     this.#request = request;
     this.job = slicer.startJob(callerAddress(remoteAddress));
     if (request.method === "GET") startRead(this.job, request);
+    else this.job.sender = request;
   }
 
   /** A client agent need not know a token's accessor ID, so a hash of the secret stands in for it. */
@@ -30,32 +29,30 @@ export class RequestJob {
     if (secret !== "") this.job.principal ||= `#${hashText(secret)}`;
   }
 
-  readBody({ pattern }: Route, bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
+  /** Never waits for memory: the keys of an unread body are unknown, so later writes could not keep their order. */
+  readBody(bytesMax: number, onProgress: OnProgress): Promise<Uint8Array> {
     const request = this.#request;
     const length = Number(request.header("content-length") ?? 0);
     const isSmall = length <= smallBodyBytesMax && request.header("transfer-encoding") === undefined;
     const { trace } = this.job;
     if (trace !== undefined && isSmall) trace.bytes += length;
     if (isSmall || length > bytesMax || this.#upload !== undefined) return request.body(bytesMax, onProgress);
-    const upload = (this.#upload = this.job.claimUpload(pattern));
+    const upload = (this.#upload = this.job.claimUpload());
     let countedBytes = 0;
     const count = (bytes: number): void => {
       upload.resize(bytes);
       if (trace !== undefined) trace.bytes += Math.max(0, bytes - countedBytes);
       countedBytes = bytes;
     };
-    const read = async (): Promise<Uint8Array> => {
-      const body = await request.body(bytesMax, (bytes) => {
-        count(bytes);
-        onProgress?.(bytes);
-      });
+    const reading = request.body(bytesMax, (bytes) => {
+      count(bytes);
+      onProgress?.(bytes);
+    });
+    return reading.then((body) => {
       // A body that has arrived in one piece reports no progress.
       count(body.length);
       return body;
-    };
-    if (!pacedRoutes.has(pattern)) return read();
-    // Once the client has gone or closed its sending side, the body is either buffered or fails.
-    return upload.acquire(smallBodyBytesMax, request.signal)?.then(read, read) ?? read();
+    });
   }
 
   /** Returns the response to send. The job ends when that is written, or the client has gone. */

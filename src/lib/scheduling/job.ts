@@ -25,6 +25,7 @@ export class ScheduledJob implements Job {
   readonly address: string;
   principal: string;
   trace: RequestTrace | undefined;
+  sender: Job["sender"];
   /** Time of the turns so far. */
   spentMs = 0;
   readonly #resources: Resources;
@@ -138,10 +139,8 @@ export class ScheduledJob implements Job {
     return { [Symbol.dispose]: () => void (this.#remoteCount -= 1) };
   }
 
-  claimUpload(route: string): Claim {
-    return this.#traced(
-      this.#resources.transfers.open(`${this.#caller} ${route}`, () => false, `uploads ${this.address}`),
-    );
+  claimUpload(): Claim {
+    return this.#resources.transfers.open("uploads", () => false);
   }
 
   claimFrozenState(): Claim {

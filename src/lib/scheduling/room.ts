@@ -19,6 +19,8 @@ const stalledPart = 1 / 4;
 interface Account {
   readonly caller: string;
   heldBytes: number;
+  /** The bytes whose holders are not stalled. */
+  activeBytes: number;
   entryCount: number;
   /** Oldest first. */
   readonly waiting: Map<Entry, Waiter>;
@@ -31,7 +33,6 @@ interface Waiter {
 
 interface Entry {
   readonly account: Account;
-  readonly group: string;
   readonly isBusy: () => boolean;
   bytes: number;
   idleSweeps: number;
@@ -51,8 +52,6 @@ export class Room {
   /** The accounts with waiting claims, in the order of their turns. */
   readonly #turns = new Set<Account>();
   readonly #entries = new Set<Entry>();
-  /** By group, the bytes whose holders are not stalled. */
-  readonly #activeBytes = new Map<string, number>();
   #usedBytes = 0;
   /** Runs only while a claim waits. */
   #sweeping: Disposable | undefined;
@@ -79,19 +78,17 @@ export class Room {
     return usage;
   }
 
-  /**
-   * `isBusy` tests whether the holder waits for this process, and not for a peer. The callers of a `group` each have
-   * a share, but together count as at most one toward the total.
-   */
-  open(givenCaller: string, isBusy: () => boolean, group?: string): Claim {
+  /** `isBusy` tests whether the holder waits for this process, and not for a peer. */
+  open(givenCaller: string, isBusy: () => boolean): Claim {
     const caller = boundedKey(this.#accounts, givenCaller);
     const account = getOrCreate(this.#accounts, caller, (): Account => ({
       caller,
       heldBytes: 0,
+      activeBytes: 0,
       entryCount: 0,
       waiting: new Map(),
     }));
-    const entry = { account, group: group ?? caller, isBusy, bytes: 0, idleSweeps: 0 };
+    const entry = { account, isBusy, bytes: 0, idleSweeps: 0 };
     account.entryCount += 1;
     this.#entries.add(entry);
     return {
@@ -151,13 +148,11 @@ export class Room {
     if (entry.idleSweeps < idleSweepsMax) this.#addActive(entry, growth);
   }
 
-  /** Claims grow without waiting, but a group never counts as more than one share. */
-  #addActive({ group }: Entry, growth: number): void {
-    const before = this.#activeBytes.get(group) ?? 0;
-    const after = before + growth;
+  /** Claims grow without waiting, but a caller never counts as more than one share. */
+  #addActive({ account }: Entry, growth: number): void {
+    const before = account.activeBytes;
+    const after = (account.activeBytes += growth);
     this.#usedBytes += Math.min(after, this.shareBytes) - Math.min(before, this.shareBytes);
-    if (after === 0) this.#activeBytes.delete(group);
-    else this.#activeBytes.set(group, after);
   }
 
   #admit(): void {

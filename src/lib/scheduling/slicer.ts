@@ -24,6 +24,8 @@ export interface Job extends Slicer, Disposable {
   principal: string;
   /** Gets the job's thread time and waits. Its creator finishes it. */
   trace: RequestTrace | undefined;
+  /** The HTTP client of a write. Its leaving cancels no RPC, and only ends a long wait for memory. */
+  sender: { readonly signal: AbortSignal } | undefined;
   /** Moves the job to the agent's own share, where it needs no room. */
   prioritize(): void;
   /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */
@@ -38,11 +40,8 @@ export interface Job extends Slicer, Disposable {
   readonly hasRoom: boolean;
   /** Lasts for an RPC to another process. The job waits for that without room, which rules out deadlocks. */
   callRemote(): Disposable;
-  /**
-   * Opens a claim for a request body. Each `route` has a share of its own. The token is not yet checked, so all uploads
-   * of an address take at most one share from others.
-   */
-  claimUpload(route: string): Claim;
+  /** Opens a claim for a request body. Uploads never wait, so all of them together take one share from others. */
+  claimUpload(): Claim;
   /** Opens a claim for rows that a peer fetches in several requests. These have a share of their own. */
   claimFrozenState(): Claim;
   /** Opens a claim for a command on its way through the log. */
