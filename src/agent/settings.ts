@@ -104,7 +104,7 @@ export interface AgentHost {
   /** Network coordinate of this node, or `null`. */
   coordinate(): JsonObject | null;
   /** Memory, CPU, Host, Disk, CollectionTime, Errors. */
-  hostInfo(): JsonObject;
+  hostInfo(): Promise<JsonObject>;
   /** The `xDS` field of `self`, or `null` without a mesh. */
   xds(): JsonObject | null;
 }

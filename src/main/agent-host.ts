@@ -14,8 +14,9 @@ import {
   serverSection,
   type StatsSection,
 } from "../server/telemetry/stats-sections.ts";
+import { coalesce } from "../lib/async/coalesce.ts";
 import { hostInfo } from "../runtime/host/info.ts";
-import { processUsage } from "../runtime/host/system-facts.ts";
+import { ProcessMeter } from "../runtime/host/system-facts.ts";
 import type { QuorumService } from "../server/quorum/server-quorum.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import { forceLeave } from "./gossip/force-leave.ts";
@@ -68,7 +69,7 @@ export function createAgentHost(deps: AgentHostDeps): AgentHost {
       const coordinate = config.coordinates ? pools.lan.coordinate() : undefined;
       return coordinate === undefined ? null : shownCoordinate(coordinate);
     },
-    hostInfo,
+    hostInfo: coalesce(hostInfo),
     xds: () => shownXds(config, deps.currentConfig()),
   };
 }
@@ -153,7 +154,7 @@ function runtimeSection(): StatsSection {
     arch: goArchitectures[arch()] ?? arch(),
     cpu_count: cpuCount,
     // Same value as the `runtime.num_goroutines` metric.
-    goroutines: String(processUsage().openResources),
+    goroutines: String(new ProcessMeter().usage().openResources),
     max_procs: cpuCount,
     os: systemName,
     version: runtimeVersion(),

@@ -20,7 +20,7 @@ import { createSecurityRoutes } from "../http/acl/security-routes.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { retainedBytesDefault, Retention } from "../lib/retention/retention.ts";
 import { Gzip } from "../runtime/http/gzip.ts";
-import { memoryLimitBytes } from "../runtime/host/system-facts.ts";
+import { memoryLimitBytes } from "../runtime/host/memory-limit.ts";
 import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";

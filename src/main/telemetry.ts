@@ -14,6 +14,7 @@ import { Backoff } from "../lib/async/backoff.ts";
 import { ProconsulError } from "../lib/errors.ts";
 import { openUnixDatagrams } from "../runtime/net/unix-datagram.ts";
 import { Scheduler } from "../lib/scheduling/scheduler.ts";
+import { ProcessMeter } from "../runtime/host/system-facts.ts";
 import { processSeries, reportBudgets } from "./process-metrics.ts";
 
 /** A metrics sink's address is unusable. */
@@ -45,7 +46,7 @@ export async function openTelemetry(
   const registry = new MetricsRegistry(deps.clock, {
     prefix: telemetry.metricsPrefix,
     filter: filterOf(telemetry),
-    processSeries,
+    processSeries: processSeries.bind(undefined, new ProcessMeter()),
     ...(telemetry.disableHostname ? {} : withHost),
     ...(prometheusRetentionMs === undefined ? {} : { retentionMs: prometheusRetentionMs }),
   });

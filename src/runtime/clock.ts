@@ -1,4 +1,5 @@
 import { monotonicMs, wallMs, type Clock, type BaseClock } from "../lib/clock.ts";
+import { memoryLimitBytes } from "./host/memory-limit.ts";
 import { utcOffsetMinutes } from "./host/time-zone.ts";
 import { withSlicer } from "../lib/scheduling/scheduler.ts";
 
@@ -43,10 +44,7 @@ const time: BaseClock = {
   },
 };
 
-/** Bun reports the host's memory if no control group limits the process. */
-export const systemClock: Clock = withSlicer(time, {
-  memoryLimitBytes: process.constrainedMemory() || Infinity,
-});
+export const systemClock: Clock = withSlicer(time, { memoryLimitBytes: memoryLimitBytes() });
 
 const longestTimerMs = 2 ** 31 - 1;
 

@@ -120,7 +120,7 @@ export const testHost: AgentHost = {
   stats: () => ({ consul: { server: "true" } }),
   debugConfig: () => ({}),
   coordinate: () => null,
-  hostInfo: () => ({ Errors: null }),
+  hostInfo: () => Promise.resolve({ Errors: null }),
   xds: () => null,
 };
 

@@ -46,7 +46,9 @@ export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefine
       {
         "/v1/agent/self": { GET: (request) => self(agent, request) },
         "/v1/agent/version": { GET: (request) => version(agent, request) },
-        "/v1/agent/host": { GET: (request) => jsonResponse(request, JSON.stringify(agent.host.hostInfo())) },
+        "/v1/agent/host": {
+          GET: async (request) => jsonResponse(request, JSON.stringify(await agent.host.hostInfo())),
+        },
         "/v1/agent/members": { GET: (request) => members(agent, request, compile) },
         "/v1/agent/metrics": { GET: (request) => metrics(agent, request) },
         "/v1/agent/metrics/history": {

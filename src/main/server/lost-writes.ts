@@ -1,6 +1,7 @@
 /** Saves a server's state as a snapshot archive before a leader overwrites its committed entries. */
 import { join } from "node:path";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
+import { coalesce } from "../../lib/async/coalesce.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { sizedChunks } from "../../lib/bytes/sized-chunks.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -91,16 +92,21 @@ export function publishTermStarts(deps: ServerDeps, consensus: Consensus, store:
     recordTermStarts({ consensus, store, log: deps.log.named("server.raft") });
 }
 
-/** Lists the saved archives. Never rejects. */
-export async function findLostWrites(deps: ServerDeps): Promise<readonly string[]> {
+/** Returns a function that lists the saved archives, and never rejects. */
+export function lostWritesFinder(deps: ServerDeps): () => Promise<readonly string[]> {
   const raft = raftFolderOf(deps);
-  if (raft === undefined) return [];
+  if (raft === undefined) return () => Promise.resolve([]);
+  const list = coalesce(() => listLostWrites(raft));
+  return () => awaitListing(list(), deps);
+}
+
+async function awaitListing(
+  listing: Promise<readonly string[]>,
+  deps: ServerDeps,
+): Promise<readonly string[]> {
   const done = new AbortController();
   try {
-    return await Promise.race([
-      listLostWrites(raft),
-      pause(deps.clock, listTimeoutMs, done.signal).then(() => []),
-    ]);
+    return await Promise.race([listing, pause(deps.clock, listTimeoutMs, done.signal).then(() => [])]);
   } catch (error) {
     deps.log.warn("failed to list the snapshots of lost writes", { error: messageOf(error) });
     return [];

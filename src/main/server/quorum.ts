@@ -8,7 +8,7 @@ import { ServerQuorum } from "../../server/quorum/server-quorum.ts";
 import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts";
 import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { findLostWrites } from "./lost-writes.ts";
+import { lostWritesFinder } from "./lost-writes.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 
@@ -25,7 +25,7 @@ export function openQuorum(deps: ServerDeps, context: RootContext, verifier: Dat
   return new ServerQuorum({
     ...context,
     ownId: nodeId,
-    lostWrites: () => findLostWrites(deps),
+    lostWrites: lostWritesFinder(deps),
     findMismatches: (timeoutMs) => verifier.findMismatches(timeoutMs),
     certificateProblems: () => deps.ownCertificates?.report(context.clock.wallMs()) ?? [],
     datacenter: config.datacenter,

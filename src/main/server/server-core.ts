@@ -15,7 +15,7 @@ import { followRoots } from "../../server/authority/follow-roots.ts";
 import { serverSecret } from "../../server/acl/local-access.ts";
 import { SnapshotClient } from "../../rpc/snapshot/snapshot-client.ts";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
-import { memoryLimitBytes } from "../../runtime/host/system-facts.ts";
+import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
 import { lostLogsCause } from "../../server/quorum/diagnosis.ts";

@@ -1,5 +1,6 @@
 /** Counts the cores that this process can keep busy. */
 import { availableParallelism } from "node:os";
+import { cgroupFolders, type ReadText } from "./cgroups.ts";
 import { readTextOrEmpty } from "./read-text.ts";
 
 /** Returns the lesser of the CPU affinity and the cgroup CPU quotas, at least 1. */
@@ -7,21 +8,14 @@ export function usableCores(): number {
   return Math.max(1, Math.min(availableParallelism(), Math.floor(quotaCores(readTextOrEmpty))));
 }
 
-/** Returns the lowest quota of the process's cgroup and its ancestors. `read` returns "" for a missing file. */
-export function quotaCores(read: (path: string) => string): number {
-  const quotas = [Infinity];
-  for (const line of read("/proc/self/cgroup").split("\n")) {
-    const [, controllers, path = ""] = line.split(":");
-    const segments = path.split("/").filter((one) => one !== "");
-    for (let depth = 0; depth <= segments.length; depth += 1) {
-      const file = (root: string, name: string): string =>
-        read([root, ...segments.slice(0, depth), name].join("/"));
-      if (controllers === "") quotas.push(ratio(file("/sys/fs/cgroup", "cpu.max").split(" ")));
-      else if (controllers?.split(",").includes("cpu") === true)
-        quotas.push(ratio(["quota", "period"].map((one) => file("/sys/fs/cgroup/cpu", `cpu.cfs_${one}_us`))));
-    }
-  }
-  return Math.min(...quotas);
+/** Returns the lowest quota of the process's cgroup and its ancestors. */
+export function quotaCores(read: ReadText): number {
+  return Math.min(
+    ...cgroupFolders(read, "").map((folder) => ratio(read(`${folder}/cpu.max`).split(" "))),
+    ...cgroupFolders(read, "cpu").map((folder) =>
+      ratio(["quota", "period"].map((one) => read(`${folder}/cpu.cfs_${one}_us`))),
+    ),
+  );
 }
 
 /** No limit is `max` in cgroup v2 and -1 in v1. */

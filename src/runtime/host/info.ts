@@ -1,9 +1,8 @@
 /** Builds the `/v1/agent/host` response. Platforms other than Linux report a subset. */
-import { readdirSync, statfsSync } from "node:fs";
+import { readdir, readFile, statfs } from "node:fs/promises";
 import { cpus, freemem, hostname, machine, release, totalmem, uptime } from "node:os";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { distribution, memoryInfo, processors } from "./proc-files.ts";
-import { readTextOrEmpty } from "./read-text.ts";
 import { systemName } from "../windows/system.ts";
 
 /** As in Consul, only the root file system is reported. */
@@ -21,43 +20,43 @@ const fileSystems: Readonly<Record<number, string>> = {
   0x6969: "nfs",
 };
 
-export function hostInfo(): JsonObject {
+export async function hostInfo(): Promise<JsonObject> {
   return {
-    Memory: memory(),
-    CPU: [...cpuList()],
-    Host: system(),
-    Disk: disk(),
+    Memory: await memory(),
+    CPU: [...(await cpuList())],
+    Host: await system(),
+    Disk: await disk(),
     CollectionTime: Date.now() * nsPerMs,
     Errors: null,
   };
 }
 
-function memory(): JsonObject {
-  const text = readTextOrEmpty("/proc/meminfo");
+async function memory(): Promise<JsonObject> {
+  const text = await readOrEmpty("/proc/meminfo");
   if (text !== "") return memoryInfo(text);
   const [total, free] = [totalmem(), freemem()];
   return { total, available: free, used: total - free, usedPercent: (100 * (total - free)) / total, free };
 }
 
-function cpuList(): readonly JsonObject[] {
-  const found = processors(readTextOrEmpty("/proc/cpuinfo"));
+async function cpuList(): Promise<readonly JsonObject[]> {
+  const found = processors(await readOrEmpty("/proc/cpuinfo"));
   if (found.length > 0) return found;
   return cpus().map(({ model, speed }, cpu) => ({ cpu, modelName: model, mhz: speed, cores: 1 }));
 }
 
-function system(): JsonObject {
+async function system(): Promise<JsonObject> {
   const os = systemName;
   const seconds = Math.floor(uptime());
-  const known = distribution(readTextOrEmpty("/etc/os-release"));
-  const exact = readTextOrEmpty("/etc/debian_version").trim();
+  const known = distribution(await readOrEmpty("/etc/os-release"));
+  const exact = (await readOrEmpty("/etc/debian_version")).trim();
   const platformVersion = known.platform === "debian" && exact !== "" ? exact : known.platformVersion;
-  const booted = /^btime (\d+)$/m.exec(readTextOrEmpty("/proc/stat"))?.[1];
-  const isGuest = /^flags\s*:.*\bhypervisor\b/m.test(readTextOrEmpty("/proc/cpuinfo"));
+  const booted = /^btime (\d+)$/m.exec(await readOrEmpty("/proc/stat"))?.[1];
+  const isGuest = /^flags\s*:.*\bhypervisor\b/m.test(await readOrEmpty("/proc/cpuinfo"));
   return {
     hostname: hostname(),
     uptime: seconds,
     bootTime: booted === undefined ? Math.floor(Date.now() / 1000) - seconds : Number(booted),
-    procs: processCount(),
+    procs: await processCount(),
     os,
     platform: known.platform === "" ? os : known.platform,
     platformFamily: known.platformFamily,
@@ -66,29 +65,29 @@ function system(): JsonObject {
     kernelArch: machine(),
     virtualizationSystem: "",
     virtualizationRole: isGuest ? "guest" : "",
-    hostId: machineId(),
+    hostId: await machineId(),
   };
 }
 
-function processCount(): number {
+async function processCount(): Promise<number> {
   try {
-    return readdirSync("/proc").filter((name) => /^\d+$/.test(name)).length;
+    return (await readdir("/proc")).filter((name) => /^\d+$/.test(name)).length;
   } catch {
     return 0;
   }
 }
 
 /** Returns the DMI product UUID, else the machine ID, else the boot ID. */
-function machineId(): string {
-  const product = readTextOrEmpty("/sys/class/dmi/id/product_uuid").trim().toLowerCase();
+async function machineId(): Promise<string> {
+  const product = (await readOrEmpty("/sys/class/dmi/id/product_uuid")).trim().toLowerCase();
   if (product !== "") return product;
-  const id = readTextOrEmpty("/etc/machine-id").trim();
-  if (!/^[0-9a-f]{32}$/.test(id)) return readTextOrEmpty("/proc/sys/kernel/random/boot_id").trim();
+  const id = (await readOrEmpty("/etc/machine-id")).trim();
+  if (!/^[0-9a-f]{32}$/.test(id)) return (await readOrEmpty("/proc/sys/kernel/random/boot_id")).trim();
   return id.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-function disk(): JsonObject {
-  const { type, bsize, blocks, bfree, bavail, files, ffree } = statfsSync(diskPath);
+async function disk(): Promise<JsonObject> {
+  const { type, bsize, blocks, bfree, bavail, files, ffree } = await statfs(diskPath);
   const [free, used] = [bavail * bsize, (blocks - bfree) * bsize];
   const inodesUsed = files - ffree;
   const share = (part: number, capacity: number): number => (capacity === 0 ? 0 : (100 * part) / capacity);
@@ -104,4 +103,9 @@ function disk(): JsonObject {
     inodesFree: ffree,
     inodesUsedPercent: share(inodesUsed, files),
   };
+}
+
+/** Not every platform has the file, and a sandbox may deny it. */
+function readOrEmpty(path: string): Promise<string> {
+  return readFile(path, "utf8").catch(() => "");
 }

@@ -17,7 +17,7 @@ import { unreachable } from "../../lib/assert.ts";
 import { every } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { releaseProgramPages } from "./program-pages.ts";
-import { memoryUsage } from "./system-facts.ts";
+import { ProcessMeter } from "./system-facts.ts";
 
 export type MemoryReleaseStep = "collect" | "shrink" | "release";
 
@@ -85,9 +85,10 @@ export class MemoryReleaseSchedule {
 /** Checks periodically until disposed. Does nothing on Node, which does not expose its collector. */
 export function releaseMemoryWhenIdle(clock: Clock): Disposable {
   if (typeof Bun === "undefined") return { [Symbol.dispose]: () => undefined };
-  const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage());
+  const meter = new ProcessMeter();
+  const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage(meter));
   return every(clock, checkIntervalMs, () => {
-    const step = times.sample(clock.monotonicMs(), usage());
+    const step = times.sample(clock.monotonicMs(), usage(meter));
     if (step !== undefined) runStep(step);
   });
 }
@@ -109,7 +110,7 @@ function runStep(step: MemoryReleaseStep): void {
   }
 }
 
-function usage(): Usage {
+function usage(meter: ProcessMeter): Usage {
   const { user, system } = process.cpuUsage();
-  return { cpuMs: (user + system) / 1_000, heapBytes: memoryUsage().heapUsed };
+  return { cpuMs: (user + system) / 1_000, heapBytes: meter.memory().heapUsed };
 }

@@ -64,8 +64,8 @@ test.each([
   expect(distribution(text)).toEqual({ platform, platformFamily: family, platformVersion: version });
 });
 
-test("hostInfo reports memory, hostname and disk", () => {
-  expect(hostInfo()).toMatchObject({
+test("hostInfo reports memory, hostname and disk", async () => {
+  expect(await hostInfo()).toMatchObject({
     Memory: { total: expect.any(Number) as number },
     Host: { hostname: expect.any(String) as string, bootTime: expect.any(Number) as number },
     Disk: { path: "/", total: expect.any(Number) as number },

@@ -8,7 +8,7 @@ import { encodeTrace } from "../../wire/pprof/execution-trace.ts";
 import { encodeProfile, type Profile, type ProfileSample } from "../../wire/pprof/profile.ts";
 import { cpuProfile, runsOf } from "./sampled-time.ts";
 import { Sampler } from "./sampling.ts";
-import { openTasks } from "./system-facts.ts";
+import { ProcessMeter } from "./system-facts.ts";
 
 /** A CPU profile is already running. The message matches Go's. */
 export class ProfilingBusyError extends ProconsulError {
@@ -96,7 +96,7 @@ function nodeHeap(): readonly ProfileSample[] {
 
 /** Counts open resources by kind, in place of Go's goroutine profile. */
 function taskProfile(): Omit<Profile, "timeNs"> {
-  const counts = Object.entries(openTasks());
+  const counts = Object.entries(new ProcessMeter().openTasks());
   return {
     valueTypes: [["goroutine", "count"]],
     samples: [row("(main thread)", [1]), ...counts.map(([kind, count]) => row(kind, [count]))],

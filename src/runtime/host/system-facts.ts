@@ -1,5 +1,6 @@
 /** Resource limits and usage of the host and this process. */
-import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, type StatsFs } from "node:fs";
+import { statfs } from "node:fs/promises";
 import { freemem, totalmem, uptime } from "node:os";
 import { pendingTimers } from "../clock.ts";
 
@@ -63,26 +64,28 @@ function orPrevious<T>(measure: () => T, initial: T): () => T {
   };
 }
 
-/** Like `process.memoryUsage`, but also works at the limit on open files. */
-export const memoryUsage = orPrevious<Pick<NodeJS.MemoryUsage, "heapUsed" | "rss">>(
-  () => process.memoryUsage(),
-  { heapUsed: 0, rss: 0 },
-);
-export const descriptorCount = orPrevious(openDescriptors, 0);
+/** Measures this process, also at the limit on open files. */
+export class ProcessMeter {
+  readonly memory = orPrevious<Pick<NodeJS.MemoryUsage, "heapUsed" | "rss">>(() => process.memoryUsage(), {
+    heapUsed: 0,
+    rss: 0,
+  });
+  readonly descriptorCount = orPrevious(openDescriptors, 0);
 
-export function processUsage(): ProcessUsage {
-  const { heapUsed, rss } = memoryUsage();
-  const openResources = Object.values(openTasks()).reduce((sum, count) => sum + count, 0);
-  return { heapBytes: heapUsed, residentBytes: rss, openResources };
+  usage(): ProcessUsage {
+    const { heapUsed, rss } = this.memory();
+    const openResources = Object.values(this.openTasks()).reduce((sum, count) => sum + count, 0);
+    return { heapBytes: heapUsed, residentBytes: rss, openResources };
+  }
+
+  /** Counts timers and open descriptors. Bun does not report active resources itself. */
+  openTasks(): Readonly<Record<string, number>> {
+    return { timers: pendingTimers(), "open files and sockets": this.descriptorCount() };
+  }
 }
 
 /** Directories that list open file descriptors on Linux and macOS. */
 const descriptorFolders = ["/proc/self/fd", "/dev/fd"];
-
-/** Counts timers and open descriptors. Bun does not report active resources itself. */
-export function openTasks(): Readonly<Record<string, number>> {
-  return { timers: pendingTimers(), "open files and sockets": descriptorCount() };
-}
 
 function openDescriptors(): number {
   const folder = descriptorFolders.find((path) => existsSync(path));
@@ -99,15 +102,13 @@ export function descriptorShare(): number {
   }
 }
 
-/** Memory and disk usage in bytes, keyed by metric name. */
+/** Memory usage in bytes, keyed by metric name. */
 export interface HostUsage {
   readonly memory: Readonly<Record<string, number>>;
-  readonly disk: Readonly<Record<string, number>>;
   readonly uptimeSeconds: number;
 }
 
-/** `path` selects the file system to report. `disk` is empty if that fails. */
-export function hostUsage(path: string): HostUsage {
+export function hostUsage(): HostUsage {
   const total = totalmem();
   const free = freemem();
   return {
@@ -118,25 +119,26 @@ export function hostUsage(path: string): HostUsage {
       used: total - free,
       used_percent: (100 * (total - free)) / total,
     },
-    disk: diskUsage(path),
     uptimeSeconds: Math.floor(uptime()),
   };
 }
 
-function diskUsage(path: string): HostUsage["disk"] {
+type Statfs = (path: string) => Promise<Pick<StatsFs, "bavail" | "bfree" | "blocks" | "bsize" | "frsize">>;
+
+/** Measures the file system of `path` in bytes, keyed by metric name. The result is empty if that fails. */
+export async function diskUsage(
+  path: string,
+  measure: Statfs = statfs,
+): Promise<Readonly<Record<string, number>>> {
   try {
-    const space = statfsSync(path);
+    const space = await measure(path);
     const blockBytes = space.frsize || space.bsize;
     const size = space.blocks * blockBytes;
     const available = space.bavail * blockBytes;
     const used = size - space.bfree * blockBytes;
-    return { size, used, available, used_percent: size === 0 ? 0 : (100 * used) / size };
+    // As in `df`, the blocks reserved for root count neither as used nor as available.
+    return { size, used, available, used_percent: used === 0 ? 0 : (100 * used) / (used + available) };
   } catch {
     return {}; // The directory was removed, or its disk failed.
   }
-}
-
-/** Returns the memory that this process may use: the host's, or its control group's limit. */
-export function memoryLimitBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
 }

@@ -15,9 +15,11 @@ afterEach(() => rmSync(raft, { recursive: true, force: true }));
 test.each([
   { system: "virtiofs", bsize: mib, frsize: 4_096 },
   { system: "a system without a fragment size", bsize: 4_096, frsize: 0 },
-])("measures the free space of $system", ({ bsize, frsize }) => {
-  const ballast = ballastIn(raft, () => ({ type: 0, bsize, frsize, blocks: 1_024, bavail: 256 }));
-  expect(ballast.measure().availableBytes).toBe(mib);
+])("measures the free space of $system", async ({ bsize, frsize }) => {
+  const ballast = ballastIn(raft, () =>
+    Promise.resolve({ type: 0, bsize, frsize, blocks: 1_024, bavail: 256 }),
+  );
+  expect((await ballast.measure()).availableBytes).toBe(mib);
 });
 
 test("the ballast cannot be compressed", async () => {
@@ -29,6 +31,6 @@ test("the ballast cannot be compressed", async () => {
 test("a ballast that grows in steps takes no more space than it reports", async () => {
   const ballast = ballastIn(raft);
   for (const bytes of [4 * mib, 4 * mib, mib]) await ballast.grow(bytes);
-  expect(ballast.measure().heldBytes).toBe(9 * mib);
+  expect((await ballast.measure()).heldBytes).toBe(9 * mib);
   expect(statSync(join(raft, ballastName)).blocks * 512).toBeLessThan(10 * mib);
 });

@@ -76,10 +76,13 @@ export function diskFolder(path: string): LogFolder {
       }
     },
     sizeOf: (name) => statSync(pathOf(name), { throwIfNoEntry: false })?.size ?? 0,
-    open: (name) => new DiskFile(pathOf(name), openSync(pathOf(name), flags)),
+    open: (name) => {
+      const fd = openSync(pathOf(name), flags);
+      return new DiskFile(pathOf(name), fd, fstatSync(fd).size);
+    },
     create: async (name) => {
       const fd = await promisify(open)(pathOf(name), flags | constants.O_CREAT | constants.O_TRUNC, 0o600);
-      return new DiskFile(pathOf(name), fd);
+      return new DiskFile(pathOf(name), fd, 0);
     },
     rename: (from, to) => rename(pathOf(from), pathOf(to)),
     remove: (name) => rm(pathOf(name), { force: true }),
@@ -113,10 +116,10 @@ class DiskFile implements LogFile {
   readonly #fd: number;
   #size: number;
 
-  constructor(path: string, fd: number) {
+  constructor(path: string, fd: number, size: number) {
     this.path = path;
     this.#fd = fd;
-    this.#size = fstatSync(fd).size;
+    this.#size = size;
   }
 
   get isPresent(): boolean {

@@ -15,8 +15,12 @@ class Volume implements Ballast {
   held: number | undefined;
   applied = 0;
   readonly warnings: string[] = [];
+  measureCount = 0;
+  stall = Promise.resolve();
 
-  measure(): ReturnType<Ballast["measure"]> {
+  async measure(): ReturnType<Ballast["measure"]> {
+    this.measureCount += 1;
+    await this.stall;
     return {
       availableBytes: this.available * mib,
       heldBytes: this.held === undefined ? undefined : this.held * mib,
@@ -47,13 +51,13 @@ async function running(applied = 0): Promise<{ volume: Volume; reserve: Reserve 
   return { volume, reserve };
 }
 
-test("an idle server loses only one step to a program that takes all space, and recovers", async () => {
+test("an idle server loses nothing to a program that takes all space, and recovers", async () => {
   const { volume, reserve } = await running();
   for (let second = 0; second < 10; second += 1) {
-    volume.available = 0;
+    volume.available = second % 2 === 0 ? 2 : 0;
     await reserve.tick();
   }
-  expect([volume.held, reserve.isShort]).toEqual([12, true]);
+  expect([volume.held, reserve.isShort]).toEqual([16, true]);
   volume.available = 100;
   await reserve.tick();
   expect([volume.held, reserve.isShort]).toEqual([16, false]);
@@ -144,4 +148,16 @@ test("the ballast replaces the room that the log takes from a snapshot in progre
     return { sizeBytes: 0 };
   });
   expect(volume.available).toBe(20);
+});
+
+test("a hung volume has one measurement in flight, and its waiters release one step", async () => {
+  const { volume, reserve } = await running();
+  const { promise: stall, resolve: resume } = Promise.withResolvers<void>();
+  Object.assign(volume, { stall, measureCount: 0, available: 0 });
+  const waiting = Array.from({ length: 20 }, () => Promise.all([reserve.tick(), reserve.makeRoom()]));
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(volume.measureCount).toBe(1);
+  resume();
+  await Promise.all(waiting);
+  expect(volume.held).toBe(12);
 });

@@ -3,9 +3,11 @@
  *
  *     volume   │ log, snapshots, other files │ available │ ballast │          free = available + ballast
  *
- * The ballast keeps other programs out of the reserve. It shrinks step by step as this server writes, because they
- * can take whatever it releases.
+ * The ballast keeps other programs out of the reserve. It shrinks step by step, and only for this server's writes,
+ * because they can take whatever it releases.
  */
+import { coalesce } from "../../lib/async/coalesce.ts";
+import { Semaphore } from "../../lib/async/semaphore.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { DiskSpace } from "../../raft/node/space/disk-space.ts";
@@ -34,6 +36,9 @@ export class Reserve implements DiskSpace {
   readonly #log: Log;
   readonly #appliedBytes: () => number;
   readonly #listeners = new Set<() => void>();
+  /** A measurement takes two calls, and would miss the bytes that a truncation releases between them. */
+  readonly #exclusive = new Semaphore(1);
+  readonly #measure = coalesce(() => this.#exclusive.run(() => this.#update()));
   #appliedAtSnapshot = 0;
   #availableBytes = Number.MAX_SAFE_INTEGER;
   #heldBytes = 0;
@@ -47,7 +52,7 @@ export class Reserve implements DiskSpace {
   #resizeCount = 0;
   #ticks = 0;
   #growsFromTick = 0;
-  #wasCrowded = false;
+  #ticking: Promise<void> | undefined;
   #hasWarned = false;
   #isClosed = false;
 
@@ -74,12 +79,15 @@ export class Reserve implements DiskSpace {
 
   /** Measures, and fits the ballast to the reserve. Call it every second. No method but `duringSnapshot` rejects. */
   async tick(): Promise<void> {
-    if (this.#isClosed || this.#resizeCount > 0) return;
+    if (this.#isClosed || this.#resizeCount > 0 || this.#ticking !== undefined) return;
     this.#ticks += 1;
-    this.#measure();
-    const isNewlyCrowded = this.#availableBytes < mib && !this.#wasCrowded;
-    this.#wasCrowded = this.#availableBytes < mib;
-    if (isNewlyCrowded) return this.makeRoom();
+    this.#ticking = this.#measure().then(() => this.#fitBallast());
+    await this.#ticking;
+    this.#ticking = undefined;
+  }
+
+  async #fitBallast(): Promise<void> {
+    if (this.#isClosed || this.#resizeCount > 0) return;
     if (!this.#isEstablished) return this.#warn("the volume has too little free space");
     if (this.#ticks % trimTicks === 0) await this.#release(this.#heldBytes - this.reserveBytes);
     const missing = this.reserveBytes - this.#heldBytes;
@@ -89,8 +97,8 @@ export class Reserve implements DiskSpace {
   }
 
   /** Measures, and releases enough for the next commits and the snapshot in progress. */
-  makeRoom(): Promise<void> {
-    this.#measure();
+  async makeRoom(): Promise<void> {
+    await this.#measure();
     const snapshotBytes = this.#snapshot === undefined ? 0 : this.#nextSnapshotBytes();
     return this.#release(snapshotBytes + stepBytes - this.#availableBytes);
   }
@@ -105,15 +113,15 @@ export class Reserve implements DiskSpace {
   }
 
   /** Measures, and releases enough for the next `bytes` of a snapshot, which may be larger than expected. */
-  makeRoomForChunk(bytes: number): Promise<void> {
-    this.#measure();
+  async makeRoomForChunk(bytes: number): Promise<void> {
+    await this.#measure();
     return this.#release(bytes + stepBytes - this.#availableBytes);
   }
 
   /** Releases a step after a write has found the disk full. Returns false if nothing was left. */
   async releaseStep(): Promise<boolean> {
     await this.#resizing;
-    this.#measure();
+    await this.#measure();
     const before = this.#heldBytes;
     await this.#release(stepBytes);
     return this.#heldBytes < before;
@@ -127,7 +135,7 @@ export class Reserve implements DiskSpace {
     const appliedBytes = this.#appliedBytes();
     if (this.isShort) await prepare?.();
     await this.#resizing;
-    this.#measure();
+    await this.#measure();
     const { promise: ended, resolve: end } = Promise.withResolvers<void>();
     this.#snapshot = { freeBytes: this.freeBytes, appliedBytes, ended };
     await this.#release(this.#nextSnapshotBytes() + stepBytes - this.#availableBytes);
@@ -143,10 +151,11 @@ export class Reserve implements DiskSpace {
     }
   }
 
-  /** Waits for the change of the ballast that is in progress. */
-  close(): Promise<void> {
+  /** Waits for the tick and the change of the ballast that are in progress. */
+  async close(): Promise<void> {
     this.#isClosed = true;
-    return this.#resizing;
+    await this.#ticking;
+    await this.#resizing;
   }
 
   /** Assumes that every command since the last snapshot has added its size to the state. */
@@ -154,9 +163,9 @@ export class Reserve implements DiskSpace {
     return this.snapshotBytes + this.#appliedBytes() - this.#appliedAtSnapshot;
   }
 
-  #measure(): void {
+  async #update(): Promise<void> {
     try {
-      const { availableBytes, heldBytes } = this.#ballast.measure();
+      const { availableBytes, heldBytes } = await this.#ballast.measure();
       this.#availableBytes = availableBytes;
       this.#heldBytes = heldBytes ?? 0;
       this.#isEstablished ||= heldBytes !== undefined;
@@ -185,7 +194,9 @@ export class Reserve implements DiskSpace {
   #release(bytes: number): Promise<void> {
     if (bytes <= 0 || this.#heldBytes === 0) return Promise.resolve();
     const size = Math.max(0, this.#heldBytes - bytes);
-    return this.#resize(() => this.#ballast.shrinkTo(Math.min(size, this.#heldBytes)));
+    return this.#resize(() =>
+      this.#exclusive.run(() => this.#ballast.shrinkTo(Math.min(size, this.#heldBytes))),
+    );
   }
 
   #resize(change: () => Promise<void>): Promise<void> {
@@ -196,9 +207,9 @@ export class Reserve implements DiskSpace {
         this.#growsFromTick = this.#ticks + trimTicks;
         this.#warn(messageOf(error));
       })
+      .then(this.#measure)
       .finally(() => {
         this.#resizeCount -= 1;
-        this.#measure();
       }));
   }
 

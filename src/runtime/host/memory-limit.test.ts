@@ -1,0 +1,36 @@
+import { expect, test } from "bun:test";
+import { cgroupLimitBytes } from "./memory-limit.ts";
+
+const [v1, v2] = ["4:memory:/a/b:c\n0::/\n", "0::/a/b:c\n"];
+
+test.each<[string, string, Record<string, string>, number]>([
+  ["no cgroups", "", {}, Infinity],
+  ["v2 with only a reservation", v2, { "a/b:c/memory.max": "max\n", "a/b:c/memory.low": "100\n" }, Infinity],
+  ["v2 with a parent's limit", v2, { "a/memory.max": "200\n", "a/b:c/memory.max": "300\n" }, 200],
+  ["v2 with throttling", v2, { "a/b:c/memory.high": "200\n", "a/b:c/memory.max": "300\n" }, 200],
+  [
+    "v1 with a soft limit",
+    v1,
+    { "memory/memory.limit_in_bytes": "300\n", "memory/memory.soft_limit_in_bytes": "100\n" },
+    300,
+  ],
+  [
+    "v1 with a parent's limit",
+    v1,
+    { "memory/a/memory.limit_in_bytes": "200\n", "memory/a/b:c/memory.limit_in_bytes": "300\n" },
+    200,
+  ],
+  [
+    "v1 with a hidden parent",
+    v1,
+    {
+      "memory/memory.limit_in_bytes": "300\n",
+      "memory/memory.stat": "rss 1\nhierarchical_memory_limit 200\n",
+    },
+    200,
+  ],
+])("reads the memory limit: %s", (...[, groups, files, bytes]) => {
+  const read = (path: string): string =>
+    path === "/proc/self/cgroup" ? groups : (files[path.replace("/sys/fs/cgroup/", "")] ?? "");
+  expect(cgroupLimitBytes(read)).toBe(bytes);
+});
