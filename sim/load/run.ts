@@ -57,7 +57,7 @@ async function startAgent({ time, network, rng, origins }: World, number: number
   };
   const host = `10.0.0.1${number}`;
   const net = network.host(host);
-  const pool = new RpcPool({ net, clock, acceptsOrigin: () => true }, serverPoolOptions);
+  const pool = new RpcPool({ net, clock, originHeader: (_, address) => address }, serverPoolOptions);
   function* compute(): SlicedWork<typeof reply> {
     for (let left = rng.below(20); left > 0; left -= 1) {
       time.spend(1);

@@ -20,6 +20,7 @@ import { statusPing } from "../wire/rpc/status-methods.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "../wire/yamux/options.ts";
 import type { ClientStream } from "./client-stream.ts";
 import type { RoundTrip } from "./failover/round-trip.ts";
+import type { OriginHeader } from "./origins.ts";
 import { PoolConnection } from "./pool-connection.ts";
 import { ReplyDecoder } from "./reply-decoder.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
@@ -74,8 +75,8 @@ export interface RpcPoolDeps {
   readonly retention?: Retention | undefined;
   /** Defers a flush until pending I/O is handled, to batch writes: `setImmediate`. */
   readonly defer?: (run: () => void) => void;
-  /** Tests whether the server knows the headers `Origin` and `Trace`. An earlier release would log them. */
-  readonly acceptsOrigin?: (server: RpcServer) => boolean;
+  /** Without it, no request has the headers `Origin` and `Trace`. */
+  readonly originHeader?: OriginHeader;
 }
 
 export interface PoolCall<Q, R> {
@@ -144,17 +145,16 @@ export class RpcPool {
     { server, connection }: { readonly server: RpcServer; readonly connection?: PoolConnection | undefined },
   ): Promise<R> {
     const { request, onDependency, handle } = call;
-    const origin = call.method.job?.address ?? "";
-    const traceId = call.method.job?.trace?.source.traceId ?? "";
-    const namesSource = (origin !== "" || traceId !== "") && this.#deps.acceptsOrigin?.(server) === true;
+    const { job } = call.method;
+    const origin = this.#deps.originHeader?.(server, job?.address ?? "");
     const seq = (this.#seq += 1);
     if (handle !== undefined) handle.abandon = () => stream.abandon(seq);
     return stream.call({
       method: call.method,
       request,
       seq,
-      origin: namesSource ? origin : undefined,
-      traceId: namesSource ? traceId : undefined,
+      origin,
+      traceId: origin === undefined ? undefined : job?.trace?.source.traceId,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
       onTicket:

@@ -14,7 +14,7 @@ import { straceMissing } from "../../tools/torture/failed-syncs.ts";
 
 const slowMs = 120_000;
 const [root, app, appAccessor, operator] = [randomUUID(), randomUUID(), randomUUID(), randomUUID()];
-const cluster = new Cluster(loopbackNetwork(3));
+const cluster = new Cluster(loopbackNetwork(4));
 const configFile = join(cluster.folder, "agent.json");
 let leader: ClusterAgent;
 let follower: ClusterAgent;
@@ -98,6 +98,46 @@ test(
 );
 
 test(
+  "one address has a row for each agent that it calls",
+  async () => {
+    const localAddress = cluster.network.address(4);
+    for (const agent of [leader, follower, client]) {
+      const { hostname: host, port } = new URL(agent.url);
+      const socket = connect({ host, port: Number(port), localAddress });
+      socket.write(`DELETE /v1/kv/absent HTTP/1.0\r\nX-Consul-Token: ${root}\r\n\r\n`);
+      await once(socket.resume(), "close");
+    }
+    for (const token of [root, operator]) {
+      const { Callers } = await report(client, "operator/load", token);
+      const rows = (Callers ?? []).filter(
+        ({ Address, Operation }) => Address === localAddress && Operation === "KVS.Apply",
+      );
+      expect(new Set(rows.map((row) => [row.ViaNode, row.ViaAddress, row.Requests]))).toEqual(
+        new Set(
+          [1, 2, 3].map((host) => [token === root ? `n${host}` : "", cluster.network.address(host), 1]),
+        ),
+      );
+    }
+  },
+  slowMs,
+);
+
+test(
+  "the anonymous token has only the calls that are checked against it",
+  async () => {
+    const callers = async (): Promise<readonly CallerLoad[]> => (await report(client)).Callers ?? [];
+    await client.send("/v1/agent/diagnose", as(root));
+    await leader.send("/v1/kv/app");
+    await until("a poll", async () =>
+      (await callers()).some(({ Operation }) => Operation === "Status.RaftStats"),
+    );
+    const anonymous = (await callers()).filter(({ Description }) => Description === "Anonymous Token");
+    expect(anonymous.map(({ Operation }) => Operation)).toEqual(["KVS.Get"]);
+  },
+  slowMs,
+);
+
+test(
   "counts open watches, also shared ones, and leaves out their wait",
   async () => {
     const index = (await leader.send("/v1/kv/app", as(app))).headers.get("X-Consul-Index");
@@ -137,7 +177,7 @@ test(
     await until("the log line", () => leader.output().includes("slow request: operation="));
     const redacted = JSON.stringify(await report(client, "operator/load", operator));
     expect(redacted).toContain(TraceID);
-    for (const hidden of ["app/frozen", "billing", '"Node":"n', app, root])
+    for (const hidden of ["app/frozen", "billing", 'Node":"n', app, root])
       expect(redacted).not.toContain(hidden);
     expect((await client.send("/v1/operator/load", as(app))).status).toBe(403);
   },

@@ -244,7 +244,18 @@ describeInBrowser("an agent with a past", () => {
         { Name: "s1", Busy: 0.93, SlowThresholdMs: 500 },
         { Name: "s2", Error: "timeout" },
       ],
-      Slow: [{ Agent: "s1", Operation: "KVS.Apply", Key: markup, Failed: true, DurationMs: 2_500, Phases }],
+      Slow: [
+        {
+          Agent: "s1",
+          Address: "172.17.0.2",
+          ViaNode: "web",
+          Operation: "KVS.Apply",
+          Key: markup,
+          Failed: true,
+          DurationMs: 2_500,
+          Phases,
+        },
+      ],
     };
     await page.route("**/v1/operator/load?*", (route) => route.fulfill({ json }));
     await page.route("**/v1/agent/load?*", (route) => route.fulfill({ status: 404 }));
@@ -254,7 +265,9 @@ describeInBrowser("an agent with a past", () => {
       .getByRole("table", { name: "Slow requests" })
       .getByRole("row")
       .filter({ hasText: markup });
-    expect(await row.textContent()).toMatch(/Failed.*2\.5 s.*disk 2\.2 s.*memory 300 ms/u);
+    expect(await row.textContent()).toMatch(
+      /Failed.*2\.5 s.*disk 2\.2 s.*memory 300 ms.*172\.17\.0\.2.*via web/u,
+    );
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.getByRole("button", { name: "Pause" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { noPhases } from "../../lib/load/slow-log.ts";
+import { silentLog } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { subjectOf, type TracedCall } from "../../wire/load/traced-calls.ts";
 import { allowAll, type Authorizer } from "../authorizer.ts";
@@ -41,6 +42,31 @@ test.each(["", "~"])("the key list policy hides a key in '%s' that the reader ma
   expect(shownOf(call, reader, true)).toEqual([""]);
   expect(shownOf(call, reader, false)).toEqual(["a"]);
   expect(shownOf(call, allowAll, true)).toEqual(["a"]);
+});
+
+test("agents behind one address have separate rows and log lines, and reports hide unreadable names", () => {
+  const { load } = new ManualClock().slicer;
+  const lines: unknown[] = [];
+  load.configure({ ...silentLog, warn: (_, fields) => void lines.push(fields) }, 1);
+  const members = ["open", "closed"].map((name) => ({ name, address: "192.0.2.1" }));
+  for (const { name, address } of members) {
+    const caller = { accessor: "", address: `${address}@${name}`, operation: "KVS.Get", traceId: "" };
+    load.calls.watch(undefined, load.calls.rowOf("", caller.address, caller.operation));
+    load.slow.add({ ...caller, subject: undefined, hasFailed: false, durationMs: 1, phases: noPhases });
+  }
+  const reader = mayOnly((_, name) => name === "open");
+  const settings = { nodeName: "s1", datacenter: "dc1" };
+  const report = visibleLoad(load, {
+    table: "calls",
+    by: ["node"],
+    access: undefined,
+    authorizer: reader,
+    settings,
+    members,
+  });
+  const rows = ["open", ""].map((ViaNode) => ({ Node: "", Address: "192.0.2.1", ViaNode }));
+  expect(report).toMatchObject({ Callers: rows, Slow: rows.toReversed() });
+  expect(lines).toMatchObject([{ from: "192.0.2.1", via: "open" }]);
 });
 
 function shownOf(call: TracedCall, reader: Authorizer, keyListPolicy: boolean): readonly string[] {

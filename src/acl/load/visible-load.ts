@@ -1,6 +1,8 @@
 /** Builds one agent's load report, without the names that its reader may not see. */
+import type { CallerSource } from "../../domain/caller-name.ts";
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { LoadMonitor } from "../../lib/load/load-monitor.ts";
+import { parseOrigin } from "../../lib/load/origin.ts";
 import type { SlowEntry } from "../../lib/load/slow-log.ts";
 import { sharedAddress } from "../../lib/scheduling/callers.ts";
 import type { Member } from "../../ports/members.ts";
@@ -24,25 +26,22 @@ interface ReportOptions {
 }
 
 export function visibleLoad(load: LoadMonitor, options: ReportOptions): LoadReport {
-  const { by, authorizer, members, describe } = options;
+  const { by, authorizer, describe } = options;
   const { nodeName } = options.settings;
-  const ownAddress = members.find(({ name }) => name === nodeName)?.address ?? "";
-  const addressOf = (address: string): string =>
-    address === "" || address === sharedAddress ? ownAddress : address;
-  // An address of several members names none of them.
-  const nodes = new Map<string, string>();
-  for (const { name, address } of members) nodes.set(address, nodes.has(address) ? "" : name);
-  const withNames = <Row extends CallerLoad | SlowRequest>(row: Row): Row => {
-    const node = nodes.get(row.Address) ?? "";
-    const Node = node !== "" && authorizer.may("node:read", node) ? node : "";
-    return { ...row, Node, Description: describe?.(row.AccessorID) ?? "" };
-  };
+  const locate = callerLocator(options);
+  const visible = (node: string): string => (node !== "" && authorizer.may("node:read", node) ? node : "");
+  const withNames = <Row extends CallerLoad | SlowRequest>(row: Row): Row => ({
+    ...row,
+    Node: visible(row.Node),
+    ViaNode: visible(row.ViaNode),
+    Description: describe?.(row.AccessorID) ?? "",
+  });
   // This also moves the window, so it precedes the totals.
   const Busy = Math.round(load.busyShare() * 100) / 100;
   const callers = load[options.table].totals().map((row) =>
     CallerLoad.make({
       AccessorID: row.accessor,
-      Address: addressOf(row.address),
+      ...locate(row.address),
       Operation: row.operation,
       Requests: row.requests,
       Errors: row.errors,
@@ -55,8 +54,24 @@ export function visibleLoad(load: LoadMonitor, options: ReportOptions): LoadRepo
     Agents: [{ Name: nodeName, Error: "", Busy, SlowThresholdMs: Math.ceil(load.slow.thresholdMs) }],
     Callers: rankCallers(callers, { by, top: callersMax }).map(withNames),
     Slow: load.slow.entries.map((entry) =>
-      withNames({ ...slowRequest(entry, options), Address: addressOf(entry.address) }),
+      withNames({ ...slowRequest(entry, options), ...locate(entry.address) }),
     ),
+  };
+}
+
+/** Resolves a job's address, without redaction. */
+function callerLocator({ table, members, settings }: ReportOptions): (origin: string) => CallerSource {
+  const addresses = new Map(members.map(({ name, address }) => [name, address]));
+  const ownAddress = addresses.get(settings.nodeName) ?? "";
+  // An address of several members names none of them.
+  const nodes = new Map<string, string>();
+  for (const { name, address } of members) nodes.set(address, nodes.has(address) ? "" : name);
+  return (origin) => {
+    const { address, node = table === "calls" ? settings.nodeName : "" } = parseOrigin(origin);
+    const Address = address === "" || address === sharedAddress ? ownAddress : address;
+    const Node = nodes.get(Address) ?? "";
+    const ViaNode = node === Node ? "" : node;
+    return { Node, Address, ViaNode, ViaAddress: addresses.get(ViaNode) ?? "" };
   };
 }
 

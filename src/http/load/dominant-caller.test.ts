@@ -17,3 +17,13 @@ test("names a caller only if it causes most of a saturated server's load", () =>
   expect(factOf(0.9, [3_000, 2_000, 2_000])).toBeUndefined();
   expect(factOf(0.9, [20])).toBeUndefined();
 });
+
+test.each([
+  ["web", "10.0.0.7", "172.17.0.2 via web"],
+  ["", "10.0.0.7", "172.17.0.2 via 10.0.0.7"],
+  ["", "172.17.0.2", "172.17.0.2"],
+])("names the caller's agent '%s' at %s", (ViaNode, ViaAddress, name) => {
+  const Callers = [CallerLoad.make({ Address: "172.17.0.2", ViaNode, ViaAddress, ThreadMs: 6_000 })];
+  const report = LoadReport.make({ Agents: [AgentLoad.make({ Busy: 1 })], Callers });
+  expect(dominantCaller(report)?.Fact).toContain(`at ${name} causes`);
+});

@@ -1,4 +1,5 @@
 /** The finding about a caller that causes most of a saturated server's load. */
+import { callerName } from "../../domain/caller-name.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { loadTimeoutMs } from "../../wire/load/methods.ts";
@@ -43,7 +44,7 @@ export function dominantCaller({ Agents, Callers }: LoadReport): QuorumFinding |
   return {
     Kind: "dominant-caller",
     Severity: "warning",
-    Fact: `${server.Name} is ${Math.round(server.Busy * 100)}% busy. ${caller} at ${first.Node || first.Address} causes ${Math.round(share * 100)}% of its request load.`,
+    Fact: `${server.Name} is ${Math.round(server.Busy * 100)}% busy. ${caller} at ${callerName(first)} causes ${Math.round(share * 100)}% of its request load.`,
     Remedy: 'Run "proconsul top" to see its operations, then fix or limit that application.',
   };
 }

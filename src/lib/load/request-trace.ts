@@ -13,7 +13,7 @@ interface Sinks {
 }
 
 export interface RequestSource {
-  /** "" for this host. */
+  /** "" for this host; see `parseOrigin`. */
   readonly address: string;
   readonly operation: string;
   /** True for HTTP and DNS. */

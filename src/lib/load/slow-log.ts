@@ -1,6 +1,7 @@
 /** Keeps the latest slow requests, and logs some of them. */
 import type { TimeSource } from "./time-source.ts";
 import { silentLog, type Log } from "../log.ts";
+import { parseOrigin } from "./origin.ts";
 
 const entriesMax = 128;
 const lineGapMs = 5_000;
@@ -69,10 +70,12 @@ export class SlowLog {
       this.#suppressedCount += 1;
       return;
     }
+    const { address, node = "" } = parseOrigin(request.address);
     this.log.warn("slow request", {
       operation: request.operation,
       ...(request.accessor === "" ? {} : { accessor: request.accessor }),
-      from: request.address === "" ? "local" : request.address,
+      from: address === "" ? "local" : address,
+      ...(node === "" ? {} : { via: node }),
       duration: `${Math.round(request.durationMs)}ms`,
       phase: longestPhase,
       ...Object.fromEntries(phases.map(([name, ms]) => [name, `${Math.round(ms)}ms`])),

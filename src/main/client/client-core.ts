@@ -29,7 +29,7 @@ import { archiveBytesMax, callLimit, ConfiguredTimeouts, snapshotSilenceMs } fro
 import { fromBindAddress } from "../rpc-source.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { statusRaftStats } from "../../wire/rpc/status-methods.ts";
-import { originSupport } from "../../rpc/origins.ts";
+import { originHeader } from "../../rpc/origins.ts";
 import type { GatherLoad } from "../../wire/load/methods.ts";
 import { gatherLoad } from "../../server/load/gather.ts";
 
@@ -50,7 +50,7 @@ export async function startClientCore(deps: ClientCoreDeps, defer = afterIo): Pr
   const rng = deps.rng.fork("client");
   const random = (limit: number): number => rng.below(limit);
   const pool = new RpcPool(
-    { net, clock, defer, acceptsOrigin: originSupport(lan, config.datacenter), retention: deps.retention },
+    { net, clock, defer, originHeader: originHeader(lan, config), retention: deps.retention },
     clientPoolOptions,
   );
   const grpc = lazyGrpcCaller(net);

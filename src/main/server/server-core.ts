@@ -57,7 +57,7 @@ import { checkRejoin } from "./rejoin.ts";
 import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
 import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
-import { originSupport } from "../../rpc/origins.ts";
+import { originHeader } from "../../rpc/origins.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -177,7 +177,7 @@ function openRpcPool(
   { net, clock, retention, config, host }: ServerCoreDeps,
   { lan, federation }: Pick<Transports, "lan" | "federation">,
 ): RpcPool {
-  const routing = { byName: federation?.byName, acceptsOrigin: originSupport(lan, config.datacenter) };
+  const routing = { byName: federation?.byName, originHeader: originHeader(lan, config) };
   return new RpcPool({ net, clock, defer: host?.defer ?? afterIo, retention, ...routing }, serverPoolOptions);
 }
 

@@ -58,6 +58,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   activity: "older servers skip its command",
   logCompaction: "writes system metadata",
   origins: "never enters the log",
+  originNodes: "never enters the log",
   load: "never enters the log",
   streamChunks: "never enters the log",
   clusterTime: "only reads",

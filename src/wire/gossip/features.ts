@@ -58,6 +58,7 @@ export const features = {
   origins:            { level: 13, audience: "servers",      unknownPeers: "pass",  text: "The origin of a request" },
   load:               { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A load report" },
   streamChunks:       { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A snapshot in chunks" },
+  originNodes:        { level: 14, audience: "servers",      unknownPeers: "pass",  text: "The node of a request" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },

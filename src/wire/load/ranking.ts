@@ -17,14 +17,14 @@ export function callerWeight({ ThreadMs, Requests, Bytes, Watches }: CallerLoad)
 export function rankCallers(rows: readonly CallerLoad[], { by, top }: LoadView): readonly CallerLoad[] {
   const ungrouped = {
     ...(by.includes("token") ? {} : { AccessorID: "", Description: "" }),
-    ...(by.includes("node") ? {} : { Node: "", Address: "" }),
+    ...(by.includes("node") ? {} : { Node: "", Address: "", ViaNode: "", ViaAddress: "" }),
     ...(by.includes("operation") ? {} : { Operation: "" }),
   };
   const groups = new Map<string, CallerLoad>();
   for (const given of rows) {
     if (given.Address === otherCallers) continue;
     const row = { ...given, ...ungrouped };
-    const key = `${row.AccessorID} ${row.Address} ${row.Operation}`;
+    const key = `${row.AccessorID} ${row.Address} ${row.Operation} ${row.ViaAddress} ${row.ViaNode}`;
     groups.set(key, sum(row, groups.get(key) ?? CallerLoad.zero));
   }
   const ranked = [...groups.values()].toSorted((a, b) => callerWeight(b) - callerWeight(a));

@@ -4,7 +4,15 @@ import { list } from "../schema/collections.ts";
 import { bool, float64, str, uint } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
 
-const callerFields = { AccessorID: str, Description: str, Node: str, Address: str, Operation: str };
+const callerFields = {
+  AccessorID: str,
+  Description: str,
+  Node: str,
+  Address: str,
+  ViaNode: str,
+  ViaAddress: str,
+  Operation: str,
+};
 
 export const CallerLoad = struct("CallerLoad", {
   ...callerFields,

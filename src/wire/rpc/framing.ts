@@ -32,7 +32,7 @@ export const RequestHeader = struct("RequestHeader", {
   FollowUp: field(bool, { omitEmptyWire: true }),
   /** Proconsul's addition; see `UpdateSequence`. */
   Update: field(ptr(Sequence), { omitEmptyWire: true }),
-  /** Proconsul's addition: the address that the request came from, if that is not the sender's host. */
+  /** Proconsul's addition: the caller, as `ADDRESS` or, from feature level 14, `ADDRESS@NODE`. */
   Origin: field(str, { omitEmptyWire: true }),
   /** Proconsul's addition: the trace ID of the HTTP request's `traceparent`. */
   Trace: field(str, { omitEmptyWire: true }),

@@ -8,6 +8,7 @@ import {
   type LoadReport,
   type SlowRequest,
 } from "../../../client/load/load.ts";
+import { callerName } from "../../../domain/caller-name.ts";
 import { renderByteSize } from "../../output/byte-size.ts";
 
 export interface TableOptions {
@@ -76,7 +77,7 @@ function namesOf(row: CallerLoad | SlowRequest, isBrief: boolean): Readonly<Reco
   const accessor = isBrief ? row.AccessorID.slice(0, 8) : row.AccessorID;
   return {
     operation: row.Operation,
-    node: row.Node || row.Address,
+    node: callerName(row),
     token: `${accessor} ${isBrief ? row.Description.slice(0, briefDescriptionMax) : row.Description}`.trim(),
   };
 }

@@ -19,7 +19,7 @@ const report = {
   ],
   Callers: [
     { ...caller, Requests: 900, Errors: 2, Bytes: 2048, ThreadMs: 41_230.5, Watches: 3 },
-    { Address: "10.0.0.8", Operation: "KVS.Get", Requests: 5, ThreadMs: 1.2 },
+    { Address: "10.0.0.8", ViaNode: "lb", Operation: "KVS.Get", Requests: 5, ThreadMs: 1.2 },
     { Address: "(other)", Operation: "(other)", Requests: 1 },
   ],
   Slow: [
@@ -70,7 +70,7 @@ test("prints once in a pipe, and names the server that did not answer", async ()
     "",
     "Thread|Requests|Errors|Bytes|Watches|Operation|Node|Token",
     `41.2s|900|2|2KB|3|KVS.List|app-7|${AccessorID} billing`,
-    "1ms|5|0|0|0|KVS.Get|10.0.0.8|-",
+    "1ms|5|0|0|0|KVS.Get|10.0.0.8 via lb|-",
     "0ms|1|0|0|0|(other)|(other)|(other)",
   ]);
   expect({ exit, stderr }).toEqual({ exit: 0, stderr: "Warning: s2 did not answer: timeout\n" });

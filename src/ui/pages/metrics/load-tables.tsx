@@ -9,6 +9,7 @@ import {
   type Grouping,
   type SlowRequest,
 } from "../../../client/load/load.ts";
+import { viaName } from "../../../domain/caller-name.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { clockFormat } from "../../text/clock-time.ts";
 import { renderCount } from "../../text/language.ts";
@@ -68,17 +69,30 @@ function Caller({
   if (isRemainder(row)) return <span class="quiet">{words.remainder}</span>;
   if (part === "operation") return <span class="mono">{operation}</span>;
   if (part === "node")
-    return node === "" ? (
-      <span>{Address || "–"}</span>
-    ) : (
-      <a href={router.href({ page: "node", node })} title={Address}>
-        {node}
-      </a>
+    return (
+      <>
+        <NodeLink node={node} address={Address} />
+        {viaName(row) === "" ? null : (
+          <p class="quiet">
+            {words.via} <NodeLink node={row.ViaNode} address={row.ViaAddress} />
+          </p>
+        )}
+      </>
     );
   if (id === "") return <span class="quiet">–</span>;
   return (
     <a href={router.href({ page: "accessItem", tab: "tokens", id })} title={id}>
       {Description || id.slice(0, 8)}
+    </a>
+  );
+}
+
+function NodeLink({ node, address }: { readonly node: string; readonly address: string }): JSX.Element {
+  const { router } = useUi();
+  if (node === "") return <span>{address || "–"}</span>;
+  return (
+    <a href={router.href({ page: "node", node })} title={address}>
+      {node}
     </a>
   );
 }

@@ -12,10 +12,12 @@ Busy: Share of one core that its main thread has recently used, from 0 to 1.
 SlowThresholdMs: Its 'telemetry.slow_request_threshold'.
 
 [CallerLoad SlowRequest]
-AccessorID: Accessor ID of the caller's token; empty without ACLs, for an unknown token, and on a client agent.
+AccessorID: Accessor ID of the caller's token; empty without ACLs, for an unknown token, for a call that has and needs none, and on a client agent.
 Description: Description of the token. Needs 'acl:read', and is empty in '/v1/agent/load'.
 Node: The only member with that address. Needs 'node:read'.
 Address: IP address of the client, or of its agent if it called over loopback.
+ViaNode: Node of the agent that the client called. Needs 'node:read'. Empty if it is 'Node' or unknown, and for the agent's own clients in '/v1/agent/load'.
+ViaAddress: Address of that node, also without 'node:read'.
 Operation: RPC method, HTTP method and route, or 'DNS'.
 
 [CallerLoad]
