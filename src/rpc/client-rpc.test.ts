@@ -20,6 +20,7 @@ import {
   startTestRpcServer,
   type TestRpcServer,
 } from "./testing/kit.ts";
+import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 
 const timeouts = {
   rpcClientTimeoutMs: 60_000,
@@ -267,9 +268,15 @@ test("a caller's large writes wait at its agent, for at most the hold timeout", 
   });
   const opened = await startTestRpcServer({ methods: [apply] });
   const rpc = client(opened, [opened.server]);
-  const request = KVSRequest.make({ DirEnt: DirEntry.make({ Value: new Uint8Array(200_000) }) });
-  for (let count = 0; count < 8; count += 1)
-    void failure(rpc.call({ ...kvsApply, job: opened.clock.slicer.startJob("") }, request));
+  const write = (key: string, bytes: number): void => {
+    const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: new Uint8Array(bytes) });
+    void failure(
+      rpc.call({ ...kvsApply, job: opened.clock.slicer.startJob("") }, KVSRequest.make({ DirEnt })),
+    );
+  };
+  for (let count = 0; count < 8; count += 1) write(`k${count}`, 200_000);
+  // This one waits for the reply to the write before it, which never comes.
+  write("k7", 1);
   await opened.clock.pass(6_000);
   expect(arrivedCount).toBe(5);
   await opened.clock.pass(3_000);

@@ -21,7 +21,7 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, type RpcMethod, needsLeader, proposalRoom } from "../wire/rpc/method.ts";
+import { isIdempotent, type Rpc, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { withWaitSpent } from "../domain/wait-spent.ts";
@@ -36,7 +36,7 @@ import { OutageProbe } from "./failover/outage-probe.ts";
 import { ServerMonitor, type Transfer } from "./failover/server-monitor.ts";
 import { tryEach, withoutNames } from "./failover/try-each.ts";
 import type { RpcServer } from "./service.ts";
-import type { Job } from "../lib/scheduling/slicer.ts";
+import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 
 /** The servers to ask, in order of preference. */
@@ -84,9 +84,12 @@ export class ClientRpc implements Rpc {
   readonly #deps: ClientRpcDeps;
   readonly #indexes: IndexVerifier;
   readonly #monitor: ServerMonitor;
+  /** Keeps a caller's backlog at its own agent, and off the connections that others use. */
+  readonly #writes: WriteQueue;
 
   constructor(deps: ClientRpcDeps) {
     this.#deps = deps;
+    this.#writes = new WriteQueue({ place: "client", clock: deps.clock, timeouts: deps.timeouts });
     this.#indexes = new IndexVerifier(deps.clock);
     this.#monitor = new ServerMonitor({
       ...deps,
@@ -107,27 +110,17 @@ export class ClientRpc implements Rpc {
     const { metrics, replicas } = this.#deps;
     metrics.count("client.rpc");
     const call = { method, request, signal };
-    const bytes = proposalRoom(method, request);
-    if (bytes > 0 && method.job !== undefined) return this.#sendLargeWrite(call, method.job, bytes);
+    const { job } = method;
+    if (job !== undefined && this.#writes.mayHold(method, request))
+      return this.#writes.run({
+        ...call,
+        job,
+        send: () => traceRemote(job.trace, call, this.#send(call, "any")),
+      });
     const reply = suitsReplicas(replicas, method, request)
       ? this.#readFromReplica(call)
       : this.#send(call, "any");
     return traceRemote(method.job?.trace, call, reply);
-  }
-
-  /**
-   * Keeps a caller's backlog at its own agent, and off the connections that others use. The wait is bounded, or
-   * without a leader each write would add its hold timeout to those behind it.
-   */
-  async #sendLargeWrite<Q, R>(call: ClientCall<Q, R>, job: Job, bytes: number): Promise<R> {
-    const { clock, timeouts } = this.#deps;
-    using claim = job.claimProposal();
-    const admission = claim.acquire(bytes);
-    if (admission !== undefined) {
-      using _deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => claim[Symbol.dispose]());
-      await Promise.allSettled([admission]);
-    }
-    return await traceRemote(job.trace, call, this.#send(call, "any"));
   }
 
   async #readFromReplica<Q, R>({ method, request, signal }: ClientCall<Q, R>): Promise<R> {

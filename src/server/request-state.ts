@@ -11,6 +11,7 @@ import { RollbackRequests } from "./rollback/requests.ts";
 import { WaitingQueries } from "./waiting-queries.ts";
 import { MirrorStatuses } from "./mirrors/status.ts";
 import { UpdateOrder } from "./catalog/update-order.ts";
+import { PendingWrites } from "./kv/pending-writes.ts";
 
 export interface RequestState {
   readonly waitingQueries: WaitingQueries;
@@ -20,6 +21,7 @@ export interface RequestState {
   readonly idempotencyGate: IdempotencyGate;
   readonly expiryClock: ExpiryClock;
   readonly writeWaits: WriteWaits;
+  readonly pendingWrites: PendingWrites;
   readonly mirrorStatuses: MirrorStatuses;
   readonly rollbackRequests: RollbackRequests;
   readonly restores: RestoreTracker;
@@ -27,6 +29,7 @@ export interface RequestState {
 }
 
 export function newRequestState(): RequestState {
+  const writeWaits = new WriteWaits();
   return {
     waitingQueries: new WaitingQueries(),
     acquisitionGate: new AcquisitionGate(),
@@ -34,7 +37,8 @@ export function newRequestState(): RequestState {
     idleWorkers: new IdleWorkers(),
     idempotencyGate: new IdempotencyGate(),
     expiryClock: new ExpiryClock(),
-    writeWaits: new WriteWaits(),
+    writeWaits,
+    pendingWrites: new PendingWrites(writeWaits),
     mirrorStatuses: new MirrorStatuses(),
     rollbackRequests: new RollbackRequests(),
     restores: new RestoreTracker(),

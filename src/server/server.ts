@@ -14,7 +14,7 @@ import { millisecondNs } from "../lib/duration.ts";
 import { messageOf, ProconsulError } from "../lib/errors.ts";
 import { pauseOrChange } from "../lib/async/pause.ts";
 import { mayRetry, RpcAbandonedError, wasInFlight } from "../wire/rpc/error-text.ts";
-import { isIdempotent, RpcError, type RpcMethod, needsLeader, proposalRoom } from "../wire/rpc/method.ts";
+import { isIdempotent, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
 import type { Confirmation, Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { addressedLike } from "../wire/rpc/namespaces.ts";
 import { exceedsMaxStale, hasMaxStale, toLeaderRead } from "../wire/rpc/max-stale.ts";
@@ -33,6 +33,7 @@ import { forOlderLeader } from "./older-consul.ts";
 import { refuseDroppedWrite } from "../wire/rpc/additions.ts";
 import { traceRemote } from "../wire/load/traced-calls.ts";
 import { endEndpoint, identify, setForwarded, traceEndpoint, traceOwnCall } from "./load/tracing.ts";
+import { WriteQueue } from "../wire/rpc/writes/write-queue.ts";
 
 /** Retry jitter is at most the hold timeout divided by this. */
 const retryFraction = 16;
@@ -65,6 +66,7 @@ export class Server implements RpcService {
   readonly #waiting = new Set<() => void>();
   readonly #replies: RetainedReplies;
   readonly #namespaces: NamespaceDispatcher;
+  readonly #writes: WriteQueue;
   readonly #hasCaughtUp: () => boolean;
   /** This server is the leader and has applied all previously acknowledged writes. */
   #isReady = false;
@@ -81,6 +83,7 @@ export class Server implements RpcService {
     this.#forwarder = forwarder;
     this.#replies = new RetainedReplies(context);
     this.#namespaces = new NamespaceDispatcher(context);
+    this.#writes = new WriteQueue({ place: "leader", clock: context.clock, timeouts: context.settings });
     this.#hasCaughtUp = trackCatchUp(context.consensus);
     for (const one of endpoints) {
       const known = one as unknown as Endpoint<unknown, unknown>;
@@ -252,16 +255,25 @@ export class Server implements RpcService {
     return traceOwnCall(caller.job, call.method.name, () => this.#route(endpoint, call, caller));
   }
 
-  async #route(
+  #route(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
   ): Promise<unknown> {
-    const { request } = call;
-    if (caller.resolve().kind === "pending" && endpoint.ignoresToken?.(request) !== true)
-      await caller.learn();
+    if (caller.resolve().kind !== "pending" || endpoint.ignoresToken?.(call.request) === true)
+      return this.#routeResolved(endpoint, call, caller);
+    return this.#context.pendingWrites.during(call, caller, () =>
+      caller.learn().then(() => this.#routeResolved(endpoint, call, caller)),
+    );
+  }
+
+  async #routeResolved(
+    endpoint: Endpoint<unknown, unknown>,
+    call: ForwardedCall<unknown, unknown>,
+    caller: TokenCaller,
+  ): Promise<unknown> {
     identify(caller, call);
-    if (this.#isReady || this.#canServeLocally(endpoint, request)) {
+    if (this.#isReady || this.#canServeLocally(endpoint, call.request)) {
       try {
         return await this.#handle(endpoint, call, caller);
       } catch (error) {
@@ -281,16 +293,21 @@ export class Server implements RpcService {
     );
   }
 
+  /** A write waits before its endpoint, whose checks must see the current state. */
   #handle(
     endpoint: Endpoint<unknown, unknown>,
     call: ForwardedCall<unknown, unknown>,
     caller: TokenCaller,
   ): Promise<unknown> {
-    const bytes = proposalRoom(endpoint.method, call.request);
-    if (bytes === 0) return this.#dispatch(endpoint, call, caller);
-    return withProposalRoom(caller, bytes, () => {
-      if (!this.#isReady) throw new NoLeaderError();
-      return this.#dispatch(endpoint, call, caller);
+    if (!this.#writes.mayHold(call.method, call.request)) return this.#dispatch(endpoint, call, caller);
+    return this.#writes.run({
+      ...call,
+      job: caller.job,
+      signal: caller.signal,
+      whileHeld: (run) => this.#context.pendingWrites.during(call, caller, run),
+      resume: () => caller.job.checkpoint("transactions").then(() => caller.refresh()),
+      send: () =>
+        this.#isReady ? this.#dispatch(endpoint, call, caller) : Promise.reject(new NoLeaderError()),
     });
   }
 
@@ -453,22 +470,6 @@ export class Server implements RpcService {
   #wakeAll(): void {
     for (const wake of this.#waiting) wake();
   }
-}
-
-/** Waits before the endpoint, whose checks must see the current state. A follower forwards without room. */
-async function withProposalRoom(
-  caller: TokenCaller,
-  bytes: number,
-  handle: () => Promise<unknown>,
-): Promise<unknown> {
-  using claim = caller.job.claimProposal();
-  const admission = claim.acquire(bytes, caller.signal);
-  if (admission !== undefined) {
-    await admission;
-    await caller.job.checkpoint("transactions");
-    await caller.refresh();
-  }
-  return await handle();
 }
 
 /** Matches the error of a leadership transfer in progress. */

@@ -69,7 +69,7 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   type: commandType.kvs,
   codec: KVSRequest,
   isSparse: true,
-  touches: ({ Op, DirEnt }) => [{ key: DirEnt.Key, extent: kvVerb(Op).extent }],
+  touches: ({ Op, DirEnt, TTL }) => [{ key: DirEnt.Key, extent: kvVerb(Op).extent, ttlNs: TTL }],
   feature: ({ TTL }) => (TTL > 0 ? features.keyTtl : undefined),
   withExpiries: withExpiry,
   receipt: {

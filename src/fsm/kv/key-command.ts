@@ -25,6 +25,7 @@ export interface Touch {
   readonly Namespace?: string | undefined;
   /** Position of the operation in a transaction. */
   readonly opIndex?: number;
+  readonly ttlNs?: number;
 }
 
 /** The fields that the leader sets in the body of a key command. */

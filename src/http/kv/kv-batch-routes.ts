@@ -20,6 +20,7 @@ import { refuseTtl } from "./kv-params.ts";
 import { UploadBudget } from "./upload-budget.ts";
 import { checkKvOp } from "../txn/txn-ops.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { AbandonedError } from "../../lib/scheduling/callers.ts";
 
 const slotWaitMsMax = 30_000;
 /** Keeps a slow sender from holding its bytes. */
@@ -51,14 +52,17 @@ async function handle(
     });
   // Authorizes the token before the body is read.
   let reply = await send([]);
-  if (request.header("content-length") !== "0")
-    reply = await withBody(request, { clock, uploads }, (body) =>
-      slots.run(async () => send(await context.slicer.run(parseBatch(body, context))), {
-        clock,
-        waitMsMax: slotWaitMsMax,
-        error: busyError,
-      }),
-    );
+  const write = (body: Uint8Array): Promise<KVBatchResponse> => {
+    const mustWait = slots.isFull;
+    const parseAndSend = async (): Promise<KVBatchResponse> => {
+      const ops = await context.slicer.run(parseBatch(body, context));
+      // Its keys were unknown during the wait, so its sender's later writes have not kept their order.
+      if (mustWait && request.signal.aborted) throw new AbandonedError();
+      return send(ops);
+    };
+    return slots.run(parseAndSend, { clock, waitMsMax: slotWaitMsMax, error: busyError });
+  };
+  if (request.header("content-length") !== "0") reply = await withBody(request, { clock, uploads }, write);
   const response = jsonResponse(request, KVBatchResponse.json(reply), indexHeader(reply.Index));
   return reply.Errors === null ? response : { ...response, status: 409 };
 }

@@ -19,10 +19,14 @@ export class Semaphore {
     this.limit = limit;
   }
 
+  get isFull(): boolean {
+    return this.#runningCount >= this.limit;
+  }
+
   /** Settles as `work` does. Starts it synchronously if a slot is free. */
   async run<T>(work: () => Promise<T>, wait?: WaitLimit): Promise<T> {
-    if (this.#runningCount < this.limit) this.#runningCount += 1;
-    else await this.#slot(wait);
+    if (this.isFull) await this.#slot(wait);
+    else this.#runningCount += 1;
     try {
       return await work();
     } finally {

@@ -10,7 +10,7 @@ import { keySeparator } from "../../state/store/table.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 
 /** Time for clients to give up on the old leader and find the new one, as for leases. */
-const graceMs = 10_000;
+export const graceMs = 10_000;
 /** Most time that an outage restores to a key. Where writes are rare, its length is overestimated. */
 const restoredMsMax = 300_000;
 
@@ -29,7 +29,7 @@ export class ExpiryExtensions {
   /** By the length's logarithm to base 4. Merging similar waits bounds the old values that they keep in memory. */
   readonly #waits = new Map<number, Recorded>();
 
-  /** Keys that only the last outage has kept alive lose nothing. */
+  /** Merges the outage with the last one while that still protects an expired key, which keeps its time. */
   recordOutage(outage: Interruption): void {
     const [first] = outage.entries.values();
     const last = this.#outage;

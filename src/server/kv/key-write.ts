@@ -9,7 +9,7 @@ import { propose, proposeLarge } from "../../fsm/propose.ts";
 import type { Command } from "../../fsm/command.ts";
 import type { Draft, KeyCommand, LeaderFields } from "../../fsm/kv/key-command.ts";
 import type { Caller, ScopedContext } from "../context.ts";
-import { kvs } from "../../state/kv/tables.ts";
+import { namedScope } from "../../state/txn/txn.ts";
 import { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { Idempotency, ReceiptHead } from "../txn/idempotency-gate.ts";
 import { announceDiscard, changeStamp } from "../change-stamp.ts";
@@ -120,10 +120,11 @@ function reportRefusedRenewal<Body extends LeaderFields, Result>(
   { server, scope }: ScopedContext,
   { command: { keys }, body }: KeyWrite<Body, Result>,
 ): void {
-  let longestNs = 0;
-  keys.withExpiries?.(body, (ttlNs) => (longestNs = Math.max(longestNs, ttlNs)));
-  if (longestNs > 0 && keys.touches(body).some(({ key }) => (kvs.get(scope, key)?.ExpiresAt ?? 0) !== 0))
-    server.writeWaits.recordRefusal(scope.namespace, Math.ceil(longestNs / millisecondNs));
+  for (const touch of keys.touches(body)) {
+    const { key, ttlNs = 0 } = touch;
+    if (ttlNs > 0)
+      server.writeWaits.recordRefusal({ namespace: namedScope(scope, touch).namespace, key, ttlNs });
+  }
 }
 
 /** Returns `null`, which discards the history, while a server keeps none. */

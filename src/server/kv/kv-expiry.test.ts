@@ -18,8 +18,11 @@ import { InstantConsensus, testContext, testPool, gated } from "../testing/kit.t
 import { ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
+import type { Job } from "../../lib/scheduling/slicer.ts";
+import { fillProposals } from "../../lib/testing/backlog.ts";
 
 const second = 1e9;
+const large = "v".repeat(10_000);
 const startMs = 1_800_000_000_000;
 
 class World {
@@ -45,6 +48,7 @@ class World {
       clock: this.clock,
       expiryClock: this.context.expiryClock,
       writeWaits: this.context.writeWaits,
+      pendingWrites: this.context.pendingWrites,
       store: this.store,
       log: silentLog,
       remove: (entry) => {
@@ -56,9 +60,16 @@ class World {
     this.expiry.start();
   }
 
-  put(key: string, ttlNs: number, { value = "v", op = "set" as KvOp } = {}): Promise<unknown> {
+  put(
+    key: string,
+    ttlNs: number,
+    { value = "v", op = "set" as KvOp, job = undefined as Job | undefined } = {},
+  ): Promise<unknown> {
     const DirEnt = DirEntry.make({ Key: utf8ByteString(key), Value: new TextEncoder().encode(value) });
-    return this.server.call(kvsApply, KVSRequest.make({ Datacenter: "dc1", Op: op, DirEnt, TTL: ttlNs }));
+    return this.server.call(
+      { ...kvsApply, ...(job && { job }) },
+      KVSRequest.make({ Datacenter: "dc1", Op: op, DirEnt, TTL: ttlNs }),
+    );
   }
 
   has(key: string): boolean {
@@ -131,6 +142,66 @@ describe("a key with a TTL", () => {
     }
     expect(world.has("a")).toBe(true);
     await world.clock.pass(80_000);
+    expect(world.has("a")).toBe(false);
+  });
+
+  test("expires on time beside a key whose renewals are refused", async () => {
+    const world = new World();
+    const put = (key: string, ttlNs: number) => world.put(key, ttlNs, { value: "v".repeat(2_000) });
+    await put("status", 2 * second);
+    await put("cached", 5 * second);
+    Object.assign(world.consensus, { lacksRoom: () => true, isReserveSpent: () => true });
+    for (let round = 0; round < 5; round += 1) {
+      expect(await rejection(put("status", 2 * second))).toThrow("no space");
+      await world.clock.pass(1_000);
+    }
+    expect([world.has("status"), world.has("cached")]).toEqual([true, false]);
+  });
+
+  test.each(["none", "an election"])("stays while its renewal waits for memory, after %s", async (outage) => {
+    const world = new World();
+    for (const key of ["a", "b"]) await world.put(key, 4 * second);
+    if (outage !== "none") world.expiry.start();
+    const created = kvs.get(world.store, "a")?.CreateIndex;
+    const backlog = fillProposals(world.clock.slicer.startJob(""));
+    const renewal = world.put("a", 4 * second, { value: large });
+    await world.clock.pass(30_000);
+    expect([world.has("a"), world.has("b")]).toEqual([true, false]);
+    backlog[Symbol.dispose]();
+    await renewal;
+    await world.clock.pass(3_999);
+    expect(kvs.get(world.store, "a")?.CreateIndex).toBe(created);
+    await world.clock.pass(1);
+    expect(world.has("a")).toBe(false);
+  });
+
+  test("is kept only by the writes that had arrived when it was due", async () => {
+    const world = new World();
+    const { slicer } = world.clock;
+    await world.put("a", second);
+    const [early, late] = ["10.0.0.1", "10.0.0.2"].map((address) => slicer.startJob(address));
+    const backlog = fillProposals(early!);
+    fillProposals(late!);
+    const contender = world.put("a", second, { value: large, op: "cas", job: early });
+    await world.clock.pass(2_000);
+    void world.put("a", second, { value: large, op: "cas", job: late });
+    backlog[Symbol.dispose]();
+    expect(await contender).toBe(false);
+    await world.clock.pass(1_000);
+    expect(world.has("a")).toBe(false);
+  });
+
+  test("gets the TTL of a renewal that was dropped", async () => {
+    const world = new World();
+    await world.put("a", 4 * second);
+    const job = world.clock.slicer.startJob("");
+    job.sender = { signal: AbortSignal.abort() };
+    fillProposals(job);
+    const renewal = rejection(world.put("a", 4 * second, { value: large, job }));
+    await world.clock.pass(world.context.settings.rpcHoldTimeoutMs + 13_000);
+    expect(await renewal).toThrow("context canceled");
+    expect(world.has("a")).toBe(true);
+    await world.clock.pass(2_000);
     expect(world.has("a")).toBe(false);
   });
 

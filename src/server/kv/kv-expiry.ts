@@ -5,7 +5,8 @@
  * command, by the `ExpiryClock`.
  *
  * Time in which a renewal cannot be applied does not count against a key (`expiry-extensions.ts`). Entries store no
- * TTL, so the outage before an election is counted from the last KV write.
+ * TTL, so the outage before an election is counted from the last KV write. A renewal that waits before the log, or is
+ * refused, protects only its own key.
  */
 import { kvsCommand } from "../../fsm/kv/commands.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -19,7 +20,10 @@ import type { Scope } from "../../state/store/scope.ts";
 import { kvs, kvHistoryLog } from "../../state/kv/tables.ts";
 import { leaderAuthor, proposeKeyWrite } from "./key-write.ts";
 import { ExpiryExtensions, type Interruption } from "./expiry-extensions.ts";
-import { waitMsMin, type WriteWait, type WriteWaits } from "./write-waits.ts";
+import { waitMsMin, type RefusedRenewal, type WriteWait, type WriteWaits } from "./write-waits.ts";
+import type { PendingWrites } from "./pending-writes.ts";
+import { RefusedRenewals } from "./refused-renewals.ts";
+import { millisecondNs } from "../../lib/duration.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
@@ -35,6 +39,7 @@ export interface KvExpiryOptions {
   readonly clock: Clock;
   readonly expiryClock: ExpiryClock;
   readonly writeWaits: WriteWaits;
+  readonly pendingWrites: PendingWrites;
   readonly store: Scope;
   readonly log: Log;
   /** Deletes the entry unless it has changed. Failures are retried while this server is the leader. */
@@ -67,23 +72,29 @@ export class KvExpiry {
   /** The clock steps that `#extensions` and `#held` account for. */
   #steppedMs = 0;
   readonly #extensions = new ExpiryExtensions();
-  /** Entries past their expiry that the outage protects, earliest first. Scans resume after the last. */
+  /** Entries past their expiry that the outage protects, earliest first. */
   #held: DirEntry[] = [];
+  readonly #refused: RefusedRenewals;
+  /** Set once a scan has passed an entry that its own renewal protects. Scans start over at `untilMs`. */
+  #skipped: { last: DirEntry; readonly untilMs: number } | undefined;
 
   constructor(options: KvExpiryOptions) {
     this.#options = options;
+    this.#refused = new RefusedRenewals(options.clock, options.store);
   }
 
   start(): void {
     this.stop();
     this.#steppedMs = this.#options.expiryClock.steppedMs;
-    this.#held = [];
+    this.#restartScans();
     this.#recordOutage(
       Math.max(
         ...[this.#options.store, this.#options.store.cluster].map((scope) => kvHistoryLog.read(scope).timeMs),
       ),
     );
-    this.#followingWaits = this.#options.writeWaits.onWait((wait) => this.#recordWait(wait));
+    this.#followingWaits = this.#options.writeWaits.onWait((event) =>
+      event.kind === "refused" ? this.#recordRefusal(event) : this.#recordWait(event),
+    );
     this.#watch(this.#generation);
     this.#arm(this.#generation);
   }
@@ -96,6 +107,17 @@ export class KvExpiry {
     this.#watching = undefined;
     this.#followingWaits?.[Symbol.dispose]();
     this.#extensions.release(Infinity);
+    this.#refused.clear();
+  }
+
+  /** Scans resume after this entry. */
+  get #cursor(): DirEntry | undefined {
+    return this.#skipped?.last ?? this.#held.at(-1);
+  }
+
+  #restartScans(): void {
+    this.#held = [];
+    this.#skipped = undefined;
   }
 
   #nowMs(): number {
@@ -109,7 +131,7 @@ export class KvExpiry {
     if (byMs !== 0) {
       this.#extensions.step(byMs);
       this.#steppedMs = steppedMs;
-      this.#held = [];
+      this.#restartScans();
     }
     return !isStepping;
   }
@@ -124,16 +146,21 @@ export class KvExpiry {
 
   #recordOutage(sinceMs: number): void {
     this.#extensions.recordOutage(this.#since(sinceMs));
-    this.#held = [];
+    this.#restartScans();
   }
 
-  #recordWait(wait: WriteWait): void {
+  #recordRefusal({ namespace, key, ttlNs }: RefusedRenewal): void {
+    const { store, pendingWrites } = this.#options;
+    const entry = namespace === store.namespace ? kvs.get(store, key) : undefined;
+    if (entry === undefined || entry.ExpiresAt === 0) return;
+    this.#refused.record(entry, ttlNs / millisecondNs);
+    pendingWrites.extended(entry);
+  }
+
+  #recordWait({ kind, lengthMs }: WriteWait): void {
     const { store } = this.#options;
-    const { kind, lengthMs } = wait;
-    if (kind === "refused" && wait.namespace !== store.namespace) return;
     if (kvs.scanIndex(store, "byExpiry").size === 0 || !this.#followSteps()) return;
     const sinceMs = this.#nowMs() - lengthMs;
-    if (kind === "refused") return this.#recordOutage(sinceMs);
     this.#extensions.recordWait(this.#since(sinceMs));
     // Slow writes do not prolong a grace period, or steady load would never let it end.
     if (lengthMs > outageMsMin && (kind === "failed" || this.#held.length === 0)) this.#recordOutage(sinceMs);
@@ -164,12 +191,12 @@ export class KvExpiry {
   #nextMs(): number {
     const [first] = this.#held;
     let nextMs = first === undefined ? Infinity : this.#extensions.afterOutageMs(first);
-    kvScanExpiries(this.#options.store, this.#held.at(-1), (entry) => {
+    kvScanExpiries(this.#options.store, this.#cursor, (entry) => {
       const isProtected = this.#extensions.afterOutageMs(entry) > Math.max(entry.ExpiresAt, this.#nowMs());
       nextMs = Math.min(nextMs, isProtected ? entry.ExpiresAt : this.#deadlineMs(entry));
       return false;
     });
-    return nextMs;
+    return Math.min(nextMs, this.#skipped?.untilMs ?? Infinity);
   }
 
   #arm(generation: number): void {
@@ -214,17 +241,29 @@ export class KvExpiry {
     const { store } = this.#options;
     const nowMs = this.#nowMs();
     const isDue = (entry: DirEntry): boolean => this.#extensions.afterOutageMs(entry) <= nowMs;
+    if (nowMs >= (this.#skipped?.untilMs ?? Infinity)) this.#restartScans();
     const due: DirEntry[] = [];
     for (const entry of this.#held) if (!isDue(entry) || due.push(entry) >= batchMax) break;
     this.#held.splice(0, due.length);
-    if (due.length > 0) return due.filter((entry) => kvs.get(store, entry.Key) === entry);
-    kvScanExpiries(store, this.#held.at(-1), (entry) => {
+    if (due.length > 0)
+      return due.filter((entry) => kvs.get(store, entry.Key) === entry && !this.#skips(entry, nowMs));
+    kvScanExpiries(store, this.#cursor, (entry) => {
       if (entry.ExpiresAt > nowMs) return false;
-      if (isDue(entry)) return this.#deadlineMs(entry) <= nowMs && due.push(entry) < batchMax;
-      this.#held.push(entry);
-      return true;
+      if (!isDue(entry)) this.#held.push(entry);
+      else if (this.#deadlineMs(entry) > nowMs) return false;
+      else if (!this.#skips(entry, nowMs)) due.push(entry);
+      if (this.#skipped !== undefined) this.#skipped.last = entry;
+      return due.length < batchMax;
     });
     return due;
+  }
+
+  /** Tests whether a due entry's own renewal protects it, and then schedules another look. */
+  #skips(entry: DirEntry, nowMs: number): boolean {
+    const { pendingWrites, store } = this.#options;
+    if (!this.#refused.protects(entry) && !pendingWrites.protects(store.namespace, entry)) return false;
+    this.#skipped ??= { last: this.#held.at(-1) ?? entry, untilMs: nowMs + recheckMs };
+    return true;
   }
 
   /** Returns an entry that matches no stored one. Its deletion shows whether writes work, and costs no key. */
@@ -242,7 +281,7 @@ export class KvExpiry {
     if (failed === undefined) return this.#arm(generation);
     log.warn("failed to delete expired keys", { error: String(failed.reason) });
     // The next scan starts at the beginning, and so finds the failed ones again.
-    this.#held = [];
+    this.#restartScans();
     this.#retryLater(generation);
   }
 }

@@ -12,10 +12,20 @@ export const waitMsMin = 25;
 /** A failure shows that writes fail for this long afterwards, unless one succeeds. */
 const failureMs = 2_000;
 
-export type WriteWait =
-  | { readonly kind: "slow" | "failed"; readonly lengthMs: number }
-  /** `lengthMs` is the renewal's TTL, within which its sender tries again. */
-  | { readonly kind: "refused"; readonly lengthMs: number; readonly namespace: string };
+export interface WriteWait {
+  readonly kind: "slow" | "failed";
+  readonly lengthMs: number;
+}
+
+/** An authorized write with a TTL that never reached the engine. Its sender tries again within that TTL. */
+export interface RefusedRenewal {
+  readonly kind: "refused";
+  readonly namespace: string;
+  readonly key: string;
+  readonly ttlNs: number;
+}
+
+type Listener = (event: WriteWait | RefusedRenewal) => void;
 
 export class WriteWaits {
   #waitingSinceMs: number | undefined;
@@ -23,7 +33,7 @@ export class WriteWaits {
   #next: Promise<unknown> | undefined;
   #nextSinceMs = 0;
   #failures: { readonly sinceMs: number; readonly lastMs: number } | undefined;
-  readonly #listeners = new Set<(wait: WriteWait) => void>();
+  readonly #listeners = new Set<Listener>();
 
   /** Monotonic time of the oldest proposal in flight. */
   get waitingSinceMs(): number | undefined {
@@ -47,13 +57,12 @@ export class WriteWaits {
     };
   }
 
-  /** Reports a renewal that never reached the engine, for lack of disk space. */
-  recordRefusal(namespace: string, ttlMs: number): void {
-    for (const listener of this.#listeners) listener({ kind: "refused", lengthMs: ttlMs, namespace });
+  recordRefusal(renewal: Omit<RefusedRenewal, "kind">): void {
+    for (const listener of this.#listeners) listener({ kind: "refused", ...renewal });
   }
 
   /** Calls `listener` at each refusal, and at the end of each wait of at least `waitMsMin`. */
-  onWait(listener: (wait: WriteWait) => void): Disposable {
+  onWait(listener: Listener): Disposable {
     this.#listeners.add(listener);
     return { [Symbol.dispose]: () => void this.#listeners.delete(listener) };
   }

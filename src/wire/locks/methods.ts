@@ -13,6 +13,7 @@ import {
 import { read, write } from "../rpc/method.ts";
 import { keyRead, sessionRead } from "../acl/row-checks.ts";
 import type { Checks } from "../acl/access.ts";
+import { keyTargets } from "../txn/write-targets.ts";
 
 /** A claim can take any item below its key. */
 const contenderWrite: Checks<Pick<ProgressRequest, "Op" | "Key">> = [
@@ -21,6 +22,7 @@ const contenderWrite: Checks<Pick<ProgressRequest, "Op" | "Key">> = [
 ];
 
 export const coordinationApply = write("Coordination.Apply", {
+  writeTargets: (request) => (request.Op === "claim" ? [] : keyTargets(request)),
   request: CoordinationRequest,
   reply: CoordinationReply,
   access: { requires: contenderWrite },

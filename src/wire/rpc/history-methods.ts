@@ -13,6 +13,7 @@ import {
 } from "../kv/history.ts";
 import { read, write } from "./method.ts";
 import { keyRead, keyWrite, treeWrite } from "../acl/row-checks.ts";
+import { keyTargets } from "../txn/write-targets.ts";
 
 export const kvsVersions = read("KVS.Versions", {
   request: KeyVersionsRequest,
@@ -28,6 +29,7 @@ export const kvsDeleted = read("KVS.Deleted", {
 });
 /** Returns false for a failed check-and-set. */
 export const kvsRevert = write("KVS.Revert", {
+  writeTargets: keyTargets,
   addsData: "endpoint decides",
   request: KeyRevertRequest,
   reply: bool,
@@ -35,6 +37,7 @@ export const kvsRevert = write("KVS.Revert", {
   tenancy: "namespace",
 });
 export const kvsPurge = write("KVS.Purge", {
+  writeTargets: keyTargets,
   request: KeyPurgeRequest,
   reply: bool,
   access: { checks: [...keyWrite, ...treeWrite] },

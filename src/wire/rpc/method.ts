@@ -55,8 +55,10 @@ interface Traits<Q, R> {
 interface Declaration<Q, R> extends Traits<Q, R> {
   /** Bounds the encoded size of a request that may have many megabytes. Both ends then work in time slices. */
   readonly encodedBytesMax?: (request: NoInfer<Q>) => number;
-  /** Estimates the memory of a write that may be large. It then waits for room. */
+  /** Estimates the memory of a write that may be large. It then waits for that memory. */
   readonly proposalBytes?: (request: NoInfer<Q>) => number;
+  /** Lists the rows for which the write keeps its order behind waiting ones. */
+  readonly writeTargets?: (request: NoInfer<Q>) => readonly WriteTarget[];
   readonly access: DeclaredAccess<NoInfer<Q>>;
   /**
    * Overrides the kind's class where Consul's differs (agent/consul/rate). `exempt` lets operators reach an overloaded
@@ -74,6 +76,7 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly access: Access<never>;
   readonly encodedBytesMax?: (request: never) => number;
   readonly proposalBytes?: (request: never) => number;
+  readonly writeTargets?: (request: never) => readonly WriteTarget[];
   /** Set by `inNamespace`. Without it, a call addresses the default namespace. */
   readonly namespace?: string;
   /** Set by `asFollowUp`: an earlier call of the same request has counted toward the namespace's rate. */
@@ -82,6 +85,19 @@ export interface RpcMethod<Q, R> extends Traits<Q, R> {
   readonly sequence?: UpdateSequence;
   /** Set for the calls of a request that this process has received. */
   readonly job?: Job;
+}
+
+/** A key, all keys with a prefix, or a node with its services and checks. */
+export interface WriteTarget {
+  readonly extent: "key" | "tree" | "node";
+  readonly name: string;
+  /** Set if the operation names a namespace of its own. */
+  readonly Namespace?: string | undefined;
+  readonly ttlNs?: number;
+  /** The endpoint proposes the operation without a pause, in which a later one could overtake it. */
+  readonly isDirect?: boolean;
+  /** Marks `?renew`, which changes no value and never waits. */
+  readonly skipsQueue?: true;
 }
 
 /** Orders the catalog updates of one agent: by `Run`, then by `Number`. It never enters the log. */
@@ -96,6 +112,7 @@ export interface UpdateSequence {
 function declare(kind: MethodKind) {
   return <Q, R>(name: string, declared: Declaration<Q, R>): RpcMethod<Q, R> => {
     assert(kind === "read" || declared.isRetainable === undefined, "only a read is retained");
+    assert(declared.proposalBytes === undefined || "writeTargets" in declared, "a write waits in order");
     const { rateClass = kind === "write" ? "write" : "read" } = declared;
     return { name, kind, rateClass, ...declared, access: normalizeAccess(declared.access) };
   };
@@ -114,18 +131,6 @@ export function isIdempotent(method: Pick<RpcMethod<unknown, unknown>, "kind" | 
 /** Tests whether a call only reads the replicated state, and so may end when its caller has gone. */
 export function isRead({ kind }: Pick<RpcMethod<unknown, unknown>, "kind">): boolean {
   return kind === "read" || kind === "leader-read";
-}
-
-/** A write up to this size needs no room. */
-const smallProposalBytesMax = 8 * 1024;
-
-/** Returns the room that a write needs on its way to the log, or 0. */
-export function proposalRoom(
-  { proposalBytes }: Pick<RpcMethod<unknown, unknown>, "proposalBytes">,
-  request: unknown,
-): number {
-  const bytes = proposalBytes?.(request as never) ?? 0;
-  return bytes > smallProposalBytesMax ? bytes : 0;
 }
 
 /** Tests whether only the leader may handle a call. */

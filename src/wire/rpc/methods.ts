@@ -23,11 +23,13 @@ import {
   txnAccess,
 } from "../acl/row-checks.ts";
 import { keyWriteBytes, txnBytes } from "../txn/proposal-bytes.ts";
+import { nodeTargets, txnTargets, verbTarget } from "../txn/write-targets.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", {
+  writeTargets: ({ Op, DirEnt, TTL }) => [verbTarget(Op, DirEnt.Key, TTL)],
   proposalBytes: ({ DirEnt }) => keyWriteBytes(DirEnt),
   addsData: "endpoint decides",
   request: kv.KVSRequest,
@@ -57,6 +59,7 @@ export const kvsListKeys = read("KVS.ListKeys", {
   isRetainable: true,
 });
 export const txnApply = write("Txn.Apply", {
+  writeTargets: txnTargets,
   proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: txn.TxnRequest,
@@ -105,6 +108,7 @@ export const sessionRenew = write("Session.Renew", {
 });
 
 export const catalogRegister = write("Catalog.Register", {
+  writeTargets: nodeTargets,
   isPrioritized: true,
   addsData: "endpoint decides",
   request: catalog.RegisterRequest,
@@ -118,6 +122,7 @@ export const catalogRegister = write("Catalog.Register", {
   tenancy: "namespace",
 });
 export const catalogDeregister = write("Catalog.Deregister", {
+  writeTargets: nodeTargets,
   request: catalog.DeregisterRequest,
   reply: Empty,
   access: {

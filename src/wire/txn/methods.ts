@@ -12,8 +12,10 @@ import {
   type KVBatchOp,
 } from "./structs.ts";
 import { txnBytes } from "./proposal-bytes.ts";
+import { batchTargets, txnTargets } from "./write-targets.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
+  writeTargets: txnTargets,
   proposalBytes: txnBytes,
   addsData: "endpoint decides",
   request: TxnRequest,
@@ -44,6 +46,7 @@ export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
  * that before it reads a body.
  */
 export const kvsApplyBatch = write("KVS.ApplyBatch", {
+  writeTargets: ({ Ops }) => batchTargets(Ops ?? []),
   addsData: "endpoint decides",
   request: KVBatchRequest,
   reply: KVBatchResponse,

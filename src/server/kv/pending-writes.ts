@@ -1,0 +1,97 @@
+/** Tracks the writes that wait at this server before the log, so that their keys do not expire meanwhile. */
+import { foldNamespace } from "../../domain/namespaces.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { AbandonedError } from "../../lib/scheduling/callers.ts";
+import type { DirEntry } from "../../wire/kv/structs.ts";
+import type { RpcMethod, WriteTarget } from "../../wire/rpc/method.ts";
+import { tokenNamespace } from "../../wire/rpc/namespaces.ts";
+import type { Authorizer } from "../../acl/authorizer.ts";
+import { permits } from "../../acl/declared-checks.ts";
+import { keyWrite } from "../../wire/acl/row-checks.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import type { WriteWaits } from "./write-waits.ts";
+
+interface Writer {
+  resolve(): { readonly kind: string; readonly authorizer?: Authorizer };
+}
+
+interface Call {
+  readonly method: Pick<RpcMethod<unknown, unknown>, "writeTargets" | "namespace">;
+  readonly request: unknown;
+}
+
+interface Pending {
+  /** Rises in the order of arrival. */
+  readonly serial: number;
+  readonly writer: Writer;
+  readonly target: WriteTarget;
+  /** As the call names it. */
+  readonly namespace: string;
+}
+
+export class PendingWrites {
+  readonly #waits: WriteWaits;
+  readonly #byKey = new Map<string, Set<Pending>>();
+  /** The last serial at the time when the entry was first due. */
+  readonly #dueAt = new WeakMap<DirEntry, number>();
+  #serial = 0;
+
+  constructor(waits: WriteWaits) {
+    this.#waits = waits;
+  }
+
+  /** Protects the call's keys until `run` settles. A dropped renewal counts as refused. */
+  async during<T>({ method, request }: Call, writer: Writer, run: () => Promise<T>): Promise<T> {
+    const serial = (this.#serial += 1);
+    const writes = (method.writeTargets?.(request as never) ?? [])
+      .filter(({ extent }) => extent === "key")
+      .map((target) => ({ serial, writer, target, namespace: target.Namespace ?? method.namespace ?? "" }));
+    for (const one of writes) getOrCreate(this.#byKey, one.target.name, () => new Set<Pending>()).add(one);
+    try {
+      return await run();
+    } catch (error) {
+      if (error instanceof AbandonedError) for (const one of writes) this.#recordDrop(one);
+      throw error;
+    } finally {
+      for (const one of writes) {
+        const all = this.#byKey.get(one.target.name);
+        if (all?.delete(one) === true && all.size === 0) this.#byKey.delete(one.target.name);
+      }
+    }
+  }
+
+  /**
+   * Tests whether an entry that is due must stay. Later arrivals do not count, or the failing writes of contenders
+   * would keep a dead holder's key for as long as the server is busy.
+   */
+  protects(namespace: string, entry: DirEntry): boolean {
+    const writes = this.#byKey.get(entry.Key);
+    if (writes === undefined) return false;
+    const serialMax = this.#dueAt.get(entry) ?? this.#serial;
+    this.#dueAt.set(entry, serialMax);
+    return [...writes].some(
+      (one) =>
+        one.serial <= serialMax &&
+        (one.writer.resolve().kind === "pending" || permittedNamespace(one) === namespace),
+    );
+  }
+
+  /** Lets later arrivals count again, since the entry has a new deadline. */
+  extended(entry: DirEntry): void {
+    this.#dueAt.delete(entry);
+  }
+
+  #recordDrop(write: Pending): void {
+    const { name: key, ttlNs = 0 } = write.target;
+    const namespace = ttlNs > 0 ? permittedNamespace(write) : undefined;
+    if (namespace !== undefined) this.#waits.recordRefusal({ namespace, key, ttlNs });
+  }
+}
+
+/** Returns the key's namespace if the writer may write it. */
+function permittedNamespace({ writer, target, namespace: given }: Pending): string | undefined {
+  const { authorizer } = writer.resolve();
+  if (authorizer === undefined) return undefined;
+  const namespace = given === tokenNamespace ? authorizer.tokenNamespace : foldNamespace(given);
+  return permits(authorizer.in(namespace), keyWrite, target.name as ByteString) ? namespace : undefined;
+}

@@ -1,0 +1,88 @@
+import { describe, expect, test } from "bun:test";
+import { pause } from "../../../lib/async/pause.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { ManualClock } from "../../../lib/testing/manual-clock.ts";
+import { RpcError } from "../method.ts";
+import { verbTarget } from "../../txn/write-targets.ts";
+import { fillProposals } from "../../../lib/testing/backlog.ts";
+import { WriteQueue } from "./write-queue.ts";
+
+/** A reply takes 100 ms. The default caller starts without memory. */
+function open(place: "client" | "leader") {
+  const clock = new ManualClock();
+  const queue = new WriteQueue({ place, clock, timeouts: { rpcHoldTimeoutMs: 7_000 } });
+  const sent: string[] = [];
+  const write = (line: string, { address = "", isGone = false, fails = false } = {}) => {
+    const [verb = "", key = "", kb] = line.split(" ");
+    const job = clock.slicer.startJob(address);
+    job.sender = { signal: isGone ? AbortSignal.abort() : new AbortController().signal };
+    const method = {
+      proposalBytes: () => Number(kb) * 1_000,
+      writeTargets: () => [verbTarget(verb, key, 0)],
+    };
+    const send = async () => {
+      sent.push(line);
+      await pause(clock, 100);
+      if (fails) throw new RpcError("No cluster leader");
+      return "applied";
+    };
+    return queue.run({ method, request: {}, job, signal: undefined, send }).catch(messageOf);
+  };
+  const backlog = fillProposals(clock.slicer.startJob(""));
+  const free = () => {
+    backlog[Symbol.dispose]();
+    return clock.pass(0);
+  };
+  const isIdle = () => clock.slicer.claimCount === 0 && !queue.mayHold({ writeTargets: () => [] }, {});
+  return { clock, sent, write, free, isIdle };
+}
+
+describe.each(["client", "leader"] as const)("at the %s", (place) => {
+  test("only the caller's overlapping writes wait behind a held one", async () => {
+    const { clock, sent, write, free, isIdle } = open(place);
+    const chain = ["set a/1 100", "set a/1 1", "delete-tree a/ 1", "set a/2 1", "delete-tree a 1"];
+    for (const line of [...chain, "set b 1"]) void write(line);
+    void write("set a/1 200", { address: "10.0.0.1" });
+    await clock.pass(1_000);
+    expect(sent.splice(0)).toEqual(["set b 1", "set a/1 200"]);
+    await free();
+    await clock.pass(1_000);
+    expect([sent, isIdle()]).toEqual([chain, true]);
+  });
+
+  test("plain writes follow each other at once, and wait for the reply to one that may pause", async () => {
+    const { clock, sent, write, free } = open(place);
+    for (const line of ["set k 100", "set k 1", "set k 20", "lock k 1", "set k 2"]) void write(line);
+    await free();
+    if (place === "client") {
+      expect(sent).toHaveLength(1);
+      await clock.pass(100);
+    }
+    expect(sent).toHaveLength(4);
+    await clock.pass(100);
+    expect(sent).toHaveLength(5);
+  });
+
+  test("a write without its sender is dropped only after a long wait", async () => {
+    const { clock, write, free, isIdle } = open(place);
+    const writes = ["set a 100", "set a 100", "set a 1"].map((line) => write(line, { isGone: true }));
+    await clock.pass(6_000);
+    writes.push(write("set b 100", { isGone: true }));
+    await clock.pass(2_000);
+    await free();
+    writes.push(write("set c 100", { isGone: true }));
+    await clock.pass(100);
+    const [dropped, applied] = ["context canceled", "applied"];
+    expect([await Promise.all(writes), isIdle()]).toEqual([
+      [dropped, dropped, applied, applied, applied],
+      true,
+    ]);
+  });
+});
+
+test("without a leader, the failures of a client agent's writes to one key do not add up", async () => {
+  const { clock, sent, write } = open("client");
+  for (let count = 0; count < 20; count += 1) void write("set k 100", { fails: true });
+  await clock.pass(7_200);
+  expect(sent).toHaveLength(20);
+});
