@@ -125,15 +125,17 @@ export function createApp(options: AppOptions): App {
     const running = new RequestJob(slicer, request);
     const { job } = running;
     job.trace = tracer.begin(job, request, resolved.route);
-    const complete = (response: HttpResponse): HttpResponse => {
+    const finish = (response: HttpResponse): HttpResponse => {
       onResponse?.();
       return headersOf.all(headersOf.api(running.finish(response)));
     };
     const failed = (error: unknown): HttpResponse => {
       const response = failure(error, request, log);
       if (response.status === 413) options.context.metrics.count("http.refused", 1, tooLarge);
-      return complete(response);
+      return finish(response);
     };
+    const complete = (response: HttpResponse): Promise<HttpResponse> | HttpResponse =>
+      running.admit(response)?.then(() => finish(response)) ?? finish(response);
     const { route } = resolved;
     const handle = (recording?: Recording): Promise<HttpResponse> | HttpResponse =>
       dispatch(request, { route, recording, running }, setUp);
@@ -164,7 +166,7 @@ function settled(
     complete,
     failed,
   }: {
-    readonly complete: (response: HttpResponse) => HttpResponse;
+    readonly complete: (response: HttpResponse) => Promise<HttpResponse> | HttpResponse;
     readonly failed: (error: unknown) => HttpResponse;
   },
 ): Promise<HttpResponse> | HttpResponse {

@@ -9,9 +9,11 @@ import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { wholeResponse } from "./list-response.ts";
 import { cursorOf } from "./paging.ts";
 import { Renderings } from "./rendering.ts";
-import { slicedJsonResponse } from "./respond.ts";
-import type { HttpResponse, RoutedRequest } from "./types.ts";
+import { valueResponse } from "./respond.ts";
+import { type HttpResponse, type RoutedRequest, QueryParams } from "./types.ts";
 import { Scheduler } from "../lib/scheduling/scheduler.ts";
+import { list as listOf, map } from "../wire/schema/collections.ts";
+import { str } from "../wire/schema/scalars.ts";
 
 type Row = { readonly n: number; readonly tags?: readonly string[] | undefined };
 
@@ -144,10 +146,12 @@ test.each([false, true])("a large row is compressed in parts, with pauses; prett
   expect(sincePause.bytesMax).toBe(80);
 });
 
-const largeRows = [Object.fromEntries(Array.from({ length: 40_000 }, (_, at) => [`service ${at}`, ["é"]]))];
+const largeRows = [
+  Object.fromEntries(Array.from({ length: 15_000 }, (_, at) => [`service ${100_000 + at}`, ["é"]])),
+];
 
 const responders: Record<string, (request: RoutedRequest) => HttpResponse | Promise<HttpResponse>> = {
-  "a long text": (request) => slicedJsonResponse(request, JSON.stringify(largeRows)),
+  "a long text": (request) => valueResponse(request, [listOf(map(listOf(str))), largeRows]),
   "a list with one large row": (request) =>
     wholeResponse(request, request.context, {
       shared: largeRows,
@@ -173,6 +177,10 @@ test.each(Object.entries(responders))("%s is indented over several turns", async
   });
   const { body } = await respond({
     isPretty: true,
+    job: slicer,
+    search: "",
+    header: () => undefined,
+    query: QueryParams.none,
     context: { renderings, slicer },
   } as unknown as RoutedRequest);
   expect(counts.turns).toBeGreaterThan(3);

@@ -112,6 +112,9 @@ export class ListPieces {
           known.set(cursor, piece);
           used.set(cursor, piece);
           usedBytes += costOf(piece);
+          // A rendering may be dropped without an end, so a new list is charged as it grows.
+          if (known.size === used.size && this.#lists.get(key) === known)
+            this.#lists.set(key, known, usedBytes);
         }
         at += piece.rows.length;
         yield piece;
@@ -125,6 +128,10 @@ export class ListPieces {
   #renderPiece<T>(list: PiecedList<T>, known: Pieces, start: number): MaybeSliced<Piece> {
     const { rows, write, isPretty, cursorOf, deflate } = list;
     let end = start;
+    const first = cursorOf(rows[start] as T);
+    // A list without an order has one cursor for all rows.
+    const startsPiece = (cursor: string): boolean =>
+      cursor !== first && reusable(known.get(cursor), rows, end) !== undefined;
     const writePiece = (writer: JsonWriter): void => {
       do {
         if (end === 0 && list.enclosure !== undefined) writer.raw(list.enclosure.before);
@@ -132,7 +139,7 @@ export class ListPieces {
         write(writer, rows[end] as T);
         end += 1;
         if (end === rows.length || writer.length >= this.#limits.lengthMax) break;
-      } while (known.size === 0 || reusable(known.get(cursorOf(rows[end] as T)), rows, end) === undefined);
+      } while (known.size === 0 || !startsPiece(cursorOf(rows[end] as T)));
     };
     const depth = start === 0 ? 0 : depthOf(list);
     const pieceOf = (encoded: EncodedText): Piece => ({

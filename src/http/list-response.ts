@@ -1,15 +1,7 @@
 /** Responds with a list: one page of it, a stream, or the bytes that all readers of the same result share. */
-import {
-  mapSliced,
-  type SlicedWork,
-  afterWork,
-  forEachSliced,
-  type MaybeSliced,
-  type SlicedItems,
-} from "../lib/async/sliced-work.ts";
+import { afterWork, type MaybeSliced, type SlicedItems } from "../lib/async/sliced-work.ts";
 import type { PiecedList } from "./list-pieces.ts";
 import type { ByteString } from "../lib/bytes/byte-string.ts";
-import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { indentedAtOnceBytesMax } from "../wire/schema/indent-sliced.ts";
 import { JsonWriter, writePretty, type WriteJson } from "../wire/schema/json-writer.ts";
 import { type Compressor, renderOnce } from "./rendering.ts";
@@ -17,12 +9,15 @@ import { inCursorOrder, pageOf, parsePaging } from "./paging.ts";
 import { tokenOf } from "./read-params.ts";
 import { prettySliced } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
-import type { Slicer } from "../lib/scheduling/slicer.ts";
+import { admitLarge, buildBody, collect, streamBody, wholeBodyBytesMax } from "./scheduling/large-body.ts";
+import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
 
-/** Lists of at least this length are rendered in pieces. */
+/** Lists of this length are rendered in pieces even if they are small, since each row takes time. */
 export const piecedRowsMin = 256;
-/** Lists of at least this length are streamed: a million rows take seconds and a lot of memory. */
+/** Lists of this length are streamed without an attempt to render them whole. */
 const streamedRowsMin = 5_000;
+/** An element of a list whose rows belong to the state store or a cache. */
+const referenceBytes = 64;
 /** Parameters that differ between the requests of one watcher. */
 const waitParameters = /(?:^|&)(?:index|wait)=[^&]*/gu;
 
@@ -74,13 +69,14 @@ export function wholeResponse<T>(
 ): HttpResponse | Promise<HttpResponse> {
   const { renderings } = context;
   const { shared, rows = () => shared as readonly T[] } = list;
-  const { writeList = (writer, some) => writer.array(some, list.write) } = list;
+  const { writeList = (writer, some) => writeWhileSmall(writer, some, list.write) } = list;
   const headers = { "Content-Type": "application/json", ...list.headers };
   const variant = request.isPretty ? `${list.variant} pretty` : list.variant;
-  const isLong = Array.isArray(shared) && shared.length >= piecedRowsMin;
-  const shown = isLong ? renderings.retention.derive(shared, `${list.variant} rows`, rows) : [];
-  if (shown.length >= piecedRowsMin)
-    return piecedResponse(request, context, { ...list, variant, headers, rows: () => shown });
+  const isArray = Array.isArray(shared);
+  const shown = (): readonly T[] => renderings.retention.derive(shared, `${list.variant} rows`, rows);
+  const inPieces = (): Promise<HttpResponse> =>
+    piecedResponse(request, context, { ...list, variant, headers, rows: shown });
+  if (isArray && shared.length >= piecedRowsMin && shown().length >= piecedRowsMin) return inPieces();
   const gzip =
     renderings.gzip?.isAccepted(request.header("accept-encoding")) === true ? renderings.gzip : undefined;
   const encode = (plain: Uint8Array): EncodedBody => encodeBody(plain, gzip);
@@ -89,14 +85,27 @@ export function wholeResponse<T>(
       ? afterWork(prettySliced(compact.slice()), encode)
       : JsonWriter.render(writePretty, compact, encode);
   const encoded = renderOnce(context, [shared, gzip === undefined ? variant : `${variant} gzip`], () =>
-    JsonWriter.render(writeList, rows(), request.isPretty ? encodePretty : encode),
+    JsonWriter.render(writeList, rows(), (compact): MaybeSliced<EncodedBody | undefined> => {
+      if (isArray && compact.length > smallReplyBytesMax) return undefined;
+      return request.isPretty ? encodePretty(compact) : encode(compact);
+    }),
   );
-  const respond = ({ body, isGzip }: EncodedBody): HttpResponse => ({
-    status: 200,
-    headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers,
-    body,
-  });
+  const respond = (whole: EncodedBody | undefined): HttpResponse | Promise<HttpResponse> => {
+    if (whole === undefined) return inPieces();
+    const { body, isGzip } = whole;
+    return { status: 200, headers: isGzip ? { ...headers, "Content-Encoding": "gzip" } : headers, body };
+  };
   return encoded instanceof Promise ? encoded.then(respond) : respond(encoded);
+}
+
+/** Leaves out the remaining rows once the output is large. */
+function writeWhileSmall<T>(writer: JsonWriter, rows: readonly T[], write: WriteJson<T>): void {
+  writer.punctuation("[");
+  for (let at = 0; at < rows.length && writer.length <= smallReplyBytesMax; at += 1) {
+    if (at > 0) writer.punctuation(",");
+    write(writer, rows[at] as T);
+  }
+  writer.punctuation("]");
 }
 
 interface EncodedBody {
@@ -125,15 +134,20 @@ async function piecedResponse<T>(
   const rows = list.rows();
   const render = (): SlicedItems<Uint8Array> =>
     pieces.render({ key, rows, write, isPretty: request.isPretty, cursorOf, deflate });
-  if (rows.length >= streamedRowsMin) return { status: 200, headers, body: await stream(request, render()) };
-  return {
-    status: 200,
-    headers,
-    body: await renderOnce(context, [shared, `${encoding} pieces`], () => collect(render())),
-  };
+  const { job } = request;
+  // Each attempt reuses the pieces of the one before.
+  const attempt = async (bytesMax: number): Promise<Uint8Array | undefined> =>
+    rows.length < streamedRowsMin
+      ? renderOnce(context, [shared, `${encoding} within ${bytesMax}`], () => collect(render(), bytesMax))
+      : undefined;
+  const small = await attempt(smallReplyBytesMax);
+  if (small !== undefined) return { status: 200, headers, body: small };
+  await admitLarge(job);
+  job.source ??= { bytes: rows.length * referenceBytes };
+  return { status: 200, headers, body: (await attempt(wholeBodyBytesMax)) ?? streamBody(job, render()) };
 }
 
-/** Responds with an object around a list of at least `piecedRowsMin` rows that no other reader shares. */
+/** Responds with an object around a long or large list that no other reader shares. */
 export async function enclosedListResponse<T>(
   request: RoutedRequest,
   list: Required<Pick<PiecedList<T>, "rows" | "write" | "cursorOf" | "enclosure">> & {
@@ -153,34 +167,9 @@ export async function enclosedListResponse<T>(
   const first = list.cursorOf(list.rows[0] as T);
   const key = JSON.stringify([path, isPretty, deflate !== undefined, namespace, tokenOf(request), first]);
   const parts = pieces.render({ ...list, key: list.isShuffled ? undefined : key, isPretty, deflate });
-  if (list.rows.length >= streamedRowsMin)
-    return { status: 200, headers, body: await stream(request, parts) };
-  return { status: 200, headers, body: await request.context.slicer.run(collect(parts), "renderings") };
-}
-
-function* collect(parts: SlicedItems<Uint8Array>): SlicedWork<Uint8Array> {
-  const all: Uint8Array[] = [];
-  yield* forEachSliced(parts, (part) => all.push(part));
-  return joinBytes(all);
-}
-
-/** Waits for room first: the rows stay in memory for as long as the client takes to read them. */
-async function stream(
-  { job }: RoutedRequest,
-  parts: SlicedItems<Uint8Array>,
-): Promise<AsyncIterable<Uint8Array>> {
-  await job.reserve();
-  return inTurns(job, parts);
-}
-
-async function* inTurns(slicer: Slicer, parts: SlicedItems<Uint8Array>): AsyncGenerator<Uint8Array> {
-  for (const part of parts) {
-    if (part === undefined) await slicer.checkpoint("renderings");
-    else yield part;
-  }
-}
-
-/** Renders a JSON array that no other reader shares. */
-export function* jsonList<T>(rows: readonly T[], json: (row: T) => string): SlicedWork<string> {
-  return `[${(yield* mapSliced(rows, json)).join(",")}]`;
+  const { job } = request;
+  job.source ??= { bytes: list.rows.length * referenceBytes };
+  if (list.rows.length < streamedRowsMin) return { status: 200, headers, body: await buildBody(job, parts) };
+  await admitLarge(job);
+  return { status: 200, headers, body: streamBody(job, parts) };
 }

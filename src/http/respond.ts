@@ -1,14 +1,16 @@
 /** Helpers that handlers share: JSON in and out, and the meta headers of reads. */
-import type { MaybeSliced, SlicedWork } from "../lib/async/sliced-work.ts";
+import type { SlicedWork, SlicedItems } from "../lib/async/sliced-work.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
 import { decodeTextFile } from "../lib/text/text-file.ts";
 import { isJsonArray, type Codec, type JsonValue } from "../wire/schema/codec.ts";
-import { indentedAtOnceBytesMax, indentSliced } from "../wire/schema/indent-sliced.ts";
+import { indentSliced, indentParts } from "../wire/schema/indent-sliced.ts";
 import { jsonText, JsonWriter, writePretty } from "../wire/schema/json-writer.ts";
 import { parseFirstJson } from "../wire/schema/parse-json.ts";
 import { readHeaders, type ReadMeta } from "./read-headers.ts";
 import type { HttpBody, HttpResponse, RoutedRequest } from "./types.ts";
+import { jsonParts } from "../wire/schema/json-sliced.ts";
+import { buildBody } from "./scheduling/large-body.ts";
 
 /** Returns the query metadata headers, including the effective consistency. */
 export function metaHeaders(meta: ReadMeta & { readonly ConsistencyLevel: string }): Record<string, string> {
@@ -35,17 +37,21 @@ export function jsonResponse(
   };
 }
 
-/** Like `jsonResponse`, for a text that may be long. Renders and indents it in slices. */
-export async function slicedJsonResponse(
+/** Like `jsonResponse`, for an immutable value of any size. A large one takes turns and room. */
+export function valueResponse<T>(
   request: RoutedRequest,
-  rendering: MaybeSliced<string>,
+  [codec, value]: readonly [Codec<T>, NoInfer<T>],
   headers?: Readonly<Record<string, string>>,
-): Promise<HttpResponse> {
-  const { slicer } = request.context;
-  const json = await slicer.run(rendering);
-  if (!request.isPretty || json.length <= indentedAtOnceBytesMax) return jsonResponse(request, json, headers);
-  const body = await slicer.run(prettySliced(utf8.encode(json)));
-  return { status: 200, headers: { ...jsonHeaders, ...headers }, body };
+): HttpResponse | Promise<HttpResponse> {
+  const json = jsonParts(codec, value);
+  if (typeof json === "string") return jsonResponse(request, json, headers);
+  const building = buildBody(request.job, request.isPretty ? prettyParts(json) : json);
+  return building.then((body) => ({ status: 200, headers: { ...jsonHeaders, ...headers }, body }));
+}
+
+function* prettyParts(parts: SlicedItems<Uint8Array>): SlicedItems<Uint8Array> {
+  yield* indentParts(parts);
+  yield utf8.encode("\n");
 }
 
 /** Like `indentJson`, in steps. */

@@ -9,13 +9,14 @@ import { callCached, callServer, type MaybeCached, listSelectors } from "./catal
 import { readHeaders } from "./read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "./read-params.ts";
 import { declaredFields } from "./request-fields.ts";
-import { jsonResponse, metaHeaders, plainResponse } from "./respond.ts";
+import { metaHeaders, plainResponse, valueResponse } from "./respond.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "./types.ts";
 import { listResponse, type SharedList, piecedRowsMin, wholeResponse } from "./list-response.ts";
 import { cursorOf } from "./paging.ts";
 import { assert } from "../lib/assert.ts";
 import { Addressed } from "./namespaces/tenancy.ts";
 import type { WriteJson } from "../wire/schema/json-writer.ts";
+import { estimateBytes } from "../lib/retention/reply-size.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
 export type Parser<Parsed> = (
@@ -100,6 +101,9 @@ function respond(
   }
   const codec = response as Codec<unknown>;
   const { form } = codec;
+  // ACL rows are decoded for each request, so a slow reader keeps them alive.
+  if (Array.isArray(value) && rpc.method.name.startsWith("ACL."))
+    request.job.source ??= { bytes: estimateBytes(value) };
   if (
     rpc.list === undefined &&
     form?.kind === "list" &&
@@ -115,7 +119,7 @@ function respond(
       cursorOf: () => cursorOf(),
     });
   }
-  if (rpc.list === undefined) return jsonResponse(request, codec.json(value ?? emptyOf(codec)), headers);
+  if (rpc.list === undefined) return valueResponse(request, [codec, value ?? emptyOf(codec)], headers);
   return listResponse(request, context, {
     shared: value ?? [],
     headers,

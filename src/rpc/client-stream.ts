@@ -69,9 +69,6 @@ interface Pending {
 /** A request that may be larger is encoded in time slices. */
 const encodedAtOnceBytesMax = 256 * 1024;
 
-/** Memory of a reply with its decoded rows, for each byte on the wire. */
-const decodedFactor = 4;
-
 const nothing = (): void => undefined;
 
 export class ClientStream implements YamuxStreamHandler {
@@ -176,7 +173,7 @@ export class ClientStream implements YamuxStreamHandler {
     }
   }
 
-  /** Keeps the window shut until a large reply has room, so that the rest of it waits at the server. */
+  /** Keeps the window shut while a large reply waits for room, so that the rest of it stays at the server. */
   #acknowledge(byteCount: number): void {
     const pending = this.#pending;
     const job = pending?.method.job;
@@ -189,7 +186,7 @@ export class ClientStream implements YamuxStreamHandler {
     const isWaiting = pending.withheldBytes > 0;
     pending.withheldBytes += byteCount;
     if (isWaiting) return;
-    const admission = job.reserve();
+    const admission = job.receive(this.#reader.heldBytes + byteCount);
     if (admission === undefined) return this.#openWindow(pending);
     // A timeout would count against the server, which has answered.
     pending.timer[Symbol.dispose]();
@@ -243,10 +240,11 @@ export class ClientStream implements YamuxStreamHandler {
       this.#finish(false)?.reject(relayedError(header.Error));
       return;
     }
-    if (method.job?.hasRoom === true) void method.job.reserve(decodedFactor * pair.length);
-    const decoded = this.#slicerOf(method).run(
-      this.#deps.replies.decode(method.reply, pair, reader.position),
-    );
+    const { replies } = this.#deps;
+    const decoded =
+      method.job !== undefined && pair.length > smallReplyBytesMax
+        ? replies.decodeFor(method.job, method.reply, pair.subarray(reader.position))
+        : this.#slicerOf(method).run(replies.decode(method.reply, pair, reader.position));
     const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);

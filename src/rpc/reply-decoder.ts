@@ -10,11 +10,15 @@ import type { Codec } from "../wire/schema/codec.ts";
 import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
 import { SharedWork, joinWork, type MaybeShared } from "../lib/async/shared-work.ts";
 import { asSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { estimateBytes } from "../lib/retention/reply-size.ts";
+import type { Job, SharedBytes } from "../lib/scheduling/slicer.ts";
 
 /** Smaller replies are cheap to decode, and would interrupt a run. */
 const sharedBytesMin = 2_048;
 /** The last reply is released after at most this long. */
 const heldMs = 1_000;
+/** Most memory of a reply with its decoded rows, for each byte on the wire. */
+const decodedFactor = 4;
 
 type Decoder<R> = Pick<Codec<R>, "decode">;
 
@@ -27,12 +31,26 @@ interface Decoded {
 
 export class ReplyDecoder {
   readonly #clock: Clock;
+  readonly #retention: Retention;
   /** Holds one entry. */
   readonly #held: RetainedMap<"last", Decoded>;
 
   constructor(clock: Clock, retention = new Retention()) {
     this.#held = retention.map();
     this.#clock = clock;
+    this.#retention = retention;
+  }
+
+  /** Decodes a large reply once the job has room for its rows, and makes them the job's source. */
+  async decodeFor<R>(job: Job, codec: Decoder<R>, bytes: Uint8Array): Promise<R> {
+    const bytesMax = decodedFactor * bytes.length;
+    await job.reserve(bytesMax);
+    const reply = await job.run(this.decode(codec, bytes));
+    const measure = (): SharedBytes => ({
+      bytes: Math.min(bytesMax, Math.max(bytes.length, estimateBytes(reply))),
+    });
+    job.source = reply instanceof Object ? this.#retention.derive(reply, "size", measure) : measure();
+    return reply;
   }
 
   /**

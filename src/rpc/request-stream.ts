@@ -26,7 +26,7 @@ import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { confineToDefault } from "./default-namespace.ts";
 import type { HealthFilter } from "./health-filter.ts";
-import { insertLists } from "./long-lists.ts";
+import { prepareLongReply, type LongReply } from "./long-lists.ts";
 import { callForOlderAgent } from "./older-agents.ts";
 import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
@@ -35,13 +35,12 @@ import { splitQualifiedMethod } from "../domain/qualified-name.ts";
 import { features } from "../wire/gossip/features.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
-import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
 import { originOf } from "./origins.ts";
-import type { SlicedWork } from "../lib/async/sliced-work.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { RequestTrace } from "../lib/load/request-trace.ts";
 import { beginTrace, countConfirmations, markFailed } from "./load/tracing.ts";
+import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -116,6 +115,8 @@ export class RequestStream {
   /** The last request. It keeps its room until the peer has read the reply. */
   #job: Job | undefined;
   #unreadTimer: Disposable | undefined;
+  /** Set while a long reply is partly sent. Resolves when the peer has read a frame, or has gone. */
+  #frameRead: ReturnType<typeof Promise.withResolvers<void>> | undefined;
   /** Lasts until the reply is sent, also across a repeated run. */
   #trace: RequestTrace | undefined;
 
@@ -138,6 +139,7 @@ export class RequestStream {
   }
 
   drained(): void {
+    this.#frameRead?.resolve();
     if (!this.#isStalled) return;
     this.#isStalled = false;
     this.#endTrace();
@@ -313,11 +315,17 @@ export class RequestStream {
       writer.omittedLists = undefined;
       writer.isSparse = false;
     }
-    if (retention !== undefined && lists.length > 0)
-      return void this.#finishLong(header, job, insertLists(retention, message, lists));
     const admission = job.reserve(message.length);
-    if (admission === undefined) return this.#finish(message);
-    void this.#replyLater(header, outcome, admission);
+    if (admission !== undefined) return void this.#replyLater(header, outcome, admission);
+    if (retention !== undefined && (lists.length > 0 || message.length > smallReplyBytesMax)) {
+      const outline = { message, lists, isRead: isRead(method) };
+      return void this.#sendLong(header, job, prepareLongReply(retention, job, outline));
+    }
+    job.source = undefined;
+    if (job.hasRoom) job.hold(message.length);
+    if (!this.#admit(message.length)) return;
+    this.#send(message);
+    this.#done();
   }
 
   /** Waits with the rows, which the store shares, and not with their encoding. Never rejects. */
@@ -329,35 +337,37 @@ export class RequestStream {
   }
 
   /** Never rejects. */
-  async #finishLong(
-    header: RequestHeader,
-    job: Job,
-    encoding: SlicedWork<readonly Uint8Array[]>,
-  ): Promise<void> {
-    let message: Uint8Array;
+  async #sendLong(header: RequestHeader, job: Job, preparing: Promise<LongReply>): Promise<void> {
     try {
-      const parts = await job.run(encoding, "renderings");
-      await job.reserve(parts.reduce((sum, { length }) => sum + length, 0));
-      message = await job.run(joinBytesSliced(parts), "renderings");
+      const reply = await preparing;
+      if (this.#isClosed) return this.#done();
+      if (job.hasRoom || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
+      if (!this.#admit(reply.heldBytes + (job.source?.bytes ?? 0))) return;
+      for (;;) {
+        const frame = await job.run(reply.nextFrame(), "renderings");
+        if (this.#gone.signal.aborted) break;
+        this.#send(frame, reply);
+        if (reply.isComplete) break;
+        await this.#frameRead?.promise;
+      }
     } catch (error) {
+      // No error response can follow a part of the reply.
+      if (this.#frameRead !== undefined) this.#close();
       return this.#failed(header, error);
     }
-    this.#finish(message);
+    this.#done();
   }
 
-  /** A read whose reply exceeds the budget runs again once there is room. */
-  #finish(message: Uint8Array): void {
-    if (this.#isClosed) return this.#done();
+  /** Returns false for a read whose reply exceeds the connection's budget. It runs again once there is room. */
+  #admit(bytes: number): boolean {
     const { budget } = this.#deps;
     const pair = this.#repeatable;
-    if (pair === undefined || budget.unsent.hold(this, message.length)) {
-      this.#send(message);
-      return this.#done();
-    }
+    if (pair === undefined || budget.unsent.hold(this, bytes)) return true;
     budget.end();
     this.#endJob();
     this.#trace?.open("room");
-    budget.unsent.wait(this, message.length, () => this.#repeat(pair));
+    budget.unsent.wait(this, bytes, () => this.#repeat(pair));
+    return false;
   }
 
   #repeat(pair: Uint8Array): void {
@@ -397,20 +407,30 @@ export class RequestStream {
     this.#send(writer.take());
   }
 
-  #send(bytes: Uint8Array): void {
-    const { budget, log } = this.#deps;
-    if (!budget.unsent.hold(this, bytes.length, "required")) {
+  #send(bytes: Uint8Array, long?: LongReply): void {
+    const { budget, log, clock } = this.#deps;
+    const isAdmitted = long !== undefined && (this.#repeatable ?? this.#frameRead) !== undefined;
+    if (
+      !isAdmitted &&
+      !budget.unsent.hold(this, bytes.length + (long ? (this.#job?.source?.bytes ?? 0) : 0), "required")
+    ) {
       log.warn("too many unread replies are buffered for the connection");
       return this.#close();
     }
     if (this.#trace !== undefined) this.#trace.bytes += bytes.length;
-    this.#isStalled = !this.#output.send(bytes);
-    if (this.#isStalled) this.#trace?.open("sending");
-    else this.#endTrace();
-    if (!this.#isStalled) budget.unsent.release(this);
-    if (this.#isStalled && this.#job?.hasRoom === true)
-      this.#unreadTimer = this.#deps.clock.after(unreadRoomMsMax, () => this.#endJob());
-    else this.#endJob();
+    this.#frameRead = long?.isComplete === false ? Promise.withResolvers() : undefined;
+    const isTaken = this.#output.send(bytes);
+    if (isTaken) this.#frameRead?.resolve();
+    else if (this.#frameRead === undefined) this.#trace?.open("sending");
+    else this.#trace?.during("sending", this.#frameRead.promise);
+    if (!isTaken && this.#job?.hasRoom === true)
+      this.#unreadTimer ??= clock.after(unreadRoomMsMax, () => this.#endJob());
+    if (this.#frameRead !== undefined) return;
+    this.#isStalled = !isTaken;
+    if (!isTaken) return;
+    this.#endTrace();
+    budget.unsent.release(this);
+    this.#endJob();
   }
 
   #endTrace(): void {
@@ -420,6 +440,7 @@ export class RequestStream {
 
   #endJob(): void {
     this.#unreadTimer?.[Symbol.dispose]();
+    this.#unreadTimer = undefined;
     this.#job?.[Symbol.dispose]();
   }
 
@@ -437,8 +458,9 @@ export class RequestStream {
   #forget(): void {
     this.#isClosed = true;
     this.#deps.budget.hold(-this.#reader.heldBytes);
-    if (!this.#isStalled) this.#deps.budget.unsent.release(this);
+    if (!this.#isStalled && this.#frameRead === undefined) this.#deps.budget.unsent.release(this);
     this.#gone.abort();
+    this.#frameRead?.resolve();
     this.#endTrace();
     this.#endJob();
   }

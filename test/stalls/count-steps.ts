@@ -9,6 +9,7 @@ import { PeakMap } from "../../src/lib/collections/peak-map.ts";
 import { HistoryLog } from "../../src/state/store/history-log.ts";
 import { MsgpackReader } from "../../src/wire/msgpack/reader.ts";
 import { MsgpackWriter } from "../../src/wire/msgpack/writer.ts";
+import { JsonWriter } from "../../src/wire/schema/json-writer.ts";
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -68,4 +69,26 @@ export function countSteps(count: (steps: number) => void): void {
     "map flatMap filter forEach reduce some every find findLast sort toSorted",
     perCallback,
   );
+}
+
+/** Makes 128 KiB a millisecond of the `StepLoop`. */
+const bytesPerStep = 640;
+
+/** Counts the strings and bytes that are encoded or decoded, until disposed. */
+export function countBytes(count: (steps: number) => void): Disposable {
+  let isCounting = true;
+  const perByte = (original: Method): Method =>
+    function (...args) {
+      const result = original.apply(this, args);
+      const data = args[0] ?? result;
+      // An embedded value is a view, whose content counts when it is decoded.
+      const isCounted = typeof data === "string" || args[0] instanceof Uint8Array;
+      if (isCounting && isCounted) count(Math.floor((data as ArrayLike<unknown>).length / bytesPerStep));
+      return result;
+    };
+  wrap(JsonWriter.prototype, "string raw indented", perByte);
+  wrap(MsgpackWriter.prototype, "text bytes", perByte);
+  wrap(MsgpackReader.prototype, "text", perByte);
+  wrap(TextEncoder.prototype, "encode", perByte);
+  return { [Symbol.dispose]: () => void (isCounting = false) };
 }

@@ -1,5 +1,5 @@
 /** `bun test/stalls/measure.ts [GROUP…]` runs the scenarios at two sizes, and prints a line of JSON for each. */
-import { countSteps } from "./count-steps.ts";
+import { countBytes, countSteps } from "./count-steps.ts";
 import type { Scenario } from "./scenario.ts";
 import { groups, sizeFactor } from "./scenarios.ts";
 import { StepLoop, type Turn } from "./step-loop.ts";
@@ -27,8 +27,9 @@ const wanted = process.argv.slice(2);
 let current: StepLoop | undefined;
 Error.stackTraceLimit = 30;
 countSteps((steps) => current?.count(steps));
-for (const [group, { size, scenarios }] of Object.entries(groups)) {
+for (const [group, { size, scenarios, countsBytes }] of Object.entries(groups)) {
   if (wanted.length > 0 && !wanted.includes(group)) continue;
+  using _ = countsBytes && countBytes((steps) => current?.count(steps));
   const small = await measureAll((current = new StepLoop()), size, scenarios);
   const large = await measureAll((current = new StepLoop()), sizeFactor * size, scenarios);
   for (const [at, { name }] of scenarios.entries())

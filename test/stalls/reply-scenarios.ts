@@ -84,3 +84,15 @@ export const replies: Group = {
     reply("config entries of all kinds", configEntryListAll, (size) => ({ Entries: entries(size) })),
   ],
 };
+
+export function largeRowReplies(large: string): Scenario[] {
+  const Checks = (size: number) => rows(size, (CheckID) => HealthCheck.make({ CheckID, Output: large }));
+  const Entries = (size: number) => rows(size, (Name) => ServiceDefaults.make({ Name, ExternalSNI: large }));
+  return [
+    reply("large rows", healthChecksInState, (size) => ({ HealthChecks: Checks(size) })),
+    reply("large rows in one", healthServiceNodes, (size) => ({
+      Nodes: [CheckServiceNode.make({ Checks: Checks(size) })],
+    })),
+    reply("large config entries", configEntryListAll, (size) => ({ Entries: Entries(size) })),
+  ];
+}

@@ -21,5 +21,7 @@ export interface Group {
   readonly size: number;
   /** Steps of a turn that fixed batches explain. Below the larger size, so that a step per row exceeds it. */
   readonly batchSteps?: number;
+  /** Encoded and decoded bytes count as steps too. */
+  readonly countsBytes?: true;
   readonly scenarios: readonly Scenario[];
 }

@@ -7,6 +7,7 @@ import { tombstones } from "../../src/state/kv/tombstones.ts";
 import { mirrors } from "../../src/state/mirrors/mirrors.ts";
 import { namespaces } from "../../src/state/namespaces/table.ts";
 import { dns } from "./dns-scenarios.ts";
+import { largeRows } from "./large-rows.ts";
 import { meshGroups } from "./mesh-scenarios.ts";
 import { replies } from "./reply-scenarios.ts";
 import { sliceSteps, type Group, type Scenario } from "./scenario.ts";
@@ -423,5 +424,6 @@ export const groups: Readonly<Record<string, Group>> = {
   lists: { size: 640, batchSteps: 1_900, scenarios: lists() },
   ...meshGroups,
   replies,
+  largeRows,
   dns,
 };

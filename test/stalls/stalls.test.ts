@@ -13,9 +13,8 @@ import { areas, entriesOf } from "../../src/wire/api/table.ts";
 import type { Measurement } from "./measure.ts";
 import type { Group } from "./scenario.ts";
 import { groups, sizeFactor } from "./scenarios.ts";
-import { bounded } from "./unmeasured.ts";
+import { bounded, withoutLargeRows } from "./unmeasured.ts";
 
-const names = Object.values(groups).flatMap(({ scenarios }) => scenarios.map(({ name }) => name));
 const routeName = ({ method, path }: { method: string; path: string }): string =>
   `${method} ${path.replace(/^\/v1\//u, "")}`;
 
@@ -45,15 +44,21 @@ test.concurrent.each(Object.entries(groups))(
   600_000,
 );
 
-test("each route has either a scenario or a reason", () => {
+test.each([
+  ["many rows", undefined, bounded],
+  ["few large rows", true, withoutLargeRows],
+] as const)("each route has either a scenario with %s or a reason", (_, countsBytes, reasons) => {
+  const scenarios = Object.values(groups).flatMap((one) =>
+    one.countsBytes === countsBytes ? one.scenarios : [],
+  );
   const measured = new Set(
-    names.flatMap((name) => {
+    scenarios.flatMap(({ name }) => {
       const [, method = "", path = ""] = /^([A-Z]+) ([^?,]+)/u.exec(name) ?? [];
       const found = findOperation(method, path.startsWith("/") ? path : `/v1/${path}`);
       return found === undefined ? [] : [routeName({ method, path: found.path })];
     }),
   );
-  const patterns = Object.values(bounded).flat();
+  const patterns = Object.values(reasons).flat();
   const matches = (pattern: string, route: string): boolean =>
     new RegExp(`^${pattern.replace(/[{}.]/gu, "\\$&").replaceAll("*", ".*")}$`, "u").test(route);
   const routes = areas.flatMap(entriesOf).map(routeName);

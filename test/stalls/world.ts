@@ -28,6 +28,7 @@ import { Snapshots } from "../../src/server/endpoints/snapshot.ts";
 import type { Scope } from "../../src/state/store/scope.ts";
 import type { RpcMethod } from "../../src/wire/rpc/method.ts";
 import type { StepLoop } from "./step-loop.ts";
+import type { Scheduler } from "../../src/lib/scheduling/scheduler.ts";
 
 export const secret = "5ec2e700-0000-4000-8000-000000000001";
 const settings = { acl: { enabled: true, default_policy: "deny", tokens: { initial_management: secret } } };
@@ -60,6 +61,8 @@ export class World {
   readonly size: number;
   /** The state that the source of a mirror has. */
   source: SourceEvent = { kind: "state", entries: new Map(), index: 1, position: "1" };
+  /** The room that the last response held when its sending began. */
+  replyRoomBytes = 0;
   #running: { readonly server: RunningServer; readonly app: App } | undefined;
   #uuidCount = 0;
 
@@ -117,6 +120,7 @@ export class World {
     const [method = "", path = "", search = ""] = line.split(/[ ?]/u);
     const bytes =
       body instanceof Uint8Array ? body : Buffer.from(typeof body === "string" ? body : JSON.stringify(body));
+    const sending: (() => void)[] = [];
     const response = await must(this.#running, "the server has started").app({
       method,
       path: path.startsWith("/") ? path : `/v1/${path}`,
@@ -125,7 +129,10 @@ export class World {
       body: () => Promise.resolve(bytes),
       signal,
       remoteAddress: "127.0.0.1",
+      onSent: (sent) => sending.push(sent) > 0,
     });
+    this.replyRoomBytes = (this.loop.clock.slicer as Scheduler).budgets().transfers.heldBytes;
+    for (const sent of sending) sent();
     if (response.status !== 200)
       throw new Error(`${line}: ${response.status} ${String(await bytesOf(response))}`);
     return response;

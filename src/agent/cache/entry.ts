@@ -15,7 +15,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { PermissionDeniedError, type Rpc } from "../../wire/rpc/method.ts";
 import type { CacheableRequest, CacheType } from "../../wire/rpc/cache-types.ts";
-import { estimateBytes } from "./reply-size.ts";
+import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import type { Revision } from "./token-revisions.ts";
 import { asFollowUp } from "../../wire/rpc/namespaces.ts";
 

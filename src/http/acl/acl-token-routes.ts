@@ -17,7 +17,7 @@ import { decodeAclBody, parseAclBody } from "./acl-bodies.ts";
 import { callServer, requiredPathName } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, renderJson } from "../respond.ts";
+import { jsonResponse, renderJson, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   decodePath,
@@ -42,7 +42,7 @@ async function bootstrap(received: RoutedRequest): Promise<HttpResponse> {
   const args = requests.AclBootstrapRequest.make({ ...given, Datacenter: context.datacenter });
   try {
     const token = await context.rpc.call(methods.aclBootstrap, args, request.signal);
-    return jsonResponse(request, renderJson(AclBootstrapReply, { ID: token.SecretID, ...token }));
+    return valueResponse(request, [AclBootstrapReply, { ID: token.SecretID, ...token }]);
   } catch (error) {
     const text = messageOf(error);
     throw hasCode(error, codes.bootstrapDone) ? new PermissionDeniedError(text) : error;
@@ -72,7 +72,7 @@ async function readSelf(request: RoutedRequest, context: HttpContext): Promise<H
   });
   const reply = await callServer(request, context, { method: methods.aclTokenRead, args });
   if (reply.Token === null) throw new HttpError(404, "Supplied token does not exist");
-  return jsonResponse(request, renderJson(AclToken, withoutStandInLinks(reply.Token)), readHeaders(reply));
+  return valueResponse(request, [AclToken, withoutStandInLinks(reply.Token)], readHeaders(reply));
 }
 
 async function read(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -86,10 +86,9 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const reply = await callServer(request, context, { method: methods.aclTokenRead, args });
   const { Token } = reply;
   if (Token === null) throw new HttpError(404, `Requested token ${codes.aclObjectMissing.text}`);
-  const json = Expanded
-    ? renderJson(requests.AclTokenExpanded, { ...reply, ...Token })
-    : renderJson(AclToken, Token);
-  return jsonResponse(request, json, readHeaders(reply));
+  return Expanded
+    ? valueResponse(request, [requests.AclTokenExpanded, { ...reply, ...Token }], readHeaders(reply))
+    : valueResponse(request, [AclToken, Token], readHeaders(reply));
 }
 
 const decodingFailed = "Token decoding failed";

@@ -7,13 +7,15 @@ import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespace
 import { pathSuffix } from "../request-fields.ts";
 import { checkBody, updateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
-import { checksJson } from "./agent-json.ts";
+import { checksById } from "./agent-json.ts";
 import { filterRows } from "./agent-acl.ts";
 import { done, doneAfter, throwRegistrarError } from "./agent-path.ts";
 import { givenTokenOf, tokenOf } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpResponse, Route, RoutedRequest } from "../types.ts";
+import { map } from "../../wire/schema/collections.ts";
+import { HealthCheck } from "../../wire/structs/catalog.ts";
 
 export function agentCheckRoutes(agent: Agent, compile: FilterCompiler | undefined): readonly Route[] {
   return routesOf(agentCheckApi, {
@@ -40,7 +42,7 @@ async function listChecks(
     filter: filterOf(request, compile, { kind: "check", authorizer: tenant.authorizer }),
     may: (authorizer, check) => mayReadLocalCheck(agent, authorizer, check),
   });
-  return jsonResponse(request, checksJson(rows), headers);
+  return valueResponse(request, [map(HealthCheck), checksById(rows)], headers);
 }
 
 function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {

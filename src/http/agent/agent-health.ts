@@ -4,16 +4,19 @@ import type { Agent } from "../../agent/agent.ts";
 import { localServiceId } from "../../domain/local-ids.ts";
 import { agentTenant, shownRow } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
-import { aggregatedStatus, serviceHealthJson, toAgentService } from "./agent-json.ts";
+import { aggregatedStatus, toServiceHealth, toAgentService } from "./agent-json.ts";
 import { wantsText } from "./agent-path.ts";
-import { jsonResponse, plainResponse } from "../respond.ts";
+import { plainResponse, valueResponse } from "../respond.ts";
 import { HttpError, type HttpResponse, type RoutedRequest } from "../types.ts";
 import { qualifiedId } from "../../domain/qualified-name.ts";
+import { AgentServiceHealth } from "../../wire/api/responses.ts";
+import type { Codec, Infer } from "../../wire/schema/codec.ts";
+import { list } from "../../wire/schema/collections.ts";
 
-interface HealthResponse {
+interface HealthResponse<T> {
   readonly code: number;
   readonly reason: string;
-  readonly json: string;
+  readonly json: readonly [Codec<T>, NoInfer<T>];
 }
 
 function codeOf(status: string): number {
@@ -21,10 +24,13 @@ function codeOf(status: string): number {
   return status === "warning" ? 429 : 503;
 }
 
-function respond(request: RoutedRequest, { code, reason, json }: HealthResponse): HttpResponse {
+async function respond<T>(
+  request: RoutedRequest,
+  { code, reason, json }: HealthResponse<T>,
+): Promise<HttpResponse> {
   const headers = { "X-Consul-Reason": reason };
   if (wantsText(request)) return plainResponse(code, reason, { ...headers, "Content-Type": "text/plain" });
-  return { ...jsonResponse(request, json, headers), status: code };
+  return { ...(await valueResponse(request, json, headers)), status: code };
 }
 
 /** Reports the health of one instance. */
@@ -35,8 +41,8 @@ export async function healthById(agent: Agent, request: RoutedRequest): Promise<
   const service = agent.state.service(qualifiedId(namespace, id));
   if (service === undefined || isStranger(authorizer, namespace)) {
     const reason = `ServiceId ${id} not found`;
-    const json = '{"AggregatedStatus":"critical","Service":null,"Checks":null}';
-    return respond(request, { code: 404, reason, json });
+    const absent = { AggregatedStatus: "critical", Service: null, Checks: null };
+    return respond(request, { code: 404, reason, json: [AgentServiceHealth, absent] });
   }
   requirePermission(authorizer, "service:read", service.Service);
   const checks = agent.state.checksOf(localServiceId(service), true);
@@ -44,11 +50,10 @@ export async function healthById(agent: Agent, request: RoutedRequest): Promise<
   return respond(request, {
     code: codeOf(status),
     reason: status,
-    json: serviceHealthJson(
-      status,
-      toAgentService(shownRow(request, service), agent.settings.datacenter),
-      checks,
-    ),
+    json: [
+      AgentServiceHealth,
+      toServiceHealth(status, toAgentService(shownRow(request, service), agent.settings.datacenter), checks),
+    ],
   });
 }
 
@@ -59,19 +64,15 @@ export async function healthByName(agent: Agent, request: RoutedRequest): Promis
   const { namespace, authorizer } = await agentTenant(agent, request);
   requirePermission(authorizer, "service:read", name);
   let worst = { code: 404, reason: `ServiceName ${name} Not Found` };
-  const shown: string[] = [];
+  const shown: Infer<typeof AgentServiceHealth>[] = [];
   for (const service of agent.state.servicesIn(namespace)) {
     if (service.Service !== name) continue;
     const checks = agent.state.checksOf(localServiceId(service), true);
     const status = aggregatedStatus(checks);
     shown.push(
-      serviceHealthJson(
-        status,
-        toAgentService(shownRow(request, service), agent.settings.datacenter),
-        checks,
-      ),
+      toServiceHealth(status, toAgentService(shownRow(request, service), agent.settings.datacenter), checks),
     );
     if (worst.code === 404 || codeOf(status) > worst.code) worst = { code: codeOf(status), reason: status };
   }
-  return respond(request, { ...worst, json: `[${shown.join(",")}]` });
+  return respond(request, { ...worst, json: [list(AgentServiceHealth), shown] });
 }

@@ -1,12 +1,12 @@
 /** JSON of services and checks for the agent endpoints, which differs from the catalog's. */
-import { AgentServiceHealth } from "../../wire/api/responses.ts";
+import type { AgentServiceHealth } from "../../wire/api/responses.ts";
 import { ApiHealthCheck } from "../../wire/definitions/agent-check.ts";
 import { AgentService } from "../../wire/definitions/agent-service.ts";
 import { contentHash, type HashVersion } from "../../wire/definitions/content-hash.ts";
 import type { ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
-import { map } from "../../wire/schema/collections.ts";
-import { HealthCheck } from "../../wire/structs/catalog.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import type { Infer } from "../../wire/schema/codec.ts";
 
 const kindsWithProxy: readonly string[] = [
   "connect-proxy",
@@ -45,19 +45,19 @@ export function withContentHash(service: AgentService, version: HashVersion): Ag
 }
 
 /** The checks of this agent by id. */
-export function checksJson(checks: readonly HealthCheck[]): string {
+export function checksById(checks: readonly HealthCheck[]): Record<string, HealthCheck> {
   const shown = checks.map(
     (check) => [check.CheckID, { ...check, ServiceTags: check.ServiceTags ?? [] }] as const,
   );
-  return map(HealthCheck).json(Object.fromEntries(shown));
+  return Object.fromEntries(shown);
 }
 
-/** Renders a service, its checks and their aggregated status. Check definitions are omitted. */
-export function serviceHealthJson(
+/** Returns a service, its checks and their aggregated status. Check definitions are omitted. */
+export function toServiceHealth(
   status: string,
   service: AgentService,
   checks: readonly HealthCheck[],
-): string {
+): Infer<typeof AgentServiceHealth> {
   const shown = checks.map(
     ({ Node, CheckID, Name, Status, Notes, Output, ServiceID, ServiceName, ServiceTags, Namespace = "" }) =>
       ApiHealthCheck.make({
@@ -73,7 +73,7 @@ export function serviceHealthJson(
         ServiceTags,
       }),
   );
-  return AgentServiceHealth.json({ AggregatedStatus: status, Service: service, Checks: shown });
+  return { AggregatedStatus: status, Service: service, Checks: shown };
 }
 
 /** Returns the worst status of the checks. Maintenance takes precedence. */

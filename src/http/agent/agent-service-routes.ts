@@ -15,7 +15,7 @@ import { toAgentService, withContentHash } from "./agent-json.ts";
 import { filterRows } from "./agent-acl.ts";
 import { doneAfter, enableParam, throwRegistrarError } from "./agent-path.ts";
 import { givenTokenOf, waitParams, tokenOf } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { map } from "../../wire/schema/collections.ts";
@@ -58,8 +58,8 @@ async function listServices(
     filter: filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
     may: (authorizer, { Service }) => authorizer.may("service:read", Service),
   });
-  const json = map(AgentService).json(Object.fromEntries(rows.map((service) => [service.ID, service])));
-  return jsonResponse(request, json, headers);
+  const byId = Object.fromEntries(rows.map((service) => [service.ID, service]));
+  return valueResponse(request, [map(AgentService), byId], headers);
 }
 
 const hashVersions: readonly HashVersion[] = ["1.16", "2.0"];
@@ -91,7 +91,7 @@ async function readService(agent: Agent, request: RoutedRequest): Promise<HttpRe
     const leftMs = deadlineMs - agent.clock.monotonicMs();
     if (!isKnown || leftMs <= 0 || request.signal.aborted) {
       const shown = withContentHash(current, hashVersionOf(request));
-      return jsonResponse(request, AgentService.json(shown), { "X-Consul-Contenthash": shown.ContentHash });
+      return valueResponse(request, [AgentService, shown], { "X-Consul-Contenthash": shown.ContentHash });
     }
     await pauseOrChange((wake) => agent.state.watchService(id, wake), {
       clock: agent.clock,
@@ -120,7 +120,7 @@ async function update(agent: Agent, request: RoutedRequest): Promise<HttpRespons
   const change = await serviceUpdateBody(request);
   const caller = { token: tokenOf(request), namespace: namedNamespace(request) };
   const updated = await agent.registrar.updateService(id, change, caller).catch(throwRegistrarError);
-  return jsonResponse(request, UpdatedService.json(updated));
+  return valueResponse(request, [UpdatedService, updated]);
 }
 
 function deregister(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {

@@ -14,12 +14,12 @@ import { callCached, callServer, metaFilters, requiredPathName, peerOf, sourceOf
 import { parseDeregistration, parseRegistration } from "../agent/registration-fields.ts";
 import { cursorOf, parsePaging } from "../paging.ts";
 import { readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, metaHeaders, slicedJsonResponse } from "../respond.ts";
+import { jsonResponse, metaHeaders, valueResponse } from "../respond.ts";
 import { listResponse } from "../list-response.ts";
 import { routesOf } from "../table-routes.ts";
 import type { HttpContext, HttpResponse, Route, RoutedRequest } from "../types.ts";
 import { Addressed } from "../namespaces/tenancy.ts";
-import { asSliced, forEachSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachSliced, mapSliced } from "../../lib/async/sliced-work.ts";
 import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 import { renderOnce } from "../rendering.ts";
 
@@ -94,7 +94,7 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
     rows: () => (isPaged ? Object.entries(shared) : []),
     write: (writer, row) => writeJson(writer, Services, Object.fromEntries([row])),
     writeList: (writer, rows) =>
-      whole === undefined ? writeJson(writer, Services, Object.fromEntries(rows)) : writer.raw(whole),
+      whole === undefined ? writeJson(writer, Services, Object.fromEntries(rows)) : writer.encoded(whole),
     cursorOf: ([name]) => cursorOf(name, name),
   });
 }
@@ -114,13 +114,12 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const found = reply.NodeServices;
   const headers = metaHeaders(reply);
   if (found === null) return jsonResponse(request, "null", headers);
-  return slicedJsonResponse(request, nodeJson(found), headers);
-}
-
-function* nodeJson({ Node, Services: byId }: NodeServices): SlicedWork<string> {
+  const { Node, Services: byId } = found;
   const shown = emptyRecord<NodeService>();
-  yield* forEachSliced(Object.keys(byId ?? {}), (id) => (shown[id] = withTags(byId?.[id] as NodeService)));
-  return yield* asSliced(jsonSliced(NodeServices, { Node, Services: shown }));
+  await context.slicer.run(
+    forEachSliced(Object.keys(byId ?? {}), (id) => (shown[id] = withTags(byId?.[id] as NodeService))),
+  );
+  return valueResponse(request, [NodeServices, { Node, Services: shown }], headers);
 }
 
 async function nodeServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -132,14 +131,8 @@ async function nodeServices(request: RoutedRequest, context: HttpContext): Promi
   const { Node: owner, Services: rows } = reply.NodeServices;
   // With a filter, an empty result is a list instead of null.
   const isNone = rows === null || (rows.length === 0 && args.Filter === "");
-  const json = serviceListJson({ Node: owner, Services: isNone ? null : rows });
-  return slicedJsonResponse(request, json, metaHeaders(reply));
-}
-
-function* serviceListJson({ Node, Services: rows }: NodeServiceList): SlicedWork<string> {
-  return yield* asSliced(
-    jsonSliced(NodeServiceList, { Node, Services: rows && (yield* mapSliced(rows, withTags)) }),
-  );
+  const shown = isNone ? null : await context.slicer.run(mapSliced(rows, withTags));
+  return valueResponse(request, [NodeServiceList, { Node: owner, Services: shown }], metaHeaders(reply));
 }
 
 export const catalogRoutes: readonly Route[] = routesOf(catalogApi, {

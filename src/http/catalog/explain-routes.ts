@@ -18,7 +18,7 @@ import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { callServer } from "./discovery.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   decodePath,
@@ -81,7 +81,7 @@ async function explain(agent: Agent, request: RoutedRequest, context: HttpContex
     InCatalog ? services[ServiceID] : undefined,
   );
   const explanation = { ...facts, ...conclusion(facts), KeptByFloor: KeptByFloor ?? "", Drain, Weight };
-  return jsonResponse(request, ServiceExplanation.json(explanation));
+  return valueResponse(request, [ServiceExplanation, explanation]);
 }
 
 /** Lists the overrides of a node and its instances. A server without the method has none. */

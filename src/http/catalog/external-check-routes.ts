@@ -9,11 +9,11 @@ import { parseMonitors } from "../../wire/external/monitors.ts";
 import { catalogNodes, healthChecksInState, kvsList } from "../../wire/rpc/methods.ts";
 import { ChecksInStateRequest } from "../../wire/structs/catalog.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
-import { ExternalCheck, ExternalMonitor } from "../../wire/structs/external-checks.ts";
+import { ExternalChecks } from "../../wire/structs/external-checks.ts";
 import { KeyRequest } from "../../wire/kv/structs.ts";
 import { agentTenant } from "../namespaces/agent-namespace.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import type { Route } from "../types.ts";
 
@@ -34,12 +34,13 @@ export function createExternalCheckRoutes(agent: Agent, kvPath: () => string): r
     const monitors = parseMonitors(Entries ?? [], kvPath());
     const catalog = { nodes: Nodes ?? [], checks: HealthChecks ?? [] };
     const checks = await context.slicer.run(
-      mapSliced(assignChecks(catalog, monitors, namespace), ({ check, monitor, reason }) =>
-        ExternalCheck.json({ ...check, Monitor: monitor, Reason: reason }),
-      ),
+      mapSliced(assignChecks(catalog, monitors, namespace), ({ check, monitor, reason }) => ({
+        ...check,
+        Monitor: monitor,
+        Reason: reason,
+      })),
     );
-    const running = monitors.monitors.map((one) => ExternalMonitor.json(one));
-    return jsonResponse(request, `{"Monitors":[${running.join()}],"Checks":[${checks.join()}]}`);
+    return valueResponse(request, [ExternalChecks, { Monitors: monitors.monitors, Checks: checks }]);
   };
   return routesOf(externalCheckApi, { "/v1/operator/external-checks": { GET: list } });
 }

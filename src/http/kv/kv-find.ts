@@ -13,7 +13,7 @@ import { DirEntry, KeyFindRequest, KeyState, type FoundKeys } from "../../wire/k
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { valueResponse } from "../respond.ts";
 import {
   HttpError,
   type HttpContext,
@@ -59,16 +59,12 @@ export async function findKeys(
   const found = await context.rpc.call(kvsFind, args, request.signal).catch((error: unknown) => {
     throw refusal(error);
   });
-  return jsonResponse(request, jsonOf(found, query), {
-    ...readHeaders(found),
-    ...searchHeaders(found, args),
-  });
-}
-
-function jsonOf({ Keys, Entries }: FoundKeys, query: QueryParams): string {
-  if (query.has("recurse")) return entriesJson.json(Entries ?? []);
-  const rows = Keys ?? [];
-  return query.has("keys") ? keysJson.json(rows.map(({ Key }) => Key)) : statesJson.json(rows);
+  const headers = { ...readHeaders(found), ...searchHeaders(found, args) };
+  if (query.has("recurse")) return valueResponse(request, [entriesJson, found.Entries ?? []], headers);
+  const rows = found.Keys ?? [];
+  return query.has("keys")
+    ? valueResponse(request, [keysJson, rows.map(({ Key }) => Key)], headers)
+    : valueResponse(request, [statesJson, rows], headers);
 }
 
 function searchHeaders(

@@ -24,7 +24,7 @@ import { rawValueResponse } from "./kv-raw.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, plainResponse } from "../respond.ts";
+import { plainResponse, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   HttpError,
@@ -81,7 +81,7 @@ async function versions(
   const isRaw = isOne && query.has("raw");
   if (first === undefined || (isRaw && first.Deleted)) return plainResponse(404, "", headers);
   if (isRaw) return rawValueResponse(first.Value, headers);
-  return jsonResponse(request, versionsJson.json(reply.Versions), headers);
+  return valueResponse(request, [versionsJson, reply.Versions], headers);
 }
 
 async function deletedKeys(
@@ -93,7 +93,7 @@ async function deletedKeys(
   const Limit = Math.min(limitOf(request.query.get("limit")), rowsMax);
   const args = { ...readParams(request, context), Prefix, After, Limit };
   const reply = await context.rpc.call(methods.kvsDeleted, args, request.signal).catch(rethrow);
-  return jsonResponse(request, deletedJson.json(reply.Keys ?? []), {
+  return valueResponse(request, [deletedJson, reply.Keys ?? []], {
     ...readHeaders(reply),
     [recordingHeader]: reply.Recording,
     "X-Proconsul-Total-Count": String(reply.Total),

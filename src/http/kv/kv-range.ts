@@ -4,13 +4,12 @@ import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts"
 import { quoteGo } from "../../lib/go/quote.ts";
 import { kvsRange, rangeRefusals } from "../../wire/rpc/range-methods.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { DirEntry, KeyRangeRequest } from "../../wire/kv/structs.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { plainResponse, slicedJsonResponse } from "../respond.ts";
+import { plainResponse, valueResponse } from "../respond.ts";
 import {
   HttpError,
   type HttpContext,
@@ -44,15 +43,14 @@ export async function readRange(
     "X-Proconsul-At": String(page.Index),
     ...(page.Next === "" ? {} : { "X-Proconsul-Next": escapeCursor(page.Next) }),
   };
-  if (args.Rows === "names")
-    return slicedJsonResponse(request, jsonSliced(keysJson, page.Keys ?? []), headers);
+  if (args.Rows === "names") return valueResponse(request, [keysJson, page.Keys ?? []], headers);
   const entries = page.Entries ?? [];
   if (args.Rows === "key") {
     const [entry] = entries;
     if (entry === undefined) return plainResponse(404, "", headers);
     if (request.query.has("raw")) return rawValueResponse(entry.Value, headers);
   }
-  return slicedJsonResponse(request, jsonSliced(entriesJson, entries), headers);
+  return valueResponse(request, [entriesJson, entries], headers);
 }
 
 /** Throws `HttpError` 400. */

@@ -24,7 +24,7 @@ import {
 import { listResponse, wholeResponse, type SharedList } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, plainResponse } from "../respond.ts";
+import { jsonResponse, plainResponse, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { decodePath, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { coordinationWrite, isCoordinationWrite } from "./kv-writes.ts";
@@ -32,6 +32,8 @@ import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/reque
 import { EntryWithItem } from "../../wire/queues/item-copy.ts";
 import { withItemCopy } from "../queues/item-copies.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { admitLarge } from "../scheduling/large-body.ts";
+import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
 const entriesJson = list(DirEntry);
@@ -66,6 +68,9 @@ function lists(request: RoutedRequest, flag: "keys" | "recurse"): boolean {
   return true;
 }
 
+/** Base64 makes a large reply of a larger value, which is rendered in one step and so waits beforehand. */
+const smallValueBytesMax = (smallReplyBytesMax * 3) / 4;
+
 function entriesResponse(
   request: RoutedRequest,
   context: HttpContext,
@@ -78,7 +83,11 @@ function entriesResponse(
   if (first === undefined) return plainResponse(404, "", headers);
   if (!lists(request, "recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-    if (!request.query.has("index")) return jsonResponse(request, entriesJson.json(entries), headers);
+    if (!request.query.has("index")) {
+      if ((first.Value?.length ?? 0) <= smallValueBytesMax)
+        return jsonResponse(request, entriesJson.json(entries), headers);
+      return admitLarge(request.job).then(() => valueResponse(request, [entriesJson, entries], headers));
+    }
     // A change wakes all watchers of the key together, so they share one rendering.
     return wholeResponse(request, context, {
       ...entryRendering,
@@ -88,6 +97,8 @@ function entriesResponse(
   }
   return listResponse(request, context, { ...entryRendering, shared: entries, headers });
 }
+
+const itemsJson = list(EntryWithItem);
 
 function itemsResponse(
   request: RoutedRequest,
@@ -111,7 +122,7 @@ function itemsResponse(
       headers,
     });
   if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-  return jsonResponse(request, `[${EntryWithItem.json(withItemCopy(first, hasMarks))}]`, headers);
+  return valueResponse(request, [itemsJson, [withItemCopy(first, hasMarks)]], headers);
 }
 
 const renderKeys = (keys: readonly ByteString[]): string => quoteJsonList(keys) ?? keysJson.json(keys);

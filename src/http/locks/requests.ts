@@ -6,7 +6,7 @@ import { quoteGo } from "../../lib/go/quote.ts";
 import { coordinationRefusals } from "../../wire/locks/methods.ts";
 import { CoordinationRequest, type CoordinationReply } from "../../wire/locks/structs.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { jsonResponse, valueResponse } from "../respond.ts";
 import {
   decodePath,
   HttpError,
@@ -22,6 +22,7 @@ import { missingKey } from "../kv/kv-params.ts";
 import { escapeCursor, limitOf, rawParam } from "../paging.ts";
 import { readHeaders } from "../read-headers.ts";
 import { delayProblem } from "../../domain/queues.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
 
 /** Omits the header for 0, which stands for a server that reports no index. */
 export function indexHeader(index: number): Readonly<Record<string, string>> {
@@ -110,12 +111,12 @@ export function parseListing(
   return listing;
 }
 
-export function pageResponse(
+export function pageResponse<T>(
   request: RoutedRequest,
-  json: string,
+  page: readonly [Codec<T>, NoInfer<T>],
   reply: Parameters<typeof readHeaders>[0] & { readonly Next: ByteString },
-): HttpResponse {
-  return jsonResponse(request, json, {
+): HttpResponse | Promise<HttpResponse> {
+  return valueResponse(request, page, {
     ...readHeaders(reply),
     ...(reply.Next === "" ? {} : { "X-Proconsul-Next": escapeCursor(reply.Next) }),
   });

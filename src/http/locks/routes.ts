@@ -31,7 +31,7 @@ async function listLocks(request: RoutedRequest, context: HttpContext): Promise<
     Session: request.query.get("session"),
   };
   const reply = await context.rpc.call(coordinationLocks, args, request.signal).catch(rethrowRefusal);
-  return pageResponse(request, locksJson.json(reply.Locks ?? []), reply);
+  return pageResponse(request, [locksJson, reply.Locks ?? []], reply);
 }
 
 async function arrive(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {

@@ -1,12 +1,11 @@
 /** `/v1/config…`. Source: Consul's agent/config_endpoint.go. */
-import { jsonList } from "../list-response.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { anyNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { configEntryApi } from "../../wire/api/config-entries.ts";
 import * as methods from "../../wire/rpc/config-entry-methods.ts";
 import type { JsonValue } from "../../wire/schema/codec.ts";
-import { asObject } from "../../wire/schema/collections.ts";
+import { asObject, list } from "../../wire/schema/collections.ts";
 import {
   AnyConfigEntry,
   emptyEntry,
@@ -21,9 +20,10 @@ import { Addressed, namesDefault, selectNamespace, takeWildcard } from "../names
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
 import { parseBody, pathSuffix } from "../request-fields.ts";
-import { jsonResponse, renderJson, slicedJsonResponse } from "../respond.ts";
+import { jsonResponse, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { mapSliced } from "../../lib/async/sliced-work.ts";
 
 /** Parses the kind and the optional name from the path. */
 function parseKindAndName(request: RoutedRequest): {
@@ -49,12 +49,12 @@ async function read(received: RoutedRequest): Promise<HttpResponse> {
     namesDefault(request) ? { ...entry, Namespace: namespaceText(entry.Namespace) } : entry;
   if (name === undefined) {
     const reply = await callServer(request, context, { method: methods.configEntryList, args });
-    const json = jsonList(reply.Entries ?? [], (entry) => AnyConfigEntry.json(shown(entry)));
-    return slicedJsonResponse(request, json, readHeaders(reply));
+    const entries = await context.slicer.run(mapSliced(reply.Entries ?? [], shown));
+    return valueResponse(request, [list(AnyConfigEntry), entries], readHeaders(reply));
   }
   const reply = await callServer(request, context, { method: methods.configEntryGet, args });
   if (reply.Entry !== null)
-    return jsonResponse(request, renderJson(AnyConfigEntry, shown(reply.Entry)), readHeaders(reply));
+    return valueResponse(request, [AnyConfigEntry, shown(reply.Entry)], readHeaders(reply));
   const what = `${quoteGo(kind)} / ${quoteGo(name)}`;
   throw new HttpError(404, `Config entry not found for ${what}`, readHeaders(reply));
 }

@@ -1,5 +1,4 @@
 /** `/v1/connect/intentions…`. Source: Consul's intentions_endpoint.go. */
-import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 
 import { withStatus } from "../errors/status.ts";
 import * as codes from "../../domain/errors/codes.ts";
@@ -20,7 +19,7 @@ import { callCached, callServer, requiredPathName } from "../catalog/discovery.t
 import { type IntentionParty, parseIntentionParty, singleParam } from "./intention-names.ts";
 import { readHeaders } from "../read-headers.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, metaHeaders, parseJson, renderJson, slicedJsonResponse } from "../respond.ts";
+import { metaHeaders, parseJson, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 
@@ -37,7 +36,7 @@ async function readOne(
   try {
     const reply = await callServer(request, context, { method: methods.intentionGet, args });
     const [found = Intention.zero] = reply.Intentions ?? [];
-    return jsonResponse(request, renderJson(Intention, found), readHeaders(reply));
+    return valueResponse(request, [Intention, found], readHeaders(reply));
   } catch (error) {
     throw withStatus(error, [codes.intentionNotFound, codes.invalidUuid]);
   }
@@ -144,7 +143,7 @@ async function match(request: RoutedRequest, context: HttpContext): Promise<Http
   const args = IntentionQueryRequest.make({ ...params, Match });
   const { reply, cacheHeaders } = await callCached(request, context, { type: intentionMatchCache, args });
   const found = Object.fromEntries(names.map((name, at) => [name, reply.Matches?.[at] ?? null]));
-  return slicedJsonResponse(request, jsonSliced(Matches, found), { ...metaHeaders(reply), ...cacheHeaders });
+  return valueResponse(request, [Matches, found], { ...metaHeaders(reply), ...cacheHeaders });
 }
 
 function parseGateway(request: RoutedRequest): Partial<IntentionQueryRequest> {

@@ -18,7 +18,7 @@ import {
 import { decodeStrictly, pathSuffix } from "../request-fields.ts";
 import { callCached, callServer, sourceOf } from "../catalog/discovery.ts";
 import { readParams } from "../read-params.ts";
-import { jsonResponse, metaHeaders, parseJson, renderJson } from "../respond.ts";
+import { metaHeaders, parseJson, renderJson, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { floorHeader } from "../catalog/floor-header.ts";
@@ -46,7 +46,7 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
   };
   const headers = { ...metaHeaders(shown), ...cacheHeaders, ...floorHeader(reply.HealthFloor) };
   if (shown.Nodes.length < piecedRowsMin)
-    return jsonResponse(request, renderJson(PreparedQueryExecuteResponse, shown), headers);
+    return valueResponse(request, [PreparedQueryExecuteResponse, shown], headers);
   // A string cannot contain the member's name, since its quotes would be escaped.
   const [start, after = ""] = renderJson(PreparedQueryExecuteResponse, { ...shown, Nodes: [] }).split(
     `${nodesMember}[]`,

@@ -6,7 +6,7 @@ import { ClaimedItem, DeadLetter, QueueStatus, type QueueRequest } from "../../w
 import { list } from "../../wire/schema/collections.ts";
 import { httpErrorOf } from "../errors/status.ts";
 import { checkKeyName } from "../kv/kv-params.ts";
-import { jsonResponse } from "../respond.ts";
+import { jsonResponse, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   decodePath,
@@ -32,6 +32,7 @@ import { toClaimedItem } from "./claimed-item.ts";
 type Handler = (request: RoutedRequest, context: HttpContext) => Promise<HttpResponse>;
 
 const queuesJson = list(QueueStatus);
+const claimsJson = list(ClaimedItem);
 const lettersJson = list(DeadLetter);
 
 function rethrowQueueRefusal(error: unknown): never {
@@ -57,7 +58,7 @@ async function claim(request: RoutedRequest, context: HttpContext): Promise<Http
   const reply = await coordinate(request, context, fields);
   const item = toClaimedItem(reply);
   if (item === null) return jsonResponse(request, "[]");
-  return jsonResponse(request, `[${ClaimedItem.json(item)}]`, indexHeader(reply.StatusIndex));
+  return valueResponse(request, [claimsJson, [item]], indexHeader(reply.StatusIndex));
 }
 
 async function release(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -76,13 +77,13 @@ async function release(request: RoutedRequest, context: HttpContext): Promise<Ht
 async function listQueues(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = parseListing(request, context, request.query.has("recurse"));
   const reply = await context.rpc.call(queueStatus, args, request.signal).catch(rethrowQueueRefusal);
-  return pageResponse(request, queuesJson.json(reply.Queues ?? []), reply);
+  return pageResponse(request, [queuesJson, reply.Queues ?? []], reply);
 }
 
 async function listDeadLetters(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = parseListing(request, context, false);
   const reply = await context.rpc.call(queueDeadLetters, args, request.signal).catch(rethrowQueueRefusal);
-  return pageResponse(request, lettersJson.json(reply.Letters ?? []), reply);
+  return pageResponse(request, [lettersJson, reply.Letters ?? []], reply);
 }
 
 function deadLetterParser(Op: "retry" | "discard"): (request: RoutedRequest) => Partial<QueueRequest> {

@@ -16,17 +16,17 @@ test("unread lists hold their caller's room until they are read or their client 
   const leaving = new AbortController();
   const noisy = clientOf(rpc, leaving.signal);
   const bodies: unknown[] = [];
-  for (let count = 0; count < 8; count += 1)
+  for (let count = 0; count < 40; count += 1)
     void noisy("GET kv/t/?keys").then(({ text }) => bodies.push(text));
-  await settled();
-  expect(bodies).toHaveLength(2);
+  await clock.pass(10);
+  expect(bodies).toHaveLength(31);
   expect((await noisy("GET kv/t/1")).status).toBe(200);
 
   const read = (body: unknown) => Array.fromAsync(body as AsyncIterable<Uint8Array>);
   await read((await send("GET kv/t/?keys", "", 'key_prefix "" { policy = "list" }')).text);
-  await read(bodies[0]);
-  await settled();
-  expect(bodies).toHaveLength(3);
+  for (const body of bodies.slice(0, 9)) await read(body);
+  await clock.pass(10);
+  expect(bodies).toHaveLength(32);
 
   leaving.abort();
   await settled();

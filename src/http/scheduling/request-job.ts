@@ -2,9 +2,9 @@
 import { hashText } from "../../lib/retention/recurrence.ts";
 import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
 import type { HttpRequest, HttpResponse } from "../types.ts";
-import type { RequestTrace } from "../../lib/load/request-trace.ts";
 import { callerAddress } from "../../lib/scheduling/callers.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
+import { admitLarge } from "./large-body.ts";
 
 /** The connection buffers this much unasked. */
 const smallBodyBytesMax = 64 * 1024;
@@ -55,6 +55,15 @@ export class RequestJob {
     });
   }
 
+  /** Returns a promise if large bytes that needed no rendering, such as a raw value, must wait for room and a turn. */
+  admit({ body }: HttpResponse): Promise<void> | undefined {
+    if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.hasRoom)
+      return undefined;
+    // A permit's time is running. A client that has only closed its sending side still gets the bytes.
+    if (this.#request.repeat?.permit !== undefined) return undefined;
+    return admitLarge(this.job, body.length).catch(() => this.job.release());
+  }
+
   /** Returns the response to send. The job ends when that is written, or the client has gone. */
   finish(response: HttpResponse): HttpResponse {
     const { job } = this;
@@ -79,8 +88,9 @@ export class RequestJob {
     };
     signal.addEventListener("abort", end);
     trace?.open("sending");
-    if (!isWhole) return { ...response, body: withEnd(body, end, trace) };
-    if (job.hasRoom) void job.reserve(body.length);
+    if (!isWhole) return { ...response, body: withEnd(body, end, job) };
+    job.source = undefined;
+    job.hold(body.length);
     if (this.#request.onSent?.(end) !== true) end();
     return response;
   }
@@ -108,11 +118,13 @@ class HttpReader {
 async function* withEnd<T extends { readonly length: number }>(
   parts: AsyncIterable<T>,
   end: () => void,
-  trace: RequestTrace | undefined,
+  job: Job,
 ): AsyncGenerator<T> {
   try {
     for await (const part of parts) {
-      trace?.addPart(part.length);
+      job.trace?.addPart(part.length);
+      // The connection still buffers earlier parts.
+      if (job.hasRoom || part.length > smallReplyBytesMax) job.hold(smallReplyBytesMax + part.length);
       yield part;
     }
   } finally {

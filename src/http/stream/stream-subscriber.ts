@@ -1,5 +1,5 @@
 /** One stream subscriber: long-polls a server for changes and watches user events. */
-import { collectSliced, type SlicedWork, afterWork } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, bytesPerYield } from "../../lib/async/sliced-work.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
 import type { UserEvent } from "../../agent/events.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -13,6 +13,7 @@ import { renderEvent, renderHeartbeat } from "./sse.ts";
 import { renderPositionSuffix, type StreamPosition } from "./stream-position.ts";
 import type { SourceReply } from "./stream-source.ts";
 import type { Slicer } from "../../lib/scheduling/slicer.ts";
+import { joinBytesSliced } from "../../lib/bytes/join-bytes.ts";
 
 /** Heartbeat interval of an idle stream. */
 const heartbeatMs = 15_000;
@@ -232,9 +233,7 @@ export class StreamSubscriber {
     this.#index = events.at(-1)?.Index ?? this.#index;
     const suffix = this.#suffix();
     // Subscribers at the same position share the rendered bytes.
-    yield await renderOnce(this.#deps, [events, suffix], () =>
-      afterWork(renderChanges(events, suffix), (text: string) => new TextEncoder().encode(text)),
-    );
+    yield await renderOnce(this.#deps, [events, suffix], () => renderChanges(events, suffix));
     this.#index = Math.max(this.#index, reply.Index);
   }
 
@@ -320,13 +319,21 @@ function* renderRows(events: readonly StreamEvent[]): Generator<string> {
 }
 
 /** The last event of each commit carries the id. */
-function* renderChanges(events: readonly StreamEvent[], suffix: string): SlicedWork<string> {
-  const parts = yield* collectSliced(events.entries(), ([at, { Index, Op, Data }]) =>
-    events[at + 1]?.Index === Index
-      ? renderEvent({ event: Op, data: Data })
-      : renderEvent({ event: Op, data: Data, id: `${Index}${suffix}` }),
-  );
-  return parts.join("");
+function* renderChanges(events: readonly StreamEvent[], suffix: string): SlicedWork<Uint8Array> {
+  const utf8 = new TextEncoder();
+  const parts: Uint8Array[] = [];
+  let text = "";
+  for (const [at, { Index, Op, Data }] of events.entries()) {
+    text +=
+      events[at + 1]?.Index === Index
+        ? renderEvent({ event: Op, data: Data })
+        : renderEvent({ event: Op, data: Data, id: `${Index}${suffix}` });
+    if (text.length < bytesPerYield) continue;
+    parts.push(utf8.encode(text));
+    text = "";
+    yield;
+  }
+  return yield* joinBytesSliced([...parts, utf8.encode(text)]);
 }
 
 /** Renders the event that ends a stream. */

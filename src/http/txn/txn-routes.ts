@@ -27,6 +27,8 @@ import { isJsonObject } from "../../wire/schema/codec.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import type { SlicerQueue } from "../../lib/scheduling/slicer.ts";
 import { startRead } from "../scheduling/request-job.ts";
+import { estimateBytes } from "../../lib/retention/reply-size.ts";
+import { bytesPerYield } from "../../lib/async/sliced-work.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#txn_max_req_len";
 /** A larger body has more than a few operations. It is parsed, proposed and answered in steps of the slicer. */
@@ -109,17 +111,20 @@ interface TxnOutcome<Reply> {
 
 const beforeResults = '{"Results":';
 
-/** Responds with 409 if the transaction was rolled back. Renders many results in pieces. */
+function resultBytes(result: TxnResult): number {
+  return result.KV ? result.KV.Key.length + (result.KV.Value?.length ?? 0) : estimateBytes(result);
+}
+
+/** Responds with 409 if the transaction was rolled back. Renders many or large results in pieces. */
 function respond<Reply extends TxnResponse>(
   request: RoutedRequest,
   { reply, json, headers }: TxnOutcome<Reply>,
 ): HttpResponse | Promise<HttpResponse> {
   const rows = reply.Results ?? [];
   const hasFailed = (reply.Errors ?? []).length > 0;
-  if (hasFailed || rows.length < piecedRowsMin) {
-    const response = jsonResponse(request, json(reply), headers);
-    return hasFailed ? { ...response, status: 409 } : response;
-  }
+  if (hasFailed) return { ...jsonResponse(request, json(reply), headers), status: 409 };
+  if (rows.length < piecedRowsMin && rows.reduce((sum, row) => sum + resultBytes(row), 0) <= bytesPerYield)
+    return jsonResponse(request, json(reply), headers);
   const after = json({ ...reply, Results: [] }).slice(`${beforeResults}[]`.length);
   const enclosure = { before: beforeResults, after };
   const cursorOf = ({ KV }: TxnResult): string => KV?.Key ?? "";

@@ -49,8 +49,8 @@ import {
 import { callServer, requiredPathName, peerOf } from "../catalog/discovery.ts";
 import { cursorOf } from "../paging.ts";
 import { readParams } from "../read-params.ts";
-import { plainResponse, slicedJsonResponse } from "../respond.ts";
-import { listResponse, jsonList } from "../list-response.ts";
+import { plainResponse, valueResponse } from "../respond.ts";
+import { listResponse } from "../list-response.ts";
 import { readHeaders } from "../read-headers.ts";
 import type { GatewayService } from "../../wire/structs/operator-state.ts";
 import { linkedServices } from "../../wire/summaries/gateways.ts";
@@ -60,11 +60,14 @@ import { shownRow } from "../namespaces/agent-namespace.ts";
 import { namesDefault } from "../namespaces/tenancy.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
-import { jsonSliced, listJson } from "../../wire/schema/json-sliced.ts";
+import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 import { renderOnce } from "../rendering.ts";
+import { list } from "../../wire/schema/collections.ts";
 
-/** Services and checks from which one node takes milliseconds to render. */
-const largeNodeRowsMin = 1024;
+/** JSON from which one node takes milliseconds to render. */
+const largeNodeBytesMin = 512 * 1024;
+/** A service or check, without its free text. */
+const rowBytes = 512;
 
 /** Falls back to a stale read if there is no leader. */
 async function read<Q extends { readonly AllowStale: boolean }, R>(
@@ -94,7 +97,7 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
     headers: readHeaders(reply),
     rows: () => shared,
     write: (writer, row) => {
-      if (isLarge(row)) writer.raw(large.get(row) as string);
+      if (isLarge(row)) writer.encoded(large.get(row) as Uint8Array);
       else if (isShort) NodeState.writeJson(writer, nodeState(row));
       else NodeInfo.writeJson(writer, withLists(row));
     },
@@ -102,16 +105,16 @@ async function nodes(request: RoutedRequest, context: HttpContext): Promise<Http
   });
 }
 
-/** Renders the nodes with many services or checks ahead, since a list pauses only between its rows. */
+/** Renders the nodes with many or large services or checks ahead, since a list pauses only between its rows. */
 async function renderLarge(
   context: HttpContext,
   all: readonly NodeInfo[],
   isShort: boolean,
-): Promise<ReadonlyMap<NodeInfo, string>> {
+): Promise<ReadonlyMap<NodeInfo, Uint8Array>> {
   const large = await renderOnce(context, [all, "large nodes"], () =>
     collectSliced(all, (one) => (isLarge(one) ? one : undefined)),
   );
-  const rendered = new Map<NodeInfo, string>();
+  const rendered = new Map<NodeInfo, Uint8Array>();
   for (const row of large)
     rendered.set(
       row,
@@ -123,12 +126,16 @@ async function renderLarge(
 }
 
 function isLarge({ Services, Checks }: NodeInfo): boolean {
-  return (Services?.length ?? 0) + (Checks?.length ?? 0) >= largeNodeRowsMin;
+  let bytes = rowBytes * ((Services?.length ?? 0) + (Checks?.length ?? 0));
+  if (bytes >= largeNodeBytesMin) return true;
+  for (const { Output, Notes } of Checks ?? []) bytes += Output.length + Notes.length;
+  for (const { Tags } of Services ?? []) for (const tag of Tags ?? []) bytes += tag.length;
+  return bytes >= largeNodeBytesMin;
 }
 
-function* nodeJson(row: NodeInfo, isShort: boolean): SlicedWork<string> {
+function* nodeJson(row: NodeInfo, isShort: boolean): SlicedWork<Uint8Array> {
   return isShort
-    ? NodeState.json(yield* summarizeNode(row))
+    ? yield* asSliced(jsonSliced(NodeState, yield* summarizeNode(row)))
     : yield* asSliced(jsonSliced(NodeInfo, withLists(row)));
 }
 
@@ -149,7 +156,7 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const reply = await read(request, context, { method: internalNodeInfo, args });
   const [found] = reply.Dump ?? [];
   if (found === undefined) return plainResponse(404, "");
-  return slicedJsonResponse(request, jsonSliced(NodeInfo, withLists(found)), readHeaders(reply));
+  return valueResponse(request, [NodeInfo, withLists(found)], readHeaders(reply));
 }
 
 /** Clients expect empty lists instead of null. */
@@ -188,10 +195,10 @@ async function exportedServices(request: RoutedRequest, context: HttpContext): P
   const args = ServiceDumpRequest.make({ ...readParams(request, context), ...peerOf(request) });
   const reply = await read(request, context, { method: internalExportedToPeer, args });
   const { Datacenter } = args;
-  const json = listJson(reply.Services ?? [], (writer, named) =>
-    ServiceSummary.writeJson(writer, ServiceSummary.make({ ...named, Datacenter })),
+  const rows = await context.slicer.run(
+    mapSliced(reply.Services ?? [], (named) => ServiceSummary.make({ ...named, Datacenter })),
   );
-  return slicedJsonResponse(request, json, readHeaders(reply));
+  return valueResponse(request, [list(ServiceSummary), rows], readHeaders(reply));
 }
 
 async function gatewayServices(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
@@ -206,14 +213,13 @@ async function gatewayServices(request: RoutedRequest, context: HttpContext): Pr
       [localName(service), "ingress", namespacePart(service) || [], args.Datacenter, domain].flat().join("."),
     );
   const rows = await context.slicer.run(linkedServices(reply.Dump ?? [], hostsOf));
-  const json = jsonList(rows, (row) => LinkedServiceSummary.json(row));
-  return slicedJsonResponse(request, json, readHeaders(reply));
+  return valueResponse(request, [list(LinkedServiceSummary), rows], readHeaders(reply));
 }
 
 async function overview(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const args = DCSpecificRequest.make(readParams(request, context));
   const reply = await context.rpc.call(internalCatalogOverview, args, request.signal);
-  return slicedJsonResponse(request, jsonSliced(CatalogSummary, reply));
+  return valueResponse(request, [CatalogSummary, reply]);
 }
 
 const shownKinds: readonly string[] = ["", "ingress-gateway", "api-gateway"];
@@ -239,7 +245,7 @@ async function topology(request: RoutedRequest, context: HttpContext): Promise<H
     ),
     FilteredByACLs: reply.FilteredByACLs,
   };
-  return slicedJsonResponse(request, jsonSliced(ServiceTopologyHttpResponse, response), readHeaders(reply));
+  return valueResponse(request, [ServiceTopologyHttpResponse, response], readHeaders(reply));
 }
 
 /** Lists services with instances by name, then services that exist only as routing configuration. */

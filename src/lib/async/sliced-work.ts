@@ -59,6 +59,8 @@ export type SlicedItems<T> = Generator<T | undefined, void, undefined>;
 
 /** Number of cheap steps between two chances to yield. */
 export const stepsPerYield = 128;
+/** Bytes that are rendered or decoded between two chances to yield. */
+export const bytesPerYield: number = 128 * 1024;
 
 export function* forEachSliced<T>(
   items: Iterable<T | undefined>,

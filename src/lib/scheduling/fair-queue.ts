@@ -33,10 +33,8 @@ export class FairQueue<T> {
   }
 
   #shareOf(caller: string): Share<T> {
-    return getOrCreate(this.#callers, caller, (): Share<T> => {
-      this.#rotation.push(caller);
-      return new Map();
-    });
+    if (!this.#callers.has(caller)) this.#rotation.push(caller);
+    return getOrCreate(this.#callers, caller, (): Share<T> => new Map());
   }
 
   #callersTurn(): Fifo<T> | undefined {

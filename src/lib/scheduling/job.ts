@@ -1,8 +1,8 @@
 /** Runs one request's long work in its caller's turns, and holds the room for its reply. */
-import { isSliced, startWork, type MaybeSliced, type SlicedWork } from "../async/sliced-work.ts";
+import { isSliced, type MaybeSliced, type SlicedWork } from "../async/sliced-work.ts";
 import { AbandonedError } from "./callers.ts";
 import type { Room } from "./room.ts";
-import type { Claim, Job, ReadCaller, SlicerQueue } from "./slicer.ts";
+import type { Claim, Job, ReadCaller, SharedBytes, SlicerQueue } from "./slicer.ts";
 import type { TimeSlices } from "./time-slices.ts";
 import type { LoadMonitor } from "../load/load-monitor.ts";
 import type { RequestTrace } from "../load/request-trace.ts";
@@ -11,6 +11,8 @@ import type { RequestTrace } from "../load/request-trace.ts";
 export const smallReplyBytesMax: number = 256 * 1024;
 /** A read counts as large once it has computed for this long, since its size is known only at the end. */
 const smallReadMsMax = 8;
+/** All replies that are still arriving count as one claim toward the whole budget. */
+const arrivals: SharedBytes = { bytes: Infinity };
 
 /** The resources of one process. */
 export interface Resources {
@@ -23,10 +25,12 @@ export interface Resources {
 
 export class ScheduledJob implements Job {
   readonly address: string;
+  readonly load: LoadMonitor;
   principal: string;
   trace: RequestTrace | undefined;
   sender: Job["sender"];
-  /** Time of the turns so far. */
+  source: SharedBytes | undefined;
+  /** Time of the turns since the last release. */
   spentMs = 0;
   readonly #resources: Resources;
   #isPrioritized = false;
@@ -34,23 +38,20 @@ export class ScheduledJob implements Job {
   #needsRoom = true;
   #claim: Claim | undefined;
   #admission: Promise<void> | undefined;
-  /** The value of `spentMs` at the last release. */
-  #releasedAtMs = 0;
+  #sourceClaim: Claim | undefined;
+  #arrival: Claim | undefined;
   #queuedCount = 0;
   #remoteCount = 0;
 
   constructor(resources: Resources, address: string, principal: string) {
     this.#resources = resources;
     this.address = address;
+    this.load = resources.load;
     this.principal = principal;
   }
 
   startJob(address: string, principal = ""): Job {
     return new ScheduledJob(this.#resources, address, principal);
-  }
-
-  get load(): LoadMonitor {
-    return this.#resources.load;
   }
 
   prioritize(): void {
@@ -63,24 +64,21 @@ export class ScheduledJob implements Job {
   }
 
   run<T>(work: MaybeSliced<T>, queue: SlicerQueue = "computations"): T | Promise<T> {
-    const { trace } = this;
-    if (trace === undefined || !isSliced(work)) return this.#start(work, queue);
-    return trace.step(() => this.#start<T>(work, queue));
+    if (!isSliced(work)) return work;
+    return this.trace ? this.trace.step(() => this.#start<T>(work, queue)) : this.#start<T>(work, queue);
   }
 
-  #start<T>(work: MaybeSliced<T>, queue: SlicerQueue): T | Promise<T> {
-    const started = startWork(work);
-    if (!isSliced(started)) return started;
+  #start<T>(work: SlicedWork<T>, queue: SlicerQueue): T | Promise<T> {
     const { slices } = this.#resources;
-    const step = slices.hasTime ? slices.runTurn(started, this) : undefined;
-    return step?.done === true ? step.value : this.#finish(started, queue);
+    let step = work.next();
+    if (step.done !== true && slices.hasTime) step = slices.runTurn(work, this);
+    return step.done === true ? step.value : this.#finish(work, queue);
   }
 
   async #finish<T>(work: SlicedWork<T>, queue: SlicerQueue): Promise<T> {
     const runTurn = (): IteratorResult<undefined, T> => this.#resources.slices.runTurn(work, this);
     for (;;) {
-      const admission = this.spentMs - this.#releasedAtMs > smallReadMsMax ? this.reserve() : undefined;
-      if (admission !== undefined) await admission;
+      if (this.spentMs > smallReadMsMax && this.reserve() !== undefined) await this.#admission;
       await this.checkpoint(queue);
       // Other consumers may continue the work, so it is not closed.
       if (this.#reader?.signal?.aborted === true && this.#reader.mayStillRead !== true)
@@ -103,33 +101,43 @@ export class ScheduledJob implements Job {
     return this.#claim !== undefined && this.#admission === undefined;
   }
 
-  reserve(bytes?: number): Promise<void> | undefined {
-    if (this.#claim !== undefined) {
-      if (this.hasRoom && bytes !== undefined) this.#claim.resize(bytes);
-      return this.#admission;
-    }
-    if (this.#reader === undefined || !this.#needsRoom || (bytes ?? Infinity) <= smallReplyBytesMax)
-      return undefined;
-    const { transfers } = this.#resources;
-    const claim = (this.#claim = transfers.open(this.#caller, () => this.#queuedCount > 0));
-    this.#admission = claim.acquire(bytes ?? Infinity, this.#reader.signal)?.then(
-      () => {
-        if (this.#claim === claim) this.#admission = undefined;
-      },
-      (error: unknown) => {
-        // After a release, the work that waited goes on and asks again.
-        if (this.#claim === claim) throw error;
-      },
+  reserve(bytes = Infinity): Promise<void> | undefined {
+    if (this.#claim !== undefined) return this.#admission;
+    if (this.#reader === undefined || !this.#needsRoom || bytes <= smallReplyBytesMax) return undefined;
+    const claim = (this.#claim = this.#openReply());
+    // After a release, the work that waited goes on and asks again.
+    this.#admission = claim.acquire(bytes, this.#reader.signal)?.then(
+      () => (this.#claim === claim ? (this.#admission = undefined) : undefined),
+      (error: Error) => (this.#claim === claim ? Promise.reject(error) : undefined),
     );
-    this.trace?.during("room", this.#admission);
     return this.#admission;
   }
 
+  hold(bytes: number): void {
+    if (!this.#needsRoom) return;
+    if (this.source) (this.#sourceClaim ??= this.#openReply(this.source)).resize(this.source.bytes);
+    (this.#claim ??= this.#openReply()).resize(bytes);
+    this.#arrival?.[Symbol.dispose]();
+  }
+
+  receive(bytes: number): Promise<void> | undefined {
+    if (this.#claim !== undefined || this.#reader === undefined || !this.#needsRoom) return this.#admission;
+    this.#arrival ??= this.#resources.transfers.open(`${this.#caller} arrivals`, () => true, arrivals);
+    return this.#arrival.resize(bytes) ? undefined : this.reserve();
+  }
+
+  /** A write never waits, so all that it holds counts within its caller's share. */
+  #openReply(shared?: SharedBytes): Claim {
+    const isBusy = (): boolean => this.#queuedCount > 0;
+    return this.#traced(this.#resources.transfers.open(this.#caller, isBusy, this.#reader && shared));
+  }
+
   release(): void {
-    this.#releasedAtMs = this.spentMs;
+    this.spentMs = 0;
     this.#claim?.[Symbol.dispose]();
-    this.#claim = undefined;
-    this.#admission = undefined;
+    this.#sourceClaim?.[Symbol.dispose]();
+    this.#arrival?.[Symbol.dispose]();
+    this.#claim = this.#sourceClaim = this.#arrival = this.#admission = this.source = undefined;
   }
 
   /** With concurrent calls, the first reply would hold room while the second waits for it elsewhere. */

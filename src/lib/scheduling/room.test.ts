@@ -32,15 +32,15 @@ test("claims beyond the whole budget run, and hold only their caller's share", a
   expect(await news()).toEqual(["a3"]);
 });
 
-test("callers take turns for a full budget, and no timer outlasts the wait", async () => {
+test("callers take turns for a full budget, a smaller claim does not overtake, and no timer remains", async () => {
   const { clock, claim, news, fill } = setUp();
   const held = await fill();
-  for (const name of ["e1", "e2", "f1"]) claim(name);
+  held[0]!.resize(30);
+  for (const name of ["e1", "e2", "f1"]) claim(name, name === "f1" ? 10 : 50);
   await clock.pass(60_000);
   expect(await news()).toEqual([]);
   for (const one of held) one[Symbol.dispose]();
-  expect(await news()).toEqual(["e1", "f1", "e2"]);
-  expect(clock.timerCount).toBe(0);
+  expect([await news(), clock.timerCount]).toEqual([["e1", "f1", "e2"], 0]);
 });
 
 test("claims that grow take no other caller's room", async () => {
@@ -55,11 +55,11 @@ test("claims that grow take no other caller's room", async () => {
 test("stalled holders block only their own callers", async () => {
   const { clock, claim, news, fill } = setUp({ isBusy: false });
   await fill();
-  for (const name of "aaaaae") claim(name);
+  for (const name of "aaaaaae") claim(name);
   await clock.pass(5_000);
   expect(await news()).toEqual(["a", "e"]);
   await clock.pass(600_000);
-  expect(await news()).toEqual(["a"]);
+  expect(await news()).toEqual(["a", "a", "a"]);
 });
 
 test("a claim whose caller has gone stops waiting", async () => {

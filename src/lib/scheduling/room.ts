@@ -3,39 +3,33 @@
  *
  * A caller gets at most a quarter. A claim counts as at most half of that, so one of any size fits and blocks nobody.
  */
-import { assert } from "../assert.ts";
+import { assert, must } from "../assert.ts";
 import { every } from "../async/pause.ts";
 import type { BaseClock } from "../clock.ts";
-import { getOrCreate } from "../collections/get-or-create.ts";
 import { AbandonedError, boundedKey } from "./callers.ts";
-import type { Claim } from "./slicer.ts";
+import type { Claim, SharedBytes } from "./slicer.ts";
 
 const sweepMs = 500;
 /** A holder that is idle in this many sweeps waits for a slow peer. It then counts only against its caller's share. */
 const idleSweepsMax = 10;
-/** A stalled holder has built its reply, and the copies that this took are freed. */
-const stalledPart = 1 / 4;
+/** It then takes at most this much of that share, so that a few forgotten replies do not block their caller. */
+const stalledPartMax = 1 / 10;
 
 interface Account {
   readonly caller: string;
   heldBytes: number;
-  /** The bytes whose holders are not stalled. */
-  activeBytes: number;
   entryCount: number;
-  /** Oldest first. */
-  readonly waiting: Map<Entry, Waiter>;
-}
-
-interface Waiter {
-  readonly bytes: number;
-  settle(isAdmitted: boolean): void;
+  /** The wanted bytes of each waiting claim, oldest first. */
+  readonly waiting: Map<Entry, number>;
 }
 
 interface Entry {
   readonly account: Account;
+  readonly group: Account | SharedBytes;
   readonly isBusy: () => boolean;
   bytes: number;
   idleSweeps: number;
+  settle?: (isAdmitted: boolean) => void;
 }
 
 export interface RoomUsage {
@@ -47,11 +41,14 @@ export interface RoomUsage {
 
 export class Room {
   readonly totalBytes: number;
+  readonly shareBytes: number;
   readonly #clock: BaseClock;
   readonly #accounts = new Map<string, Account>();
   /** The accounts with waiting claims, in the order of their turns. */
   readonly #turns = new Set<Account>();
   readonly #entries = new Set<Entry>();
+  /** By group, the bytes whose holders are not stalled. */
+  readonly #activeBytes = new WeakMap<Entry["group"], number>();
   #usedBytes = 0;
   /** Runs only while a claim waits. */
   #sweeping: Disposable | undefined;
@@ -59,10 +56,7 @@ export class Room {
   constructor(clock: BaseClock, totalBytes: number) {
     this.#clock = clock;
     this.totalBytes = totalBytes;
-  }
-
-  get shareBytes(): number {
-    return Math.floor(this.totalBytes / 4);
+    this.shareBytes = Math.floor(totalBytes / 4);
   }
 
   get claimCount(): number {
@@ -79,17 +73,12 @@ export class Room {
   }
 
   /** `isBusy` tests whether the holder waits for this process, and not for a peer. */
-  open(givenCaller: string, isBusy: () => boolean): Claim {
+  open(givenCaller: string, isBusy: () => boolean, shared?: SharedBytes): Claim {
     const caller = boundedKey(this.#accounts, givenCaller);
-    const account = getOrCreate(this.#accounts, caller, (): Account => ({
-      caller,
-      heldBytes: 0,
-      activeBytes: 0,
-      entryCount: 0,
-      waiting: new Map(),
-    }));
-    const entry = { account, isBusy, bytes: 0, idleSweeps: 0 };
+    const account = this.#accounts.get(caller) ?? { caller, heldBytes: 0, entryCount: 0, waiting: new Map() };
+    const entry = { account, group: shared ?? account, isBusy, bytes: 0, idleSweeps: 0 };
     account.entryCount += 1;
+    this.#accounts.set(caller, account);
     this.#entries.add(entry);
     return {
       acquire: (bytes, signal) => this.#acquire(entry, this.#chargeOf(bytes), signal),
@@ -105,14 +94,13 @@ export class Room {
   #acquire(entry: Entry, bytes: number, signal: AbortSignal | undefined): Promise<void> | undefined {
     const { account } = entry;
     assert(entry.bytes === 0 && this.#entries.has(entry), "a claim never waits while it holds bytes");
-    const waiter: Waiter = { bytes, settle: () => undefined };
-    account.waiting.set(entry, waiter);
+    account.waiting.set(entry, bytes);
     this.#turns.add(account);
     this.#admit();
     if (!account.waiting.has(entry)) return undefined;
     return new Promise((resolve, reject) => {
       const abandon = (): void => this.#close(entry);
-      waiter.settle = (isAdmitted) => {
+      entry.settle = (isAdmitted) => {
         signal?.removeEventListener("abort", abandon);
         if (isAdmitted) resolve();
         else reject(new AbandonedError());
@@ -122,18 +110,19 @@ export class Room {
     });
   }
 
-  #resize(entry: Entry, bytes: number): void {
-    if (!this.#entries.has(entry)) return;
+  #resize(entry: Entry, bytes: number): boolean {
+    if (!this.#entries.has(entry)) return false;
     const isShrinking = bytes < entry.bytes;
     this.#charge(entry, bytes);
     if (isShrinking) this.#admit();
+    const groupBytes = this.#activeBytes.get(entry.group) ?? 0;
+    return entry.account.heldBytes <= this.shareBytes && groupBytes <= this.totalBytes;
   }
 
   #close(entry: Entry): void {
     if (!this.#entries.delete(entry)) return;
     const { account } = entry;
-    account.waiting.get(entry)?.settle(false);
-    account.waiting.delete(entry);
+    if (account.waiting.delete(entry)) entry.settle?.(false);
     this.#charge(entry, 0);
     if ((account.entryCount -= 1) === 0) this.#accounts.delete(account.caller);
     if (account.waiting.size === 0) this.#turns.delete(account);
@@ -141,33 +130,33 @@ export class Room {
     this.#admit();
   }
 
-  #charge(entry: Entry, bytes: number): void {
-    const growth = bytes - entry.bytes;
+  #charge(entry: Entry, wanted: number): void {
+    const isStalled = entry.idleSweeps >= idleSweepsMax;
+    const bytes = isStalled ? Math.min(wanted, Math.floor(this.shareBytes * stalledPartMax)) : wanted;
+    if (!isStalled) this.#addActive(entry, bytes - entry.bytes);
+    entry.account.heldBytes += bytes - entry.bytes;
     entry.bytes = bytes;
-    entry.account.heldBytes += growth;
-    if (entry.idleSweeps < idleSweepsMax) this.#addActive(entry, growth);
   }
 
   /** Claims grow without waiting, but a caller never counts as more than one share. */
-  #addActive({ account }: Entry, growth: number): void {
-    const before = account.activeBytes;
-    const after = (account.activeBytes += growth);
-    this.#usedBytes += Math.min(after, this.shareBytes) - Math.min(before, this.shareBytes);
+  #addActive({ group }: Entry, growth: number): void {
+    const before = this.#activeBytes.get(group) ?? 0;
+    const bytesMax = "bytes" in group ? this.#chargeOf(group.bytes) : this.shareBytes;
+    this.#activeBytes.set(group, before + growth);
+    this.#usedBytes += Math.min(before + growth, bytesMax) - Math.min(before, bytesMax);
   }
 
   #admit(): void {
     for (const account of this.#turns) {
-      const [next] = account.waiting;
-      assert(next !== undefined, "an account takes turns only while it waits");
-      const [entry, waiter] = next;
-      if (account.heldBytes + waiter.bytes > this.shareBytes) continue;
+      const [entry, bytes] = must(account.waiting.entries().next().value, "only waiting accounts take turns");
+      if (account.heldBytes + bytes > this.shareBytes) continue;
       // Smaller claims must not overtake this one for ever.
-      if (this.#usedBytes + waiter.bytes > this.totalBytes) break;
+      if (this.#usedBytes + bytes > this.totalBytes) break;
       account.waiting.delete(entry);
       this.#turns.delete(account);
       if (account.waiting.size > 0) this.#turns.add(account);
-      this.#charge(entry, waiter.bytes);
-      waiter.settle(true);
+      this.#charge(entry, bytes);
+      entry.settle?.(true);
     }
     if (this.#turns.size > 0) this.#sweeping ??= every(this.#clock, sweepMs, () => this.#sweep());
     else {
@@ -178,10 +167,9 @@ export class Room {
 
   #sweep(): void {
     for (const entry of this.#entries) {
-      if (entry.bytes === 0 || entry.isBusy()) continue;
-      if ((entry.idleSweeps += 1) !== idleSweepsMax) continue;
+      if (entry.bytes === 0 || entry.isBusy() || (entry.idleSweeps += 1) !== idleSweepsMax) continue;
       this.#addActive(entry, -entry.bytes);
-      this.#charge(entry, Math.ceil(entry.bytes * stalledPart));
+      this.#charge(entry, entry.bytes);
     }
     this.#admit();
   }

@@ -30,11 +30,13 @@ export interface Job extends Slicer, Disposable {
   prioritize(): void;
   /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */
   startRead(caller: ReadCaller): void;
-  /**
-   * Returns a promise if a read must wait for room. Without `bytes`, the reply is large and not yet built.
-   * A job that has room never waits, and only reports its size.
-   */
+  /** Takes room for an estimate, by default the largest. Only a read that has no room may get a promise. */
   reserve(bytes?: number): Promise<void> | undefined;
+  /** Replaces the estimate with what the reply holds: `bytes` and `source`. Never waits. */
+  hold(bytes: number): void;
+  source: SharedBytes | undefined;
+  /** Charges a read for the bytes that have arrived from another agent. If they do not fit, it calls `reserve`. */
+  receive(bytes: number): Promise<void> | undefined;
   /** Gives the room back, before a wait of unknown length. Disposing does that for good. */
   release(): void;
   readonly hasRoom: boolean;
@@ -48,6 +50,9 @@ export interface Job extends Slicer, Disposable {
   claimProposal(): Claim;
 }
 
+/** The rows or the encoding that replies are sent from. One object counts once toward the whole budget. */
+export type SharedBytes = Readonly<{ bytes: number }>;
+
 export interface ReadCaller {
   readonly signal: AbortSignal | undefined;
   /** The signal may mean only a half-closed connection. It then ends a wait for room, but no running work. */
@@ -58,6 +63,6 @@ export interface ReadCaller {
 export interface Claim extends Disposable {
   /** Returns a promise if it must wait. That rejects with `AbandonedError` if `signal` aborts first. Call it once. */
   acquire(bytes: number, signal?: AbortSignal): Promise<void> | undefined;
-  /** Sets the bytes without waiting. */
-  resize(bytes: number): void;
+  /** Sets the bytes without waiting. Returns false beyond a share, or if the sharing claims exceed the budget. */
+  resize(bytes: number): boolean;
 }

@@ -19,12 +19,10 @@ const stretchedMsMax = 20;
 /** Microtasks between two releases. A step that needs more is still charged, only to a later release. */
 const headStartCount = 4;
 
-type Step = () => void;
-
 export class TimeSlices {
   readonly #clock: BaseClock;
   readonly #stepsMax: number;
-  readonly #queue = new FairQueue<Step>();
+  readonly #queue = new FairQueue<() => void>();
   #waitingCount = 0;
   /** The steps released since the event loop last ran its timers. */
   #slice: { readonly endMs: number; count: number } | undefined;
@@ -66,7 +64,7 @@ export class TimeSlices {
 
   async #release(isInTimer: boolean): Promise<void> {
     this.#isReleasing = true;
-    let turn: Fifo<Step> | undefined;
+    let turn: Fifo<() => void> | undefined;
     for (let turnEndMs = 0, turnEndCount = 0; this.#waitingCount > 0;) {
       const nowMs = this.#clock.monotonicMs();
       const slice = (this.#slice ??= this.#beginSlice(nowMs, isInTimer));

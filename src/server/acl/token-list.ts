@@ -1,9 +1,9 @@
 /** Lists tokens, optionally filtered by policy, role, service or auth method. */
-import { forEachSliced, stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, startWork, isSliced } from "../../lib/async/sliced-work.ts";
 import { nameVariable, serviceTemplateName } from "../../acl/rules/templates.ts";
 import { isExpired } from "../../acl/token-expiration.ts";
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { aclTokens, aclPolicies, aclRoles } from "../../state/acl/tables.ts";
+import { aclTokens, aclPolicies, aclRoles, collectDecoded } from "../../state/acl/tables.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -25,15 +25,19 @@ export function* listedTokens(
   const isWanted = testOf(wanted);
   const nowMs = clock.wallMs();
   const live = scope.coveredBy(aclTokens.table.topic, aclPolicies.table.topic, aclRoles.table.topic);
+  const rows = aclTokens.table.scanIndex(live, "byAlias").walk("");
+  let view = live;
+  const listing = collectDecoded(rows, (token) =>
+    !isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token)
+      ? AclTokenListStub.make(withTokenLinkNames(view, token))
+      : undefined,
+  );
   // A short list ends before it yields.
-  const view = aclTokens.table.scan(live).size < stepsPerYield ? live : live.frozen();
-  const listed: AclTokenListStub[] = [];
-  yield* forEachSliced(aclTokens.table.scanIndex(view, "byAlias").values(), (row) => {
-    const token = row.decode();
-    if (!isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token))
-      listed.push(AclTokenListStub.make(withTokenLinkNames(view, token)));
-  });
-  return listed;
+  const started = startWork<AclTokenListStub[]>(listing);
+  if (!isSliced(started)) return started;
+  view = live.frozen();
+  yield;
+  return yield* started;
 }
 
 /** Setting neither flag is the same as setting both. */

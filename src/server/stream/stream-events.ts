@@ -13,6 +13,7 @@ import {
   startWork,
   stepsPerYield,
   type MaybeSliced,
+  bytesPerYield,
 } from "../../lib/async/sliced-work.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import type { Commit } from "../../state/store/change-log.ts";
@@ -172,14 +173,16 @@ function* visibleEvents(
 ): SlicedWork<readonly StreamEvent[]> {
   const result = isSliced(found) ? yield* found : found;
   const events: StreamEvent[] = [];
-  let [count, units, isWhole] = [0, 0, true];
+  let [count, units, yieldedUnits, isWhole] = [0, 0, 0, true];
   for (const one of result.all) {
     const seen = one.seenBy(authorizer);
     const event = isSliced(seen) ? yield* seen : seen;
     if (event !== undefined) events.push(event);
     units += event?.Data.length ?? 0;
     isWhole &&= one.isSnapshotEvent(event);
-    if ((count += 1) % stepsPerYield === 0) yield;
+    if ((count += 1) % stepsPerYield !== 0 && units - yieldedUnits < bytesPerYield) continue;
+    yieldedUnits = units;
+    yield;
   }
   recordRendered(units);
   return isWhole ? (result.snapshotEvents ??= events) : events;

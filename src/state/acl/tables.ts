@@ -7,7 +7,7 @@ import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
 import { topicAt } from "../store/watch.ts";
 import { LastIndex } from "../store/last-index.ts";
-import { type SlicedWork, collectSliced, completeWork } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, completeWork, bytesPerYield } from "../../lib/async/sliced-work.ts";
 
 /** Index of the ACL bootstrap. */
 export const bootstrapIndex = new LastIndex("acl-token-bootstrap", "cluster");
@@ -62,7 +62,7 @@ export class AclTable<T, Group extends string = never> {
   collect<U>(scope: Scope, pick: (row: T) => U | undefined): SlicedWork<U[]> {
     const { table } = this;
     const rows = table.spec.unique === undefined ? table.scan(scope) : table.scanIndex(scope, "byAlias");
-    return collectSliced(rows.walk(""), (row) => pick(row.decode()), decodedPerYield);
+    return collectDecoded(rows.walk(""), pick);
   }
 
   /** Returns the index of the table's last change. */
@@ -73,6 +73,23 @@ export class AclTable<T, Group extends string = never> {
 
 /** Decoding a row is not a cheap step. */
 export const decodedPerYield = 16;
+
+/** Like `collectSliced`, for encoded rows. Large ones end a step sooner. */
+export function* collectDecoded<T, U>(
+  rows: Iterable<Encoded<T>>,
+  pick: (row: T) => U | undefined,
+): SlicedWork<U[]> {
+  const picked: U[] = [];
+  let bytes = 0;
+  for (const row of rows) {
+    const one = pick(row.decode());
+    if (one !== undefined) picked.push(one);
+    if ((bytes += Math.max(row.bytes.length, bytesPerYield / decodedPerYield)) < bytesPerYield) continue;
+    bytes = 0;
+    yield;
+  }
+  return picked;
+}
 
 const instantDigits = 16;
 const localityOf = (isLocal: boolean): string => (isLocal ? "local" : "global");

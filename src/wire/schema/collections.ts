@@ -11,9 +11,9 @@ import {
   type JsonObject,
   type JsonValue,
 } from "./codec.ts";
-import { inKeyOrder, sortedKeys } from "./json-text.ts";
-import type { JsonWriter, WriteJson } from "./json-writer.ts";
-import { listJson, mapJson, sortKeys } from "./json-sliced.ts";
+import { inKeyOrder } from "./json-text.ts";
+import type { WriteJson } from "./json-writer.ts";
+import { membersJson, sortKeys, writeMembers } from "./json-sliced.ts";
 
 /** Length from which a list or a map is written in steps, if the writer asks for that. */
 const longListMin = 256;
@@ -53,9 +53,12 @@ export function list<T>(item: Codec<T>): Codec<readonly T[] | null> {
       return items;
     },
     ...jsonMethods<readonly T[] | null>((writer, value) => {
-      if (value === null) writer.raw("null");
-      else if (writer.omitted === undefined || value.length < longListMin) writer.array(value, writeItem);
-      else writer.omitted.push({ at: writer.length, json: listJson(value, writeItem) });
+      if (value === null) return writer.raw("null");
+      if (writer.omitted === undefined) return writer.array(value, writeItem);
+      writer.punctuation("[");
+      if (value.length < longListMin) writeMembers(writer, value, writeItem);
+      else writer.omitted.push({ at: writer.length, json: membersJson(value, writeItem) });
+      writer.punctuation("]");
     }),
     fromJson: (value, path, origin) => {
       if (value === null) return null;
@@ -83,11 +86,13 @@ export function writeElements<T>(
 
 /** Go map with string keys. `null` is nil. Printed and written in key order, so that equal maps give equal bytes. */
 export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null> {
-  const writeEntry = (writer: JsonWriter, key: string, one: T): void => {
-    writer.string(key);
-    writer.punctuation(":");
-    writeJson(writer, item, one);
-  };
+  const entryWriter =
+    (value: Readonly<Record<string, T>>): WriteJson<string> =>
+    (writer, key) => {
+      writer.string(key);
+      writer.punctuation(":");
+      writeJson(writer, item, value[key] as T);
+    };
   const collector: Collector<Record<string, T>> = {
     create: emptyRecord,
     readNext: (reader, entries) => void (entries[reader.text()] = item.decode(reader)),
@@ -124,17 +129,11 @@ export function map<T>(item: Codec<T>): Codec<Readonly<Record<string, T>> | null
     },
     ...jsonMethods<Readonly<Record<string, T>> | null>((writer, value) => {
       if (value === null) return writer.raw("null");
-      const keys = writer.omitted && Object.keys(value);
-      if (keys !== undefined && keys.length >= longListMin) {
-        const json = mapJson(keys, (part, key) => writeEntry(part, key, value[key] as T));
-        return void writer.omitted?.push({ at: writer.length, json });
-      }
+      const keys = Object.keys(value);
       writer.punctuation("{");
-      const start = writer.length;
-      for (const key of sortedKeys(value)) {
-        if (writer.length > start) writer.punctuation(",");
-        writeEntry(writer, key, value[key] as T);
-      }
+      if (writer.omitted !== undefined && keys.length >= longListMin)
+        writer.omitted.push({ at: writer.length, json: membersJson(sortKeys(keys), entryWriter(value)) });
+      else if (keys.length > 0) writeMembers(writer, inKeyOrder(keys), entryWriter(value));
       writer.punctuation("}");
     }),
     fromJson: (value, path, origin) => {

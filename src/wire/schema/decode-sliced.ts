@@ -1,7 +1,7 @@
 /**
  * Decodes a large value in time slices, although codecs cannot pause.
  *
- * The codec runs until it meets a list or a map with many elements, counting those at any depth, and is interrupted
+ * The codec runs until it meets a list or a map with many bytes or elements, at any depth, and is interrupted
  * there. Each element of that collection is decoded in the same way. The codec then runs again from the start, and
  * receives the finished collection in place of reading it.
  */
@@ -57,14 +57,16 @@ class SlicedDecoder {
 
   /** Calls `read` for each of `count` values, and again after each interruption. */
   *repeat(reader: MsgpackReader, count: number, read: () => void): SlicedWork<void> {
-    for (let at = 0; at < count; at += 1) {
+    for (let at = 0, stepStart = reader.position; at < count; at += 1) {
       const start = reader.place;
       let finished: Finished | undefined;
       for (let long; (long = this.#attempt(reader, read, finished)) !== undefined; reader.moveTo(start)) {
         const value = yield* this.#readLong(long);
         (finished ??= new Map()).set(long.ordinal, { value, end: long.reader.place });
       }
-      if ((this.#stepCount += 1) < elementsPerStep) continue;
+      if ((this.#stepCount += 1) < elementsPerStep && reader.position - stepStart < slicedDecodeBytesMin)
+        continue;
+      stepStart = reader.position;
       this.#stepCount = 0;
       yield;
     }
@@ -100,7 +102,7 @@ class SlicedDecoder {
     if (count === 0) return undefined;
     if (this.#open !== undefined) {
       this.#charge(this.#open, count);
-      return undefined;
+      return this.#collect(this.#open, { reader, count, collector }) as C;
     }
     const ordinal = (this.#ordinal += 1);
     const finished = this.#finished?.get(ordinal);
@@ -111,15 +113,31 @@ class SlicedDecoder {
     this.#open = { ordinal, reader, start: reader.place, count, collector };
     this.#openCount = 0;
     this.#charge(this.#open, count);
-    const value = reader.collect(count, collector);
+    const value = this.#collect(this.#open) as C;
     this.#open = undefined;
     this.#stepCount += this.#openCount;
     return value;
   };
 
+  /** Reads `open`, or a collection within it. */
+  #collect(
+    open: Collection,
+    { reader, count, collector }: Omit<Collection, "ordinal" | "start"> = open,
+  ): unknown {
+    const value = collector.create();
+    reader.enter();
+    for (let at = 0; at < count; at += 1) {
+      this.#charge(open, 0);
+      collector.readNext(reader, value);
+    }
+    reader.leave();
+    return value;
+  }
+
   #charge(open: Collection, count: number): void {
     this.#openCount += count;
-    if (this.#openCount >= longMin && (this.#finished?.size ?? 0) < interruptionsMax)
-      throw new Interruption(open);
+    const isLong =
+      this.#openCount >= longMin || open.reader.position - open.start.position >= slicedDecodeBytesMin;
+    if (isLong && (this.#finished?.size ?? 0) < interruptionsMax) throw new Interruption(open);
   }
 }

@@ -1,5 +1,5 @@
 /** Indents a long JSON text in time slices. */
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { type SlicedWork, forEachSliced, type SlicedItems } from "../../lib/async/sliced-work.ts";
 import { JsonWriter } from "./json-writer.ts";
 
 /** Takes about a millisecond to indent. */
@@ -16,15 +16,28 @@ export function* indentSliced(
   partBytes = indentedAtOnceBytesMax,
 ): SlicedWork<Uint8Array[]> {
   const parts: Uint8Array[] = [];
+  yield* forEachSliced(indentParts([json], startDepth, partBytes), (part) => parts.push(part));
+  return parts;
+}
+
+/** Indents a text whose parts end outside its strings and its empty brackets. */
+export function* indentParts(
+  parts: Iterable<Uint8Array | undefined>,
+  startDepth = 0,
+  partBytes = indentedAtOnceBytesMax,
+): SlicedItems<Uint8Array> {
   let depth = startDepth;
   const write = (writer: JsonWriter, part: Uint8Array): void => void (depth = writer.indented(part, depth));
-  for (let start = 0; start < json.length;) {
-    const end = nextSeparator(json, start + partBytes);
-    parts.push(JsonWriter.render(write, json.subarray(start, end), (indented) => indented.slice()));
-    start = end;
-    yield;
+  for (const json of parts) {
+    if (json === undefined) yield;
+    else
+      for (let start = 0; start < json.length;) {
+        const end = nextSeparator(json, start + partBytes);
+        yield JsonWriter.render(write, json.subarray(start, end), (indented) => indented.slice());
+        start = end;
+        yield;
+      }
   }
-  return parts;
 }
 
 /** Finds a comma outside all strings without a scan from the start: one before a quote that cannot end a string. */

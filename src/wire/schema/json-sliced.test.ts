@@ -22,5 +22,5 @@ test.each([0, 255, 256, 384, 700])("renders %d rows as the codec does, in steps 
   const value = { Title: "ü", List, ByName, Last: "ß" };
   const outcome = jsonSliced(Rows, value);
   expect(isSliced(outcome)).toBe(count >= 256);
-  expect(completeWork(outcome)).toBe(Rows.json(value));
+  expect(Buffer.from(completeWork(outcome)).toString()).toBe(Rows.json(value));
 });

@@ -2,7 +2,7 @@
  * Writes JSON as UTF-8 into a reused buffer. Concatenating strings instead would allocate several times the size of the
  * text, and walk it again to encode it.
  */
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import { quoteJson } from "./json-text.ts";
 
 const encoder = new TextEncoder();
@@ -48,8 +48,8 @@ export class JsonWriter {
   /** Length of `#bytes`, which is faster to read here. */
   #size = bufferBytesMin;
   #at = 0;
-  /** Present while `jsonSliced` runs: long lists and maps are recorded here instead of being written. */
-  omitted: { readonly at: number; readonly json: SlicedWork<string> }[] | undefined = undefined;
+  /** Present while `jsonParts` runs: the members of large collections are recorded here instead of being written. */
+  omitted: { readonly at: number; readonly json: SlicedItems<Uint8Array> }[] | undefined = undefined;
 
   /** Writes a value and passes the output to `finish`, which must copy what it keeps. */
   static render<T, Result>(write: WriteJson<T>, value: T, finish: (output: Uint8Array) => Result): Result {
@@ -107,6 +107,13 @@ export class JsonWriter {
       bytes[at + i] = unit;
     }
     this.#at = at + length;
+  }
+
+  /** Like `raw`, for UTF-8. */
+  encoded(json: Uint8Array): void {
+    this.#reserve(json.length);
+    this.#bytes.set(json, this.#at);
+    this.#at += json.length;
   }
 
   array<T>(items: readonly T[], write: WriteJson<T>): void {

@@ -1,6 +1,6 @@
 /** Requests and responses of the `ConfigEntry.*` RPCs. Source: protocol reference, RPC section 7. */
 import type { Collector, MsgpackReader } from "../../msgpack/reader.ts";
-import type { MsgpackWriter } from "../../msgpack/writer.ts";
+import { MsgpackWriter } from "../../msgpack/writer.ts";
 import { encodeMsgpack, type Codec, type Infer } from "../../schema/codec.ts";
 import { list, writeElements } from "../../schema/collections.ts";
 import { bool, int, str } from "../../schema/scalars.ts";
@@ -84,7 +84,7 @@ interface EntriesOfKind extends QueryMeta {
 const entriesOf = (kind: string): StructCodec<EntriesOfKind> =>
   struct("IndexedConfigEntries", { Kind: str, Entries: list(entryCodec(kind)), ...queryMeta });
 
-/** Like `wrapped`, for a reply whose many entries can be encoded in time slices. */
+/** Like `wrapped`, for a reply whose many or large entries can be encoded in time slices. */
 function wrappedEntries<T extends Pick<EntriesOfKind, "Entries">>(
   zero: T,
   encode: (writer: MsgpackWriter, reply: T) => void,
@@ -94,9 +94,13 @@ function wrappedEntries<T extends Pick<EntriesOfKind, "Entries">>(
   return {
     ...whole,
     encode: (writer, reply) => {
-      const { omittedLists, omittedLengthMin, length: at } = writer;
-      if (omittedLists === undefined || (reply.Entries?.length ?? 0) < omittedLengthMin)
-        whole.encode(writer, reply);
+      const { omittedLists, length: at } = writer;
+      if (omittedLists === undefined) return whole.encode(writer, reply);
+      const inner = new MsgpackWriter();
+      inner.omittedLists = [];
+      encode(inner, reply);
+      const bytes = inner.take();
+      if (inner.omittedLists.length === 0) writer.bytes(bytes);
       else omittedLists.push({ at, isSparse: false, isEmbedded: true, elements: [reply], codec: { encode } });
     },
   };
