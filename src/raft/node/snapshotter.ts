@@ -108,6 +108,18 @@ export class Snapshotter {
     return this.#next;
   }
 
+  /** Returns the size that a snapshot would have now, without writing it. */
+  measure(): Promise<number> {
+    const { applier, clock } = this.#deps;
+    const requireRunning = (): void => {
+      if (this.#isStopped) throw new RaftShutdownError();
+    };
+    return this.#exclusively(async () => {
+      const { chunks } = await applier.capture();
+      return clock.slicer.run(interruptible(totalBytes(chunks), requireRunning));
+    });
+  }
+
   /** Stores a user snapshot under `metadata`. */
   storeUser(metadata: SnapshotMetadata, state: Uint8Array): Promise<SnapshotMeta> {
     return this.#exclusively(async () => this.#record(await this.#deps.store.write(metadata, pieces(state))));
@@ -193,6 +205,15 @@ export class Snapshotter {
 function metadataOf(meta: SnapshotMeta): SnapshotMetadata {
   const { index, term, configuration, configurationIndex } = meta;
   return { index, term, configuration, configurationIndex };
+}
+
+function* totalBytes(chunks: Iterable<Uint8Array>): SlicedWork<number> {
+  let bytes = 0;
+  for (const { length } of chunks) {
+    bytes += length;
+    yield;
+  }
+  return bytes;
 }
 
 function* decode(machine: StateMachine, received: readonly Uint8Array[]): SlicedWork<() => void> {

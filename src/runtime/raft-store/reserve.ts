@@ -67,6 +67,10 @@ export class Reserve implements DiskSpace {
     return this.#isEstablished ? this.freeBytes - this.reserveBytes - marginBytes : undefined;
   }
 
+  get isExhausted(): boolean {
+    return this.isShort && this.freeBytes - this.reserveBytes < stepBytes;
+  }
+
   /** False if even a snapshot of the last one's size would fill the disk. */
   get fitsSnapshot(): boolean {
     return this.freeBytes >= this.snapshotBytes + stepBytes;

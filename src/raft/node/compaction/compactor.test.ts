@@ -29,6 +29,7 @@ class ManualSpace implements DiskSpace {
   reserveBytes = 20_000;
   isLow = false;
   isShort = false;
+  isExhausted = false;
   readonly #listeners = new Set<() => void>();
 
   onMeasured(listener: () => void): Disposable {
@@ -137,6 +138,24 @@ test("low space removes the older snapshot, and a shortage takes a new one for a
   space.measure(10_000);
   await cluster.pass(1);
   expect(node.status().lastSnapshotIndex).toBe(node.status().lastIndex);
+});
+
+test("on an exhausted volume, a small entry causes a snapshot only if it has deleted data", async () => {
+  await using cluster = await start(1);
+  const { space, node } = cluster;
+  await cluster.settled(node.propose(text("x".repeat(1_500_000))));
+  const { index } = await cluster.settled(node.snapshot());
+  space.isExhausted = true;
+  const snapshotIndex = async (): Promise<number | undefined> => {
+    await cluster.pass(6_000);
+    space.measure(10_000);
+    await cluster.pass(100);
+    return node.status().lastSnapshotIndex;
+  };
+  await cluster.settled(node.propose(text("coordinates")));
+  expect(await snapshotIndex()).toBe(index);
+  await cluster.overwrite(1);
+  expect(await snapshotIndex()).toBe(node.status().lastIndex);
 });
 
 test("a failed snapshot is retried after a rest, not at every entry", async () => {

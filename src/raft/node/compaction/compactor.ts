@@ -17,6 +17,10 @@ const liveMs = 10_000;
 const restMsMin = 5_000;
 /** The rest also lasts this many times as long as the snapshot did. */
 const restFactor = 10;
+/** A snapshot that frees less is not worth a part of an exhausted volume's reserve. */
+const gainBytesMin = 1_048_576;
+/** The log pads each commit to a block. */
+const entryPaddingBytesMax = 4_096;
 
 export interface CompactorDeps extends Stores {
   readonly core: RaftCore;
@@ -41,6 +45,8 @@ export class Compactor {
   #isTaking = false;
   #hasFailed = false;
   #restUntilMs = 0;
+  /** The last applied index at which a snapshot would have freed too little. */
+  #futileIndex = 0;
   /** Index of the last snapshot whose predecessors were removed. */
   #prunedIndex = 0;
   #pruning: Promise<void> | undefined;
@@ -136,7 +142,21 @@ export class Compactor {
     this.#prune();
     this.#checkBytes();
     // A deletion is a small entry, and frees its space only through the next snapshot.
-    if (space.isShort && !this.#isResting && this.#newEntryCount > 0) void this.#take();
+    if (!space.isShort || this.#isResting || this.#newEntryCount <= 0) return;
+    if (space.isExhausted !== true) void this.#take();
+    else if (this.#deps.applier.appliedIndex !== this.#futileIndex) void this.#take(() => this.#freesSpace());
+  }
+
+  /** Estimates the gain of a snapshot. Even an idle cluster writes entries, such as network coordinates. */
+  async #freesSpace(): Promise<boolean> {
+    const { applier, snapshotter } = this.#deps;
+    const { appliedIndex, appliedBytes } = applier;
+    const { last } = snapshotter;
+    const logBytes = appliedBytes - last.appliedBytes + this.#newEntryCount * entryPaddingBytesMax;
+    if (logBytes >= gainBytesMin) return true;
+    if (last.sizeBytes + logBytes - (await snapshotter.measure()) >= gainBytesMin) return true;
+    this.#futileIndex = appliedIndex;
+    return false;
   }
 
   /** Discards the entries that were kept at the last snapshot and are no longer needed, or no longer fit. */
@@ -159,7 +179,7 @@ export class Compactor {
       .finally(() => (this.#pruning = undefined));
   }
 
-  async #take(): Promise<void> {
+  async #take(isWanted?: () => Promise<boolean>): Promise<void> {
     if (this.#isTaking || this.#isStopped) return;
     const { snapshotter, clock } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -167,7 +187,7 @@ export class Compactor {
     try {
       // The new snapshot may need the older one's space.
       if (this.#pruning !== undefined) await this.#pruning;
-      await snapshotter.take();
+      if (isWanted === undefined || (await isWanted())) await snapshotter.take();
       this.#hasFailed = false;
     } catch (error) {
       this.#failed(error);

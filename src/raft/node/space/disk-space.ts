@@ -14,6 +14,8 @@ export interface DiskSpace {
   readonly isLow: boolean;
   /** True while the server lives on its reserve, and wants no new data. Implies `isLow`. */
   readonly isShort: boolean;
+  /** True while little is free beyond the reserve. Another program may then take all that a snapshot releases. */
+  readonly isExhausted?: boolean;
   /** Calls the listener after each measurement. */
   onMeasured(listener: () => void): Disposable;
 }
