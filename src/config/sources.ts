@@ -93,6 +93,17 @@ function configNames(names: readonly string[]): readonly string[] {
   return names.includes("node-id") ? names.filter((name) => !agentFiles.has(name)) : names;
 }
 
+/** Lists the paths that `findSources` looks up in a directory. It reads only those with a format. */
+export function entriesIn(
+  directory: { readonly path: string; readonly names: readonly string[] },
+  format: ConfigFormat | undefined,
+): readonly { readonly path: string; readonly format: ConfigFormat | undefined }[] {
+  return configNames(directory.names)
+    .toSorted()
+    .filter((name) => !isLeftoverFile(name))
+    .map((name) => ({ path: joinPath(directory.path, name), format: format ?? formatOf(name) }));
+}
+
 function sourcesInDirectory(
   reader: ConfigReader,
   directory: { readonly path: string; readonly names: readonly string[] },
@@ -100,12 +111,9 @@ function sourcesInDirectory(
 ): FoundSources {
   const sources: ConfigSource[] = [];
   const warnings: string[] = [];
-  for (const name of configNames(directory.names).toSorted()) {
-    if (isLeftoverFile(name)) continue;
-    const path = joinPath(directory.path, name);
+  for (const { path, format: fileFormat } of entriesIn(directory, format)) {
     const found = reader.stat(path);
     if (found.kind === "directory") continue;
-    const fileFormat = format ?? formatOf(path);
     if (fileFormat === undefined) {
       warnings.push(`skipping file ${path}, extension must be .hcl or .json, or config format must be set`);
       continue;

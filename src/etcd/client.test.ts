@@ -24,7 +24,7 @@ function etcdWithCertificates() {
   const client = new EtcdClient({
     endpoints: ["e1"],
     open: () => ({ call, stream: () => expect.unreachable(), close: () => undefined }),
-    credentials: () => ({ name: "app", password: "secret" }),
+    credentials: () => Promise.resolve({ name: "app", password: "secret" }),
     log: silentLog,
   });
   return { etcd, read: () => client.call(range, { key: "a" }) };

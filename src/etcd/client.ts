@@ -29,8 +29,8 @@ export interface EtcdClientDeps {
   readonly endpoints: readonly string[];
   /** Starts connecting. `turn` counts the earlier connections to this endpoint, and selects one of its addresses. */
   open(endpoint: string, turn: number): EtcdChannel;
-  /** Called for each login, so that a changed password file takes effect. Throws `EtcdError`. */
-  readonly credentials: (() => { readonly name: string; readonly password: string }) | undefined;
+  /** Called for each login, so that a changed password file takes effect. Rejects with `EtcdError`. */
+  readonly credentials: (() => Promise<{ readonly name: string; readonly password: string }>) | undefined;
   readonly log: Log;
 }
 
@@ -144,7 +144,7 @@ export class EtcdClient {
   }
 
   async #requestToken(): Promise<string> {
-    const credentials = this.#deps.credentials?.();
+    const credentials = await this.#deps.credentials?.();
     if (credentials === undefined) return "";
     try {
       return await this.#send(authenticate, credentials, { token: "", timeoutMs: loginTimeoutMs });

@@ -50,7 +50,7 @@ const routes = [
   }),
   ...createSecurityRoutes(
     (_, handle) => handle,
-    () => [],
+    () => Promise.resolve([]),
   ),
   ...metricsProxy,
 ];

@@ -20,7 +20,9 @@ import type { Log } from "../lib/log.ts";
 import { once } from "../lib/once.ts";
 import { proxyWarnings } from "../lib/proxy-environment.ts";
 import { pause } from "../lib/async/pause.ts";
+import { Semaphore } from "../lib/async/semaphore.ts";
 import { buildInfo, type BuildInfo } from "../runtime/build-info.ts";
+import { preloadTls } from "../runtime/checks/tls.ts";
 import { systemClock } from "../runtime/clock.ts";
 import {
   claimDataDir,
@@ -50,8 +52,8 @@ import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openTokens } from "./access-control.ts";
 import { agentBanner } from "./agent-banner.ts";
 import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.ts";
-import { AutoReload, secretFilesOf } from "./auto-reload.ts";
-import { configHost } from "./config-host.ts";
+import { AutoReload, secretFilesOf, tlsStanzasOf } from "./auto-reload.ts";
+import { configHost, preloadConfig } from "./config-host.ts";
 import { requireServerSupport } from "../runtime/windows/system.ts";
 
 export { agentHelp } from "../config/agent-flags.ts";
@@ -135,6 +137,8 @@ class Session implements Disposable {
   readonly #log: Log;
   readonly #undo = new DisposableList();
   readonly #ending = new AbortController();
+  /** Reloads run in turn, so that the files that were read last take effect. */
+  readonly #reloads = new Semaphore(1);
   #process: AgentProcess | undefined;
   #levelSinks: Disposable[] = [];
   #stdoutLines: LineBatcher | undefined;
@@ -179,7 +183,7 @@ class Session implements Disposable {
     // Installed first and removed last, so they cover the lifetime of the PID file.
     this.#onSignals(given);
     if (given.autoReloadConfig)
-      this.#autoReload = new AutoReload({ args: this.#args, config: given }, systemClock);
+      this.#autoReload = await AutoReload.open({ args: this.#args, config: given }, systemClock);
     checkProtocol(given);
     const noSyslog = await this.#openSyslog(given);
     this.#openLogFile(given);
@@ -232,7 +236,7 @@ class Session implements Disposable {
     if (this.#isReloadPending) this.#reloadNow();
     this.#undo.add(releaseMemoryWhenIdle(systemClock));
     this.#undo.add(startWatchdog(systemClock));
-    this.#autoReload?.start(() => {
+    await this.#autoReload?.start(() => {
       this.#log.info("auto-reload: configuration files have changed");
       this.#reloadNow();
     });
@@ -274,12 +278,13 @@ class Session implements Disposable {
     ending.abort();
     if (typeof first === "number" || first === undefined) return first;
     if (first.Config !== null) this.#autoConfigSettings = autoConfigSettings(first.Config);
-    this.#loaded = this.#load();
+    this.#loaded = await this.#load();
     return first;
   }
 
-  #load(): LoadedConfig {
-    return loadAgentConfig({ ...configHost(), args: this.#args, learned: this.#autoConfigSettings });
+  async #load(): Promise<LoadedConfig> {
+    const host = configHost(await preloadConfig(this.#args));
+    return loadAgentConfig({ ...host, args: this.#args, learned: this.#autoConfigSettings });
   }
 
   /** Handles a leave requested over HTTP. Resolves once the agent has left, and then shuts down. */
@@ -315,11 +320,12 @@ class Session implements Disposable {
   /** Reloads the configuration. Logs the error and rejects if it is invalid. */
   async #reload(): Promise<void> {
     try {
-      if (this.#process === undefined) throw new StillStartingError();
+      const running = this.#process;
+      if (running === undefined) throw new StillStartingError();
       // The end of a reload must not report an agent as ready that has yet to join.
       if (this.#hasJoined) await notifyService("reloading");
       try {
-        await this.#applyReload(this.#process);
+        await this.#reloads.run(() => this.#applyReload(running));
       } finally {
         if (this.#hasJoined) await notifyService("ready");
       }
@@ -338,7 +344,7 @@ class Session implements Disposable {
   }
 
   async #applyReload(running: AgentProcess): Promise<void> {
-    const next = this.#load();
+    const next = await this.#load();
     const { config } = this.#loaded;
     const warned = ignoredKeyWarnings(config);
     const idle = ignoredKeyWarnings(next.config).filter((warning) => !warned.includes(warning));
@@ -346,8 +352,9 @@ class Session implements Disposable {
     for (const warning of [...next.warnings, ...idle, ...waiting]) this.#log.warn(warning);
     await this.#logFile?.reopen();
     // Also if the reload fails: a certificate that is missing may be written next.
-    this.#autoReload?.follow(next.config);
-    await running.reload(next, this.#prepareLogs(next.config));
+    await this.#autoReload?.follow(next.config);
+    const readTls = await preloadTls(tlsStanzasOf(next.config));
+    await running.reload({ ...next, readTls }, this.#prepareLogs(next.config));
     this.#log.info("Configuration reloaded");
   }
 

@@ -6,7 +6,6 @@ import type { AgentTokens } from "../agent/access/tokens.ts";
 import { noFiles } from "../agent/files.ts";
 import type { CheckIo } from "../agent/checks/io.ts";
 import type { Config } from "../config/config.ts";
-import type { LoadedConfig } from "../config/load.ts";
 import { exposureOf } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { allRoutes } from "../http/all-routes.ts";
@@ -29,6 +28,7 @@ import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
 import { openAgentFiles } from "../runtime/data/agent-files.ts";
 import { programRunner } from "../runtime/run-program.ts";
+import type { TlsReader } from "../runtime/checks/tls.ts";
 import { hostExposure } from "../runtime/host/exposure.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
 import { systemCheckIo } from "../runtime/checks/io.ts";
@@ -38,7 +38,7 @@ import { systemRng, systemUuid } from "../runtime/random.ts";
 import { AgentTls } from "../runtime/tls/agent-tls.ts";
 import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text-log.ts";
 import { createAgentHost, type AgentHostDeps } from "./agent-host.ts";
-import { agentReload, agentSettings } from "./agent-settings.ts";
+import { agentReload, agentSettings, type ReloadInput } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
 import { issuedTls } from "./client/auto-config.ts";
 import { createAgentWatches } from "./agent-watches.ts";
@@ -68,7 +68,7 @@ export interface AgentProcessDeps {
   debugConfig(): JsonObject;
   readonly logs: LogHub;
   /** Lists the files that may contain secrets. */
-  secretFiles(config: Config): readonly string[];
+  secretFiles(config: Config): Promise<readonly string[]>;
   /** The `auto_config` response, already merged into `config`. */
   readonly configured?: AutoConfigResponse;
   /** Handles a leave requested over HTTP. Resolves once the agent has left the cluster, and then stops it. */
@@ -90,7 +90,7 @@ export interface AgentProcess {
    * Applies reloadable settings, and calls `applied` in the same tick. Rejects, changing nothing, if definitions,
    * watches or certificates are invalid.
    */
-  reload(loaded: LoadedConfig, applied: () => void): Promise<void>;
+  reload(loaded: ReloadInput, applied: () => void): Promise<void>;
   /** Leaves the cluster gracefully. Call `stop` afterwards. Never rejects. */
   leave(): Promise<void>;
   stop(): Promise<void>;
@@ -338,17 +338,17 @@ interface Reloadable {
 }
 
 /** Reads and validates the whole configuration before it applies any of it. */
-async function applyReload(loaded: LoadedConfig, running: Reloadable, applied: () => void): Promise<void> {
+async function applyReload(loaded: ReloadInput, running: Reloadable, applied: () => void): Promise<void> {
   const { agent } = running;
-  const next = loaded.config;
+  const { config: next, readTls } = loaded;
   const prepared = [
-    running.tls.prepareReload(next),
-    running.certificates.prepareReload(next),
-    running.listeners.http.prepareReload(next),
-    running.listeners.grpc.prepareReload(next),
-    running.reporting.prepareReload(next),
+    running.tls.prepareReload(next, readTls),
+    running.certificates.prepareReload(next, readTls),
+    running.listeners.http.prepareReload(next, readTls),
+    running.listeners.grpc.prepareReload(next, readTls),
+    running.reporting.prepareReload(next, readTls),
     running.watches.prepareReload(next.watches),
-    running.external.prepareReload(next),
+    running.external.prepareReload(next, readTls),
   ];
   // The callback runs only if the definitions are valid. It runs in the agent's reload queue, so the later of two
   // overlapping reloads wins for all components.
@@ -378,8 +378,11 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
       ...openMetricsProxy(() => current.config, log, allResourcesGuard(agent)),
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
       ...createQuorumRoutes(agent, core.quorum),
-      ...createSecurityRoutes(agentGuard(agent), () =>
-        exposureOf(current.config, hostExposure(config.dataDir, deps.secretFiles(current.config))),
+      ...createSecurityRoutes(agentGuard(agent), async () =>
+        exposureOf(
+          current.config,
+          await hostExposure(config.dataDir, await deps.secretFiles(current.config)),
+        ),
       ),
     ],
     context: {
@@ -411,7 +414,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
 }
 
 interface Reporting extends Disposable {
-  prepareReload(config: Config): () => void;
+  prepareReload(config: Config, readTls?: TlsReader): () => void;
 }
 
 /** Starts periodic reporting: coordinates to the servers, process metrics and certificate expiry. */
@@ -438,7 +441,7 @@ function startReporting({ deps, log, core, agent, telemetry, ownCertificates, rn
     config,
   );
   return {
-    prepareReload: (next) => expiry.prepareReload(next),
+    prepareReload: (next, readTls) => expiry.prepareReload(next, readTls),
     [Symbol.dispose]: () => {
       sending[Symbol.dispose]();
       reporting[Symbol.dispose]();

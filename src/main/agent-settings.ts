@@ -3,6 +3,7 @@ import type { AgentReload, AgentSettings } from "../agent/settings.ts";
 import type { Config } from "../config/config.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
 import type { LoadedConfig } from "../config/load.ts";
+import type { TlsReader } from "../runtime/checks/tls.ts";
 import { cacheRate } from "./cache-rate.ts";
 
 const rangeOf = (min: number | undefined, max: number | undefined): AgentSettings["sidecarPorts"] =>
@@ -54,4 +55,9 @@ export function agentReload({ config, tokens }: LoadedConfig): AgentReload {
     discardOutput: checksConfig.discardOutput,
     tokens,
   };
+}
+
+/** A configuration with its TLS files, so that applying it needs no I/O. */
+export interface ReloadInput extends LoadedConfig {
+  readonly readTls: TlsReader;
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { parseAgentArgs } from "../config/agent-flags.ts";
 import { testLoad } from "../config/testing/kit.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
+import { until } from "../runtime/testing/until.ts";
 import { AutoReload } from "./auto-reload.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "auto-reload-"));
@@ -22,12 +23,14 @@ test.each(["https", "internal_rpc", "grpc"])(
     mkdirSync(ca_path);
     const clock = new ManualClock();
     let changes = 0;
-    using watching = new AutoReload({ args: parseAgentArgs([]), config: load({}) }, clock);
-    watching.start(() => (changes += 1));
-    watching.follow(load({ [stanza]: { ...files, ca_path } }));
+    const hasChanged = (count: number) => () => changes > count;
+    using watching = await AutoReload.open({ args: parseAgentArgs([]), config: load({}) }, clock);
+    await watching.start(() => (changes += 1));
+    await watching.follow(load({ [stanza]: { ...files, ca_path } }));
     for (const [at, path] of [...Object.values(files), join(ca_path, "ca.pem")].entries()) {
       writeFileSync(path, "new");
       await clock.pass(12_000);
+      await until("the change is noticed", hasChanged(at));
       expect(changes).toBe(at + 1);
     }
   },

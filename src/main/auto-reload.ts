@@ -3,10 +3,13 @@ import { join } from "node:path";
 import type { AgentArgs } from "../config/agent-flags.ts";
 import type { Config } from "../config/config.ts";
 import { ConfigError } from "../config/problems.ts";
-import { findSources } from "../config/sources.ts";
+import { findSources, type ConfigPath, type ConfigSource } from "../config/sources.ts";
+import { Semaphore } from "../lib/async/semaphore.ts";
 import type { Clock } from "../lib/clock.ts";
-import { fileConfigReader } from "../runtime/data/config-reader.ts";
+import type { TlsFiles } from "../runtime/checks/tls.ts";
+import { loadConfigPath } from "../runtime/data/config-reader.ts";
 import { watchFiles } from "../runtime/data/file-watcher.ts";
+import { preloadConfig } from "./config-host.ts";
 
 /** Inputs that determine which files to watch. */
 export interface ConfigFiles {
@@ -26,28 +29,43 @@ export class AutoReload implements Disposable {
   #changed: (() => void) | undefined;
   #watch: Disposable | undefined;
 
-  /** Records the contents, so that `start` notices a change during the agent's startup. */
-  constructor({ args, config }: ConfigFiles, clock: Clock) {
+  /** Orders the reads, so that an older content never replaces a newer one. */
+  readonly #reads = new Semaphore(1);
+
+  private constructor(args: AgentArgs, clock: Clock, sources: string) {
     this.#args = args;
     this.#clock = clock;
-    this.#sources = JSON.stringify(sourceTexts(args));
-    this.follow(config);
+    this.#sources = sources;
+  }
+
+  /** Records the contents, so that `start` notices a change during the agent's startup. */
+  static async open({ args, config }: ConfigFiles, clock: Clock): Promise<AutoReload> {
+    const opened = new AutoReload(args, clock, JSON.stringify(await sourceTexts(args)));
+    await opened.follow(config);
+    return opened;
   }
 
   /** Calls `changed` at each change, until disposed. */
-  start(changed: () => void): void {
+  start(changed: () => void): Promise<void> {
     this.#changed = changed;
-    this.#watchPaths();
-    this.#compare();
+    return this.#reads.run(async () => {
+      await this.#watchPaths();
+      await this.#compare();
+    });
   }
 
-  /** Watches the certificates of `config` from now on. Call it before the agent reads them. */
-  follow(config: Config): void {
-    const paths = certificatesOf(config);
-    if (paths.join("\0") === this.#certificatePaths.join("\0")) return;
-    this.#certificatePaths = paths;
-    this.#certificates = JSON.stringify(paths.map(textAt));
-    if (this.#changed !== undefined) this.#watchPaths();
+  /** Watches the certificates of `config` from now on. Await it before the agent reads them. */
+  follow(config: Config): Promise<void> {
+    return this.#reads.run(async () => {
+      const paths = certificatesOf(config);
+      if (paths.join("\0") === this.#certificatePaths.join("\0")) return;
+      this.#certificatePaths = paths;
+      this.#certificates = await contentsOf(paths);
+      if (this.#changed === undefined) return;
+      await this.#watchPaths();
+      // A file may have changed between the two watches.
+      await this.#compare();
+    });
   }
 
   [Symbol.dispose](): void {
@@ -55,15 +73,17 @@ export class AutoReload implements Disposable {
     this.#watch?.[Symbol.dispose]();
   }
 
-  #watchPaths(): void {
+  async #watchPaths(): Promise<void> {
     this.#watch?.[Symbol.dispose]();
     const paths = [...this.#args.configPaths, ...this.#certificatePaths];
-    this.#watch = watchFiles(paths, { clock: this.#clock, changed: () => this.#compare() });
+    const changed = (): void => void this.#reads.run(() => this.#compare());
+    this.#watch = await watchFiles(paths, { clock: this.#clock, changed });
+    if (this.#changed === undefined) this.#watch[Symbol.dispose]();
   }
 
-  #compare(): void {
-    const sources = JSON.stringify(sourceTexts(this.#args));
-    const certificates = JSON.stringify(this.#certificatePaths.map(textAt));
+  async #compare(): Promise<void> {
+    const sources = JSON.stringify(await sourceTexts(this.#args));
+    const certificates = await contentsOf(this.#certificatePaths);
     if (sources === this.#sources && certificates === this.#certificates) return;
     this.#sources = sources;
     this.#certificates = certificates;
@@ -72,11 +92,14 @@ export class AutoReload implements Disposable {
 }
 
 /** Lists the files that may contain secrets: configuration files and TLS private keys. */
-export function secretFilesOf({ args, config: { tls, etcd } }: ConfigFiles): readonly string[] {
+export async function secretFilesOf({
+  args,
+  config: { tls, etcd },
+}: ConfigFiles): Promise<readonly string[]> {
   const stanzas = [tls.https, tls.internalRpc, tls.grpc, etcd?.tls];
   const keys = [...stanzas.map((one) => one?.keyFile), etcd?.passwordFile].flatMap((file) => file ?? []);
   try {
-    return [...new Set([...sourcesOf(args).map(({ name }) => name), ...keys])];
+    return [...new Set([...(await sourcesOf(args)).map(({ name }) => name), ...keys])];
   } catch (error) {
     // If the configuration has become invalid, the next reload reports it.
     if (error instanceof ConfigError) return keys;
@@ -84,39 +107,45 @@ export function secretFilesOf({ args, config: { tls, etcd } }: ConfigFiles): rea
   }
 }
 
+/** Lists the stanzas whose files a reload reads. */
+export function tlsStanzasOf({ tls, externalChecks }: Config): readonly TlsFiles[] {
+  return [tls.https, tls.internalRpc, tls.grpc, externalChecks.tls];
+}
+
 /** Lists the files and directories that a reload reads certificates from. */
-function certificatesOf({ tls, externalChecks }: Config): readonly string[] {
-  return [tls.https, tls.internalRpc, tls.grpc, externalChecks.tls].flatMap(
-    ({ certFile, keyFile, caFile, caPath }) =>
-      [certFile, keyFile, caFile, caPath].filter((path) => path !== undefined),
+function certificatesOf(config: Config): readonly string[] {
+  return tlsStanzasOf(config).flatMap(({ certFile, keyFile, caFile, caPath }) =>
+    [certFile, keyFile, caFile, caPath].filter((path) => path !== undefined),
   );
 }
 
-/** Throws `ConfigError`. */
-function sourcesOf({ configPaths, configFormat }: AgentArgs): ReturnType<typeof findSources>["sources"] {
-  return findSources(fileConfigReader, configPaths, configFormat).sources;
+/** Rejects with `ConfigError`. */
+async function sourcesOf(args: AgentArgs): Promise<readonly ConfigSource[]> {
+  return findSources(await preloadConfig(args), args.configPaths, args.configFormat).sources;
 }
 
 /** A read error counts as a change, so the reload reports it. */
-function sourceTexts(args: AgentArgs): readonly string[] {
+async function sourceTexts(args: AgentArgs): Promise<readonly string[]> {
   try {
-    return sourcesOf(args).flatMap(({ name, text }) => [name, text]);
+    return (await sourcesOf(args)).flatMap(({ name, text }) => [name, text]);
   } catch (error) {
     if (error instanceof ConfigError) return [error.message];
     throw error;
   }
 }
 
-function textAt(path: string): string {
-  const found = fileConfigReader.stat(path);
-  if (found.kind === "directory")
-    return JSON.stringify(
-      found.names.toSorted().map((name) => fileText(fileConfigReader.stat(join(path, name)))),
-    );
-  return fileText(found);
+async function contentsOf(paths: readonly string[]): Promise<string> {
+  const texts: string[] = [];
+  for (const path of paths) {
+    const found = await loadConfigPath(path);
+    texts.push(fileText(found));
+    if (found.kind === "directory")
+      for (const name of found.names.toSorted()) texts.push(fileText(await loadConfigPath(join(path, name))));
+  }
+  return JSON.stringify(texts);
 }
 
-function fileText(found: ReturnType<typeof fileConfigReader.stat>): string {
+function fileText(found: ConfigPath): string {
   try {
     return found.kind === "file" ? Buffer.from(found.bytes()).toString("latin1") : found.kind;
   } catch (error) {

@@ -6,7 +6,7 @@ import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Rng } from "../lib/rng.ts";
 import { systemCheckIo } from "../runtime/checks/io.ts";
-import { readTlsMaterial, type TlsMaterial } from "../runtime/checks/tls.ts";
+import { readTlsMaterial, type TlsMaterial, type TlsReader } from "../runtime/checks/tls.ts";
 import { hostAddresses } from "../runtime/net/addresses.ts";
 import type { AgentCore } from "./agent-core.ts";
 
@@ -36,9 +36,9 @@ export class ExternalChecks implements Disposable {
   }
 
   /** Returns a function that applies the configuration. Throws if a certificate cannot be read. */
-  prepareReload(config: Config): () => void {
+  prepareReload(config: Config, readTls: TlsReader = readTlsMaterial): () => void {
     const { externalChecks: settings } = config;
-    const tls = settings.enabled ? readTlsMaterial(settings.tls) : {};
+    const tls = settings.enabled ? readTls(settings.tls) : {};
     return () => {
       this.#tls = tls;
       // An unrelated reload keeps the counts and timers of the running checks.

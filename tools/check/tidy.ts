@@ -4,11 +4,12 @@
  * Code files have at most 500 lines (except tables, schemas and tests) and 120 columns, not counting literals, which a
  * formatter cannot break. Tests use no `.rejects` or `.resolves` matchers. No fix-me marks; a to-do names its issue. No
  * file contains a local machine path, and the lockfile names no registry host. No identifier is one of `coinedNames`.
- * Product code has no module-level state. Fails if it finds no files.
+ * Product code has no module-level state and no unlisted synchronous file call. Fails if it finds no files.
  */
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { parseSync, Visitor, type ParseResult } from "oxc-parser";
+import { blockingCallProblems } from "./blocking-calls.ts";
 import { commentStyleProblems } from "./comment-style.ts";
 import { errorMatchingProblems } from "./error-matching.ts";
 import { rawPathProblems } from "./raw-paths.ts";
@@ -81,7 +82,7 @@ function checkCode(path: string, text: string): readonly string[] {
   if (isMisplacedHelper(path)) problems.push(`${path}:1: a test helper belongs in a testing/ folder`);
   problems.push(...moduleStateProblems(path, text), ...slotAccessProblems(path, text));
   problems.push(...errorMatchingProblems(path, text));
-  problems.push(...rawPathProblems(path, parsed, text));
+  problems.push(...rawPathProblems(path, parsed, text), ...blockingCallProblems(path, parsed, text));
   const mayBreak = (line: string): boolean => line.length > columnCountMax || blockingMatcher.test(line);
   const rawLines = text.split("\n");
   // Stripping literals keeps the line count and only shortens lines, so most files can skip it.

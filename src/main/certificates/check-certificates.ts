@@ -1,6 +1,6 @@
 /** TLS material for health checks: the agent's RPC certificate and CA, if `enable_agent_tls_for_checks` is set. */
 import type { Config } from "../../config/config.ts";
-import { readTlsMaterial, type TlsMaterial } from "../../runtime/checks/tls.ts";
+import { readTlsMaterial, type TlsMaterial, type TlsReader } from "../../runtime/checks/tls.ts";
 
 export class CheckCertificates {
   #material: TlsMaterial;
@@ -16,19 +16,19 @@ export class CheckCertificates {
   }
 
   /** Rereads the files, and returns a function that applies them. Throws when one cannot be read. */
-  prepareReload(config: Config): () => void {
-    const material = read(config);
+  prepareReload(config: Config, readTls?: TlsReader): () => void {
+    const material = read(config, readTls);
     return () => {
       this.#material = material;
     };
   }
 }
 
-function read({ tls, nodeName }: Config): TlsMaterial {
+function read({ tls, nodeName }: Config, readTls: TlsReader = readTlsMaterial): TlsMaterial {
   if (!tls.enableAgentTlsForChecks) return {};
   const { serverName } = tls;
   return {
-    ...readTlsMaterial(tls.internalRpc),
+    ...readTls(tls.internalRpc),
     ...(serverName === undefined ? { nodeName } : { serverName }),
   };
 }

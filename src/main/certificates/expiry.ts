@@ -1,4 +1,5 @@
 /** Monitors certificates: expiry metrics, and hourly warnings for the agent's own. */
+import type { TlsReader } from "../../runtime/checks/tls.ts";
 import type { Config } from "../../config/config.ts";
 import type { Clock } from "../../lib/clock.ts";
 import {
@@ -40,8 +41,8 @@ export class CertificateExpiry implements Disposable {
   }
 
   /** Rereads the certificates, and returns a function that starts monitoring them. */
-  prepareReload(config: Config): () => void {
-    const apply = this.#deps.ownCertificates.prepareReload(config);
+  prepareReload(config: Config, readTls?: TlsReader): () => void {
+    const apply = this.#deps.ownCertificates.prepareReload(config, readTls);
     return () => {
       apply();
       this.#warnedMs = Number.NEGATIVE_INFINITY;

@@ -3,7 +3,7 @@ import type { LeafCertificates } from "../../agent/leaf-certificates/leaf-certif
 import type { Config, TlsProtocolConfig } from "../../config/config.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { peeringServerName } from "../../domain/spiffe.ts";
-import type { TlsMaterial } from "../../runtime/checks/tls.ts";
+import type { TlsMaterial, TlsReader } from "../../runtime/checks/tls.ts";
 import { isCertifiedByServers, type DynamicTls } from "../../runtime/tls/agent-tls.ts";
 import {
   listenerTls,
@@ -55,10 +55,10 @@ export class ListenerCertificate {
   }
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
-  prepareReload(config: Config): () => void {
+  prepareReload(config: Config, readTls?: TlsReader): () => void {
     // A listener stays open until a restart, so it keeps its certificate and its rules.
     if (!this.#listener.rules(config).isOpen) return () => undefined;
-    const material = this.#read(config);
+    const material = this.#read(config, readTls);
     return () => {
       this.#material = material;
       this.#config = config;
@@ -108,11 +108,12 @@ export class ListenerCertificate {
   }
 
   /** Skips the files of a disabled listener. */
-  #read(config: Config): TlsMaterial {
+  #read(config: Config, readTls?: TlsReader): TlsMaterial {
     if (!this.#listener.rules(config).isOpen) return {};
     return readListenerTlsFiles(
       config.tls[this.#listener.stanza],
       hasOwnLeaf(config) || isCertifiedByServers(config),
+      readTls,
     );
   }
 

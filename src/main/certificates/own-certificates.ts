@@ -1,4 +1,5 @@
 /** Checks the certificates of each `tls` stanza in use, for the log, the metrics, `diagnose` and `validate`. */
+import type { TlsReader } from "../../runtime/checks/tls.ts";
 import type { Config } from "../../config/config.ts";
 import { expiryLevel, type MonitoredCertificate } from "../../domain/certificate-expiry.ts";
 import {
@@ -56,8 +57,8 @@ export class OwnCertificates {
   }
 
   /** Rereads the files, and returns a function that applies them. */
-  prepareReload(config: Config): () => void {
-    const files = readStanzas(config);
+  prepareReload(config: Config, readTls?: TlsReader): () => void {
+    const files = readStanzas(config, readTls);
     return () => {
       this.#files = files;
       this.#cached = undefined;
@@ -116,16 +117,16 @@ export class OwnCertificates {
   }
 }
 
-function readStanzas(config: Config): readonly StanzaFiles[] {
+function readStanzas(config: Config, readTls?: TlsReader): readonly StanzaFiles[] {
   const { tls, addresses } = config;
   // A listener's CAs verify its clients, which may trust other CAs.
   const listener = (name: "https" | "grpc"): StanzaFiles => ({
     stanza: `tls.${name}`,
     use: { roles: ["server"], verifiesPeers: tls[name].verifyIncoming },
-    set: read(tls[name]),
+    set: read(tls[name], readTls),
   });
   return [
-    { stanza: "tls.internal_rpc", use: rpcUse(config), set: read(tls.internalRpc) },
+    { stanza: "tls.internal_rpc", use: rpcUse(config), set: read(tls.internalRpc, readTls) },
     ...(addresses.https.length > 0 ? [listener("https")] : []),
     ...(addresses.grpcTls.length > 0 ? [listener("grpc")] : []),
   ];
@@ -145,9 +146,9 @@ function rpcUse(config: Config): CertificateUse {
   };
 }
 
-function read(files: Config["tls"]["https"]): CertificateSet | TlsSetupError {
+function read(files: Config["tls"]["https"], readTls?: TlsReader): CertificateSet | TlsSetupError {
   try {
-    return readTlsFiles(files);
+    return readTlsFiles(files, readTls);
   } catch (error) {
     if (error instanceof TlsSetupError) return error;
     throw error;

@@ -1,4 +1,5 @@
 /** Opens the configured gRPC listeners. */
+import type { TlsReader } from "../../runtime/checks/tls.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Config, ListenAddress } from "../../config/config.ts";
 import { isGrpcPortShared } from "../../config/older-settings.ts";
@@ -60,7 +61,7 @@ export interface GrpcListenerDeps extends ListenerCertificateDeps {
 
 export interface GrpcListeners {
   /** Rereads the certificates, and returns a function that applies them and the limits. Throws `TlsSetupError`. */
-  prepareReload(config: Config): () => void;
+  prepareReload(config: Config, readTls?: TlsReader): () => void;
   close(): Promise<void>;
 }
 
@@ -111,8 +112,8 @@ export async function openGrpcListeners(deps: GrpcListenerDeps): Promise<GrpcLis
     throw error;
   }
   return {
-    prepareReload: (next) => {
-      const applyCertificate = certificate.prepareReload(next);
+    prepareReload: (next, readTls) => {
+      const applyCertificate = certificate.prepareReload(next, readTls);
       return () => {
         applyCertificate();
         plaintext?.reload(next);

@@ -1,4 +1,5 @@
 /** Opens the configured HTTP listeners. */
+import type { TlsReader } from "../../runtime/checks/tls.ts";
 import type { Config, ListenAddress } from "../../config/config.ts";
 import type { App } from "../../http/app.ts";
 import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
@@ -20,7 +21,7 @@ import { openHttpThreads } from "./http-threads.ts";
 /** The open listeners of an agent. */
 export interface HttpListeners {
   /** Rereads the certificates, and returns a function that applies them and the limits. Throws `TlsSetupError`. */
-  prepareReload(config: Config): () => void;
+  prepareReload(config: Config, readTls?: TlsReader): () => void;
   close(): Promise<void>;
 }
 
@@ -86,8 +87,8 @@ export async function openListeners(
     throw error;
   }
   return {
-    prepareReload: (next) => {
-      const applyCertificate = certificate.prepareReload(next);
+    prepareReload: (next, readTls) => {
+      const applyCertificate = certificate.prepareReload(next, readTls);
       return () => {
         applyCertificate();
         callers.configure(callerRates(next));

@@ -6,7 +6,7 @@ import { LogSpace } from "../../etcd/log-space.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { hostPort } from "../../lib/net.ts";
 import { afterIo } from "../../runtime/clock.ts";
-import { GrpcEtcdChannel } from "../../runtime/etcd/channel.ts";
+import { etcdTlsLoader, GrpcEtcdChannel } from "../../runtime/etcd/channel.ts";
 import { markerPath, readLogId, refuseRaftData, writeLogId } from "../../runtime/etcd/marker.ts";
 import { readPasswordFile } from "../../runtime/etcd/password-file.ts";
 import { systemUuid } from "../../runtime/random.ts";
@@ -33,11 +33,14 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
   const { endpoints, prefix, leaseTtlMs, username } = etcd;
   const log = deps.log.named("server.etcd");
   if (dataDir !== undefined) refuseRaftData(dataDir);
+  const loadTls = etcdTlsLoader(etcd.tls);
   const client = new EtcdClient({
     endpoints,
-    open: (endpoint, turn) => new GrpcEtcdChannel(endpoint, { net, turn, tls: etcd.tls }),
+    open: (endpoint, turn) => new GrpcEtcdChannel(endpoint, { net, turn, tls: etcd.tls, loadTls }),
     credentials:
-      username === undefined ? undefined : () => ({ name: username, password: passwordOf(config) }),
+      username === undefined
+        ? undefined
+        : async () => ({ name: username, password: await passwordOf(config) }),
     log,
   });
   // A quarter of the lease leaves time to try another endpoint twice.
@@ -82,7 +85,7 @@ export async function connectEtcd(deps: EtcdDeps, etcd: EtcdConfig): Promise<Ext
   };
 }
 
-function passwordOf({ etcd, settings }: Config): string {
+async function passwordOf({ etcd, settings }: Config): Promise<string> {
   const file = etcd?.passwordFile;
   return file === undefined ? (settings.text("etcd.password") ?? "") : readPasswordFile(file);
 }

@@ -1,5 +1,6 @@
 /** The real `ExternalHost`: HTTP through the environment's proxies, files, variables and credential helpers. */
 import { readFile } from "node:fs/promises";
+import { Semaphore } from "../../lib/async/semaphore.ts";
 import { environmentValue, type Environment } from "../../lib/environment.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
@@ -7,7 +8,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { parseCertificateFile } from "../../lib/tls/pem-file.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import type { OutsideConnection, ExternalHost } from "../../server/authority/external.ts";
-import { readTlsMaterial, type TlsMaterial } from "../checks/tls.ts";
+import { loadTlsMaterial, type TlsMaterial } from "../checks/tls.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { runCredentialHelper } from "./credential-helper.ts";
 import { callOutside } from "./outside-call.ts";
@@ -19,6 +20,8 @@ const responseBytesMax = 4 * 1024 * 1024;
 
 /** `env` holds the proxies and credentials. */
 export function createOutsideHost(env: Environment): ExternalHost {
+  // Calls that wait for a hung volume must not use up the thread pool.
+  const fileReads = new Semaphore(1);
   return {
     http: async (
       { bypassProxy: isNear = false, timeoutMs = defaultTimeoutMs, ...request },
@@ -31,7 +34,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
       };
       try {
         return await callOutside(call, {
-          tls: loadTls(connection),
+          tls: await (hasFiles(connection) ? fileReads.run(() => loadTls(connection)) : loadTls(connection)),
           proxy: connection.proxy ?? "",
           socketPath: connection.socketPath ?? "",
           env: isNear ? {} : env,
@@ -45,7 +48,7 @@ export function createOutsideHost(env: Environment): ExternalHost {
         throw new NetworkError(`no response from ${peer}: ${error.message}`, facts);
       }
     },
-    readFile: (path) => readAs(path, decodeTextFile),
+    readFile: (path) => fileReads.run(() => readAs(path, decodeTextFile)),
     environment: (name) => environmentValue(env, name),
     run: (program) => runCredentialHelper(program, { env }),
   };
@@ -65,16 +68,20 @@ export async function readAs<Content>(
   }
 }
 
-function loadTls({
+function hasFiles({ caFile, caPath, certFile }: Partial<OutsideConnection>): boolean {
+  return [caFile, caPath, certFile].some(Boolean);
+}
+
+async function loadTls({
   caFile = "",
   caPem = "",
   caPath,
   certFile,
   keyFile,
-}: Partial<OutsideConnection>): TlsMaterial {
+}: Partial<OutsideConnection>): Promise<TlsMaterial> {
   try {
     const usesPem = caFile === "" && caPem !== "";
-    const material = readTlsMaterial({
+    const material = await loadTlsMaterial({
       caFile: caFile || undefined,
       caPath: usesPem ? undefined : caPath || undefined,
       certFile: certFile || undefined,

@@ -1,7 +1,10 @@
 /** Client certificates and trusted CAs for TLS checks. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { CheckTls } from "../../agent/checks/io.ts";
+import { must } from "../../lib/assert.ts";
+import { capture } from "../../lib/async/capture.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { isLeftoverFile } from "../../lib/leftover-file.ts";
 import { parseCertificateFile, parseKeyFile } from "../../lib/tls/pem-file.ts";
@@ -27,30 +30,73 @@ export interface TlsFiles {
 }
 
 /** Throws the system error for an unreadable file and `DecodeError` for invalid content. */
-export function readTlsMaterial({ caFile, caPath, certFile, keyFile }: TlsFiles): TlsMaterial {
-  const paths = caFile !== undefined ? [caFile] : caPath === undefined ? [] : filesIn(caPath);
+export type TlsReader = (files: TlsFiles) => TlsMaterial;
+
+/** A `TlsReader` that blocks the thread. A running agent uses `loadTlsMaterial` or `preloadTls`. */
+export function readTlsMaterial(files: TlsFiles): TlsMaterial {
+  const { caFile, caPath } = files;
+  const paths = caFile === undefined ? [] : [caFile];
+  if (caFile === undefined && caPath !== undefined)
+    for (const path of pathsIn(caPath, readdirSync(caPath)))
+      if (!statSync(path).isDirectory()) paths.push(path);
+  return parseMaterial(files, paths, (path) => readFileSync(path));
+}
+
+/** Like `readTlsMaterial`, on one thread of the pool. */
+export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
+  const { caFile, caPath, certFile, keyFile } = files;
+  const paths = caFile === undefined ? [] : [caFile];
+  if (caFile === undefined && caPath !== undefined)
+    for (const path of pathsIn(caPath, await readdir(caPath)))
+      if (!(await stat(path)).isDirectory()) paths.push(path);
+  const contents = new Map<string, () => Uint8Array>();
+  for (const path of [...paths, certFile, keyFile])
+    if (path !== undefined) contents.set(path, await capture(readFile(path)));
+  return parseMaterial(files, paths, (path) => must(contents.get(path), "each file was read")());
+}
+
+/** Returns a reader of these stanzas that does no I/O. A stanza's error surfaces only when it is read. */
+export async function preloadTls(stanzas: readonly TlsFiles[]): Promise<TlsReader> {
+  const keyOf = (one: TlsFiles): string =>
+    JSON.stringify([one.caFile, one.caPath, one.certFile, one.keyFile]);
+  const loaded = new Map<string, () => TlsMaterial>();
+  for (const one of stanzas)
+    if (!loaded.has(keyOf(one))) loaded.set(keyOf(one), await capture(loadTlsMaterial(one)));
+  return (files) => must(loaded.get(keyOf(files)), "the stanza was preloaded")();
+}
+
+type ReadBytes = (path: string) => Uint8Array;
+
+function parseMaterial(
+  { certFile, keyFile }: TlsFiles,
+  caPaths: readonly string[],
+  read: ReadBytes,
+): TlsMaterial {
   const ca = explained("Failed to load the CA certificates", () =>
-    paths.map((path) => parseCertificateFile(path, readFileSync(path))),
+    caPaths.map((path) => parseCertificateFile(path, read(path))),
   );
   return {
     ...(ca.length === 0 ? {} : { ca }),
-    ...(certFile === undefined || keyFile === undefined ? {} : readPair(certFile, keyFile)),
+    ...(certFile === undefined || keyFile === undefined ? {} : readPair(certFile, keyFile, read)),
   };
 }
 
-/** Skips directories, such as `..data` in a Kubernetes volume. */
-function filesIn(folder: string): readonly string[] {
-  return readdirSync(folder)
+/** The result can include directories, such as `..data` in a Kubernetes volume. */
+function pathsIn(folder: string, names: readonly string[]): readonly string[] {
+  return names
     .filter((name) => !isLeftoverFile(name))
     .sort()
-    .map((name) => join(folder, name))
-    .filter((path) => !statSync(path).isDirectory());
+    .map((name) => join(folder, name));
 }
 
-function readPair(certFile: string, keyFile: string): { readonly cert: string; readonly key: string } {
+function readPair(
+  certFile: string,
+  keyFile: string,
+  read: ReadBytes,
+): { readonly cert: string; readonly key: string } {
   return explained("Failed to load cert/key pair", () => {
-    const cert = parseCertificateFile(certFile, readFileSync(certFile));
-    const key = parseKeyFile(keyFile, readFileSync(keyFile));
+    const cert = parseCertificateFile(certFile, read(certFile));
+    const key = parseKeyFile(keyFile, read(keyFile));
     const problem = keyPairProblem({ cert, key });
     if (problem !== undefined) throw new DecodeError(`${problem} (${certFile}, ${keyFile})`);
     return { cert, key };

@@ -1,4 +1,5 @@
 /** One gRPC connection to an etcd member. */
+import { coalesce } from "../../lib/async/coalesce.ts";
 import type { EtcdConfig } from "../../config/config.ts";
 import type { ChannelCall, EtcdChannel } from "../../etcd/client.ts";
 import { must } from "../../lib/assert.ts";
@@ -10,6 +11,7 @@ import { encodeGrpcMessage, GrpcFrames } from "../../wire/grpc/framing.ts";
 import { dialSession, type DialedSession } from "../net/grpc-dial.ts";
 import { messagesOf } from "../net/grpc-messages.ts";
 import { GrpcExchange, grpcHeaders } from "../net/http2-client.ts";
+import { preloadTls, type TlsMaterial } from "../checks/tls.ts";
 import { readTlsFiles, TlsSetupError } from "../tls/options.ts";
 import { rotatingNet } from "./rotating-net.ts";
 
@@ -22,6 +24,14 @@ export interface ChannelOptions {
   /** Selects the first address to try, if the endpoint's name has several. */
   readonly turn: number;
   readonly tls: EtcdConfig["tls"];
+  /** Shared by the channels of a client; see `etcdTlsLoader`. */
+  readonly loadTls?: () => Promise<TlsMaterial>;
+}
+
+/** Returns a function that reads the TLS files anew, one call at a time. It rejects with `TlsSetupError`. */
+export function etcdTlsLoader(tls: EtcdConfig["tls"]): () => Promise<TlsMaterial> {
+  const files = { ...tls, caPath: undefined };
+  return coalesce(async () => readTlsFiles(files, await preloadTls([files])));
 }
 
 export class GrpcEtcdChannel implements EtcdChannel {
@@ -98,13 +108,17 @@ export class GrpcEtcdChannel implements EtcdChannel {
     );
   }
 
-  async #dial({ net, turn, tls: files }: ChannelOptions): Promise<DialedSession> {
+  async #dial({
+    net,
+    turn,
+    tls: files,
+    loadTls = etcdTlsLoader(files),
+  }: ChannelOptions): Promise<DialedSession> {
     const [scheme, authority = ""] = this.#endpoint.split("://");
     const address = must(parseHostPort(authority), "the configuration has validated the endpoint");
     try {
       const serverName = files.serverName ?? address.host;
-      const tls =
-        scheme === "https" ? { ...readTlsFiles({ ...files, caPath: undefined }), serverName } : undefined;
+      const tls = scheme === "https" ? { ...(await loadTls()), serverName } : undefined;
       const dialed = await dialSession(rotatingNet(net, turn), { address, tls }, connectTimeoutMs);
       // Errors surface through the streams.
       dialed.session.on("error", () => undefined);

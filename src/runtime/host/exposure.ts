@@ -1,23 +1,28 @@
-import { statSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import type { HostExposure } from "../../config/exposure.ts";
 
 const forGroupAndOthers = 0o077;
 const forOthers = 0o007;
 
 /** Reports whether the agent runs as root, and which of its files other users can access. */
-export function hostExposure(dataDir: string | undefined, secretFiles: readonly string[]): HostExposure {
+export async function hostExposure(
+  dataDir: string | undefined,
+  secretFiles: readonly string[],
+): Promise<HostExposure> {
+  const openFiles: string[] = [];
+  for (const file of secretFiles) if (await isOpen(file, forOthers)) openFiles.push(file);
   return {
     // Windows has no POSIX users or modes.
     isRoot: process.getuid?.() === 0,
-    isDataOpen: dataDir !== undefined && isOpen(dataDir, forGroupAndOthers),
-    openFiles: secretFiles.filter((file) => isOpen(file, forOthers)),
+    isDataOpen: dataDir !== undefined && (await isOpen(dataDir, forGroupAndOthers)),
+    openFiles,
   };
 }
 
-function isOpen(path: string, bits: number): boolean {
+async function isOpen(path: string, bits: number): Promise<boolean> {
   if (process.platform === "win32") return false;
   try {
-    return ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & bits) !== 0;
+    return ((await stat(path)).mode & bits) !== 0;
   } catch {
     // A path that the agent cannot stat is not reported.
     return false;

@@ -9,9 +9,9 @@ import { errnoOf } from "../../lib/errors.ts";
 export const runtimeSettings = {
   // Milliseconds between allocator scans for pages to release. With the default, an idle agent scans constantly.
   MIMALLOC_PURGE_HOLES_MIN_INTERVAL: "2000",
-  // File I/O threads, created on demand. On a small host, writes to a hung disk would block the default two, and with
-  // them the DNS lookups of health checks.
-  UV_THREADPOOL_SIZE: "8",
+  // File I/O threads, created on demand. A hung volume holds one for each of a server's writers and measurements, of
+  // which there are about 20. The DNS lookups of health checks need the rest.
+  UV_THREADPOOL_SIZE: "32",
   // The heap may double between full collections. On hosts with 16 GiB or more, the default lets it triple.
   BUN_JSC_heapGrowthMaxIncrease: "1",
   // Reserves the top JIT tier for hot code. At the default of 64000, it takes a quarter of the CPU time of a new load.

@@ -11,7 +11,7 @@ import { hostPort, type Connection, type ConnectOptions, type Net, type NetAddre
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
 import type { RpcTls, SecureConnection, SecureRequest, RpcTlsMode } from "../../rpc/rpc-tls.ts";
 import { rpcProtocols, rpcType } from "../../wire/rpc/rpc-type.ts";
-import type { TlsMaterial } from "../checks/tls.ts";
+import type { TlsMaterial, TlsReader } from "../checks/tls.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { secureClient } from "./handshakes.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
@@ -85,8 +85,8 @@ export class AgentTls implements RpcTls {
   }
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
-  prepareReload(config: Config): () => void {
-    const { material } = prepare(config, this.#given);
+  prepareReload(config: Config, readTls?: TlsReader): () => void {
+    const { material } = prepare(config, this.#given, readTlsFiles(config.tls.internalRpc, readTls));
     return () => {
       this.#config = config;
       this.pushed.recordConfigured(material.ca ?? []);

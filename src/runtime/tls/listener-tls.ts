@@ -1,6 +1,6 @@
 /** TLS settings of a client-facing listener: certificate, client authentication, versions and cipher suites. */
 import type { TlsProtocolConfig } from "../../config/config.ts";
-import type { TlsMaterial } from "../checks/tls.ts";
+import type { TlsMaterial, TlsReader } from "../checks/tls.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError, type TlsOptions } from "./options.ts";
 
 /** Options for a `node:tls` server. `ca` verifies client certificates. */
@@ -21,8 +21,12 @@ export interface PresentedCertificate {
  * Reads certificate, key and CAs. With `isIssued`, the certificate may come from elsewhere. Throws `TlsSetupError`,
  * with Consul's messages where they exist.
  */
-export function readListenerTlsFiles(rules: TlsProtocolConfig, isIssued: boolean): TlsMaterial {
-  const material = readTlsFiles(rules);
+export function readListenerTlsFiles(
+  rules: TlsProtocolConfig,
+  isIssued: boolean,
+  readTls?: TlsReader,
+): TlsMaterial {
+  const material = readTlsFiles(rules, readTls);
   if (rules.verifyIncoming && material.ca === undefined) {
     throw new TlsSetupError("VerifyIncoming set but no CA certificates were provided");
   }

@@ -2,7 +2,7 @@
 import { createSecureContext, type SecureVersion } from "node:tls";
 import type { TlsProtocolConfig } from "../../config/config.ts";
 import { DecodeError, ProconsulError, messageOf } from "../../lib/errors.ts";
-import { readTlsMaterial, type TlsFiles, type TlsMaterial } from "../checks/tls.ts";
+import { readTlsMaterial, type TlsFiles, type TlsMaterial, type TlsReader } from "../checks/tls.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { checkCertificateSet } from "./certificate-set/check.ts";
 import { renderProblem } from "./certificate-set/problem.ts";
@@ -47,9 +47,9 @@ export function opensslCipher(suite: string): string {
 }
 
 /** Reads the stanza's files. Throws `TlsSetupError`, with Consul's messages where they exist. */
-export function readTlsFiles(tls: TlsFiles): TlsMaterial {
+export function readTlsFiles(tls: TlsFiles, readTls: TlsReader = readTlsMaterial): TlsMaterial {
   try {
-    return readTlsMaterial(tls);
+    return readTls(tls);
   } catch (cause) {
     if (cause instanceof DecodeError) throw new TlsSetupError(cause.message, { cause });
     throw new TlsSetupError(goFileErrorMessage("open", (cause as NodeJS.ErrnoException).path ?? "", cause), {
