@@ -64,3 +64,25 @@ export const isRestoreVerb = (name: string): boolean => name === "restore" || na
 export function listKvVerbs(matches: (verb: KvVerb) => boolean): string {
   return [...verbs].flatMap(([name, one]) => (matches(one) ? name : [])).join(", ");
 }
+
+/** A write with a TTL, and the conditions under which it succeeds. */
+export interface Renewal {
+  readonly ttlNs: number;
+  readonly ModifyIndex: number | undefined;
+  readonly Session: string | undefined;
+}
+
+/** Returns `undefined` without a TTL. */
+export function renewalOf(op: {
+  readonly Verb: string;
+  readonly TTL: number;
+  readonly DirEnt: { readonly ModifyIndex: number; readonly Session: string };
+}): Renewal | undefined {
+  const { Verb, TTL: ttlNs, DirEnt } = op;
+  if (ttlNs <= 0 || Verb === "sequence") return undefined;
+  return {
+    ttlNs,
+    ModifyIndex: Verb.endsWith("cas") ? DirEnt.ModifyIndex : undefined,
+    Session: Verb.endsWith("lock") ? DirEnt.Session : undefined,
+  };
+}

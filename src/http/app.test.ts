@@ -308,6 +308,7 @@ test.each([
   ["payroll/", "%70ayroll/rates", 403],
   ["team a/", "team%20a/plan", 403],
   ["team%20a/", "team%20a/plan", 403],
+  ["l%C3%B6hne/", "l%c3%b6hne/a", 403],
   ["löhne/", "l%c3%B6hne/a", 403],
   ["payroll/", "payroll%252Frates", 200],
   ["team a/", "team+a/plan", 200],

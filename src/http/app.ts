@@ -150,7 +150,7 @@ export function createApp(options: AppOptions): App {
 /** Tests a path both as it was sent and decoded: handlers decode it, and a prefix may be written in either form. */
 function prefixMatcher(prefixes: readonly string[]): (path: string) => boolean {
   if (prefixes.length === 0) return () => false;
-  const bytePrefixes = prefixes.map(utf8ByteString);
+  const bytePrefixes = prefixes.flatMap((one) => [utf8ByteString(one), decodePath(one)]);
   return (path) => {
     const decoded = decodePath(path);
     return (

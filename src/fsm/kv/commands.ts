@@ -10,7 +10,7 @@ import { TxnResponse } from "../../wire/txn/structs.ts";
 import { commandType, restoreRecord, snapshotRecord, type Command, type SnapshotPart } from "../command.ts";
 import { kvs } from "../../state/kv/tables.ts";
 import { keyCommand } from "./key-command.ts";
-import { kvVerb } from "../../domain/kv-verbs.ts";
+import { kvVerb, renewalOf } from "../../domain/kv-verbs.ts";
 import { type MaybeSliced, type SlicedWork, afterWork } from "../../lib/async/sliced-work.ts";
 import { features } from "../../wire/gossip/features.ts";
 
@@ -69,7 +69,9 @@ export const kvsCommand = keyCommand<KVSRequest, number | false | Refusal>({
   type: commandType.kvs,
   codec: KVSRequest,
   isSparse: true,
-  touches: ({ Op, DirEnt, TTL }) => [{ key: DirEnt.Key, extent: kvVerb(Op).extent, ttlNs: TTL }],
+  touches: ({ Op, DirEnt, TTL }) => [
+    { key: DirEnt.Key, extent: kvVerb(Op).extent, renewal: renewalOf({ Verb: Op, DirEnt, TTL }) },
+  ],
   feature: ({ TTL }) => (TTL > 0 ? features.keyTtl : undefined),
   withExpiries: withExpiry,
   receipt: {

@@ -16,6 +16,7 @@ import { recordReceipt } from "../../state/txn/receipts.ts";
 import { isCompactionNear, recordingKeys, startsCompaction } from "../../state/kv/history.ts";
 import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 import type { Feature } from "../../wire/gossip/features.ts";
+import type { Renewal } from "../../domain/kv-verbs.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
 export interface Touch {
@@ -25,7 +26,7 @@ export interface Touch {
   readonly Namespace?: string | undefined;
   /** Position of the operation in a transaction. */
   readonly opIndex?: number;
-  readonly ttlNs?: number;
+  readonly renewal?: Renewal | undefined;
 }
 
 /** The fields that the leader sets in the body of a key command. */

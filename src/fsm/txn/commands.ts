@@ -14,7 +14,7 @@ import { type KeyCommand, type Touch, keyCommand } from "../kv/key-command.ts";
 import { Refusal } from "../../state/store/refusal.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { assert } from "../../lib/assert.ts";
-import { kvVerb } from "../../domain/kv-verbs.ts";
+import { kvVerb, renewalOf } from "../../domain/kv-verbs.ts";
 import { withExpiry } from "../kv/commands.ts";
 import { type SlicedWork, asSliced, completeWork } from "../../lib/async/sliced-work.ts";
 import { restoresItems } from "../../state/queues/restore.ts";
@@ -42,7 +42,7 @@ export const txnRules = {
     (Ops ?? []).flatMap(({ KV, Namespace }, opIndex) => {
       if (KV === null) return [];
       const { writes, extent } = kvVerb(KV.Verb);
-      return writes ? { key: KV.DirEnt.Key, extent, Namespace, opIndex, ttlNs: KV.TTL } : [];
+      return writes ? { key: KV.DirEnt.Key, extent, Namespace, opIndex, renewal: renewalOf(KV) } : [];
     }),
   withExpiries: <Txn extends TxnOperations>(txn: Txn, expiryOf: (ttlNs: number) => number): Txn => {
     const convert = (op: TxnOp): TxnOp => {

@@ -121,9 +121,9 @@ function reportRefusedRenewal<Body extends LeaderFields, Result>(
   { command: { keys }, body }: KeyWrite<Body, Result>,
 ): void {
   for (const touch of keys.touches(body)) {
-    const { key, ttlNs = 0 } = touch;
-    if (ttlNs > 0)
-      server.writeWaits.recordRefusal({ namespace: namedScope(scope, touch).namespace, key, ttlNs });
+    const { key, renewal } = touch;
+    if (renewal !== undefined)
+      server.writeWaits.recordRefusal({ namespace: namedScope(scope, touch).namespace, key, renewal });
   }
 }
 

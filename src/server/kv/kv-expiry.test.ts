@@ -153,6 +153,8 @@ describe("a key with a TTL", () => {
     Object.assign(world.consensus, { lacksRoom: () => true, isReserveSpent: () => true });
     for (let round = 0; round < 5; round += 1) {
       expect(await rejection(put("status", 2 * second))).toThrow("no space");
+      const contender = world.put("cached", 60 * second, { value: large, op: "cas" });
+      expect(await rejection(contender)).toThrow("no space");
       await world.clock.pass(1_000);
     }
     expect([world.has("status"), world.has("cached")]).toEqual([true, false]);

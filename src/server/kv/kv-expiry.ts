@@ -23,7 +23,6 @@ import { ExpiryExtensions, type Interruption } from "./expiry-extensions.ts";
 import { waitMsMin, type RefusedRenewal, type WriteWait, type WriteWaits } from "./write-waits.ts";
 import type { PendingWrites } from "./pending-writes.ts";
 import { RefusedRenewals } from "./refused-renewals.ts";
-import { millisecondNs } from "../../lib/duration.ts";
 
 /** Maximum timer delay while a key has a TTL, to notice pauses. */
 const recheckMs = 1000;
@@ -149,12 +148,10 @@ export class KvExpiry {
     this.#restartScans();
   }
 
-  #recordRefusal({ namespace, key, ttlNs }: RefusedRenewal): void {
+  #recordRefusal({ namespace, key, renewal }: RefusedRenewal): void {
     const { store, pendingWrites } = this.#options;
     const entry = namespace === store.namespace ? kvs.get(store, key) : undefined;
-    if (entry === undefined || entry.ExpiresAt === 0) return;
-    this.#refused.record(entry, ttlNs / millisecondNs);
-    pendingWrites.extended(entry);
+    if (entry !== undefined && this.#refused.record(entry, renewal)) pendingWrites.extended(entry);
   }
 
   #recordWait({ kind, lengthMs }: WriteWait): void {

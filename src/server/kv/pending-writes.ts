@@ -69,11 +69,7 @@ export class PendingWrites {
     if (writes === undefined) return false;
     const serialMax = this.#dueAt.get(entry) ?? this.#serial;
     this.#dueAt.set(entry, serialMax);
-    return [...writes].some(
-      (one) =>
-        one.serial <= serialMax &&
-        (one.writer.resolve().kind === "pending" || permittedNamespace(one) === namespace),
-    );
+    return [...writes].some((one) => one.serial <= serialMax && mayWriteIn(namespace, one));
   }
 
   /** Lets later arrivals count again, since the entry has a new deadline. */
@@ -82,10 +78,17 @@ export class PendingWrites {
   }
 
   #recordDrop(write: Pending): void {
-    const { name: key, ttlNs = 0 } = write.target;
-    const namespace = ttlNs > 0 ? permittedNamespace(write) : undefined;
-    if (namespace !== undefined) this.#waits.recordRefusal({ namespace, key, ttlNs });
+    const { name: key, renewal } = write.target;
+    if (renewal === undefined) return;
+    const namespace = permittedNamespace(write);
+    if (namespace !== undefined) this.#waits.recordRefusal({ namespace, key, renewal });
   }
+}
+
+/** Gives a token the benefit of the doubt until it is resolved. */
+function mayWriteIn(namespace: string, write: Pending): boolean {
+  if (write.writer.resolve().kind !== "pending") return permittedNamespace(write) === namespace;
+  return write.namespace === tokenNamespace || foldNamespace(write.namespace) === namespace;
 }
 
 /** Returns the key's namespace if the writer may write it. */

@@ -4,6 +4,8 @@ import { kvs } from "../../state/kv/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
 import { graceMs } from "./expiry-extensions.ts";
+import { millisecondNs } from "../../lib/duration.ts";
+import type { Renewal } from "../../domain/kv-verbs.ts";
 
 export class RefusedRenewals {
   readonly #clock: Clock;
@@ -17,9 +19,16 @@ export class RefusedRenewals {
     this.#store = store;
   }
 
-  record({ Key, ModifyIndex }: DirEntry, ttlMs: number): void {
-    this.#byKey.set(Key, { ModifyIndex, untilMs: this.#clock.monotonicMs() + ttlMs + graceMs });
+  /** Returns false if the write would have failed anyway, like that of a contender for a dead holder's key. */
+  record(entry: DirEntry, renewal: Renewal): boolean {
+    const { Key, ModifyIndex, Session, ExpiresAt } = entry;
+    const isHeldByOther = Session !== "" && (renewal.Session ?? Session) !== Session;
+    if (ExpiresAt === 0 || isHeldByOther || (renewal.ModifyIndex ?? ModifyIndex) !== ModifyIndex)
+      return false;
+    const untilMs = this.#clock.monotonicMs() + renewal.ttlNs / millisecondNs + graceMs;
+    this.#byKey.set(Key, { ModifyIndex, untilMs });
     if (this.#byKey.size > 2 * this.#prunedSize) this.#prune();
+    return true;
   }
 
   protects({ Key, ModifyIndex }: DirEntry): boolean {

@@ -6,6 +6,7 @@
  */
 import type { Clock } from "../../lib/clock.ts";
 import type { Consensus } from "../../ports/consensus.ts";
+import type { Renewal } from "../../domain/kv-verbs.ts";
 
 /** Shorter waits are ordinary latency. */
 export const waitMsMin = 25;
@@ -22,7 +23,7 @@ export interface RefusedRenewal {
   readonly kind: "refused";
   readonly namespace: string;
   readonly key: string;
-  readonly ttlNs: number;
+  readonly renewal: Renewal;
 }
 
 type Listener = (event: WriteWait | RefusedRenewal) => void;
@@ -57,8 +58,8 @@ export class WriteWaits {
     };
   }
 
-  recordRefusal(renewal: Omit<RefusedRenewal, "kind">): void {
-    for (const listener of this.#listeners) listener({ kind: "refused", ...renewal });
+  recordRefusal(refused: Omit<RefusedRenewal, "kind">): void {
+    for (const listener of this.#listeners) listener({ kind: "refused", ...refused });
   }
 
   /** Calls `listener` at each refusal, and at the end of each wait of at least `waitMsMin`. */

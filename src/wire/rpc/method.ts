@@ -7,6 +7,7 @@ import { normalizeAccess, type Access, type DeclaredAccess } from "../acl/access
 import { assert } from "../../lib/assert.ts";
 import type { Feature } from "../gossip/features.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
+import type { Renewal } from "../../domain/kv-verbs.ts";
 
 /**
  * A `write` runs on the leader. So does a `read`, unless it allows stale results, and a `leader-read`, whose data only
@@ -93,7 +94,7 @@ export interface WriteTarget {
   readonly name: string;
   /** Set if the operation names a namespace of its own. */
   readonly Namespace?: string | undefined;
-  readonly ttlNs?: number;
+  readonly renewal?: Renewal | undefined;
   /** The endpoint proposes the operation without a pause, in which a later one could overtake it. */
   readonly isDirect?: boolean;
   /** Marks `?renew`, which changes no value and never waits. */

@@ -29,7 +29,7 @@ const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
 
 export const kvsApply = write("KVS.Apply", {
-  writeTargets: ({ Op, DirEnt, TTL }) => [verbTarget(Op, DirEnt.Key, TTL)],
+  writeTargets: ({ Op, DirEnt, TTL }) => [verbTarget({ Verb: Op, DirEnt, TTL })],
   proposalBytes: ({ DirEnt }) => keyWriteBytes(DirEnt),
   addsData: "endpoint decides",
   request: kv.KVSRequest,

@@ -12,7 +12,7 @@ import {
   type KVBatchOp,
 } from "./structs.ts";
 import { txnBytes } from "./proposal-bytes.ts";
-import { batchTargets, txnTargets } from "./write-targets.ts";
+import { commonTree, txnTargets } from "./write-targets.ts";
 
 export const txnApplyExtended = write("Txn.ApplyExtended", {
   writeTargets: txnTargets,
@@ -46,7 +46,7 @@ export function encodedBatchBytesMax(ops: readonly KVBatchOp[]): number {
  * that before it reads a body.
  */
 export const kvsApplyBatch = write("KVS.ApplyBatch", {
-  writeTargets: ({ Ops }) => batchTargets(Ops ?? []),
+  writeTargets: ({ Ops }) => commonTree(Ops ?? []),
   addsData: "endpoint decides",
   request: KVBatchRequest,
   reply: KVBatchResponse,

@@ -1,11 +1,18 @@
 /** Lists the rows that a request writes, for the order of waiting writes. See docs/internals/write-order.md. */
-import { kvVerb } from "../../domain/kv-verbs.ts";
+import { kvVerb, renewalOf } from "../../domain/kv-verbs.ts";
 import type { WriteTarget } from "../rpc/method.ts";
-import type { KVBatchOp, TxnOp, TxnRequest } from "./structs.ts";
+import type { TxnKVOp, TxnOp, TxnRequest } from "./structs.ts";
 
-export function verbTarget(verb: string, name: string, ttlNs: number): WriteTarget {
-  const { extent } = kvVerb(verb);
-  return { extent, name, ttlNs, isDirect: extent === "key" && verb !== "lock" };
+type KeyOperation = Pick<TxnKVOp, "Verb" | "DirEnt" | "TTL">;
+
+export function verbTarget(op: KeyOperation): WriteTarget {
+  const { extent } = kvVerb(op.Verb);
+  return {
+    extent,
+    name: op.DirEnt.Key,
+    renewal: renewalOf(op),
+    isDirect: extent === "key" && op.Verb !== "lock",
+  };
 }
 
 export function keyTargets(request: { readonly Key: string; readonly IsPrefix?: boolean }): WriteTarget[] {
@@ -20,18 +27,20 @@ export function txnTargets({ Ops }: Pick<TxnRequest, "Ops">): WriteTarget[] {
   const targets = (Ops ?? []).flatMap(operationTargets);
   const only = Ops?.length === 1 ? Ops[0]?.KV : undefined;
   const isRenewal = only?.Verb === "renew" && (only.DirEnt.Value?.length ?? 0) === 0;
-  return isRenewal ? targets.map((one) => ({ ...one, skipsQueue: true })) : targets;
+  if (isRenewal) return targets.map((one) => ({ ...one, skipsQueue: true }));
+  // Each tree is compared with all waiting writes, so a request has at most one.
+  const trees = targets.filter(({ extent }) => extent === "tree").map(({ name }) => ({ Key: name }));
+  return [...targets.filter(({ extent }) => extent !== "tree"), ...commonTree(trees)];
 }
 
 function operationTargets({ KV, Node, Service, Check, Namespace }: TxnOp): WriteTarget[] {
-  if (KV !== null)
-    return kvVerb(KV.Verb).writes ? [{ ...verbTarget(KV.Verb, KV.DirEnt.Key, KV.TTL), Namespace }] : [];
+  if (KV !== null) return kvVerb(KV.Verb).writes ? [{ ...verbTarget(KV), Namespace }] : [];
   const row = Node?.Node ?? Service ?? Check?.Check;
   return row === undefined ? [] : nodeTargets(row);
 }
 
-/** Returns the common prefix, since a batch has too many keys to index in one step. */
-export function batchTargets(ops: readonly KVBatchOp[]): WriteTarget[] {
+/** Returns the smallest tree that has all the keys. */
+export function commonTree(ops: readonly { readonly Key: string }[]): WriteTarget[] {
   let name: string | undefined = ops[0]?.Key;
   if (name === undefined) return [];
   for (const { Key } of ops) {

@@ -10,9 +10,11 @@ export class WriteOrder {
     tree: new Map(),
     node: new Map(),
   };
+  readonly #onEmpty: () => void;
+  readonly #ends = new Set<Promise<void>>();
 
-  get isEmpty(): boolean {
-    return Object.values(this.#last).every(({ size }) => size === 0);
+  constructor(onEmpty: () => void) {
+    this.#onEmpty = onEmpty;
   }
 
   /** Returns the ends of the writes that overlap the targets. They never reject. */
@@ -31,12 +33,15 @@ export class WriteOrder {
   }
 
   /** Returns an idempotent function that lets the later writes go. Call it only after the earlier ones have ended. */
-  append(targets: readonly WriteTarget[]): () => void {
+  append(targets: readonly Pick<WriteTarget, "extent" | "name">[]): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     for (const { extent, name } of targets) this.#last[extent].set(name, promise);
+    this.#ends.add(promise);
     return () => {
+      if (!this.#ends.delete(promise)) return;
       for (const { extent, name } of targets)
         if (this.#last[extent].get(name) === promise) this.#last[extent].delete(name);
+      if (this.#ends.size === 0) this.#onEmpty();
       resolve();
     };
   }

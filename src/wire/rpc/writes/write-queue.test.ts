@@ -6,6 +6,8 @@ import { RpcError } from "../method.ts";
 import { verbTarget } from "../../txn/write-targets.ts";
 import { fillProposals } from "../../../lib/testing/backlog.ts";
 import { WriteQueue } from "./write-queue.ts";
+import { DirEntry } from "../../kv/structs.ts";
+import { utf8ByteString } from "../../../lib/bytes/byte-string.ts";
 
 /** A reply takes 100 ms. The default caller starts without memory. */
 function open(place: "client" | "leader") {
@@ -18,7 +20,9 @@ function open(place: "client" | "leader") {
     job.sender = { signal: isGone ? AbortSignal.abort() : new AbortController().signal };
     const method = {
       proposalBytes: () => Number(kb) * 1_000,
-      writeTargets: () => [verbTarget(verb, key, 0)],
+      writeTargets: () => [
+        verbTarget({ Verb: verb, DirEnt: DirEntry.make({ Key: utf8ByteString(key) }), TTL: 0 }),
+      ],
     };
     const send = async () => {
       sent.push(line);
@@ -52,7 +56,7 @@ describe.each(["client", "leader"] as const)("at the %s", (place) => {
 
   test("plain writes follow each other at once, and wait for the reply to one that may pause", async () => {
     const { clock, sent, write, free } = open(place);
-    for (const line of ["set k 100", "set k 1", "set k 20", "lock k 1", "set k 2"]) void write(line);
+    for (const line of ["set k 200", "set k 1", "set k 100", "lock k 1", "set k 2"]) void write(line);
     await free();
     if (place === "client") {
       expect(sent).toHaveLength(1);
@@ -80,9 +84,21 @@ describe.each(["client", "leader"] as const)("at the %s", (place) => {
   });
 });
 
+test("a write that is dropped behind a held one lets no later one overtake that", async () => {
+  const { clock, sent, write, free, isIdle } = open("leader");
+  void write("set k 100");
+  const abandoned = write("set k 2", { isGone: true });
+  await clock.pass(7_000);
+  expect(await abandoned).toBe("context canceled");
+  void write("set k 3");
+  await free();
+  await clock.pass(100);
+  expect([sent, isIdle()]).toEqual([["set k 100", "set k 3"], true]);
+});
+
 test("without a leader, the failures of a client agent's writes to one key do not add up", async () => {
   const { clock, sent, write } = open("client");
-  for (let count = 0; count < 20; count += 1) void write("set k 100", { fails: true });
+  for (let count = 0; count < 20; count += 1) void write("set k 200", { fails: true });
   await clock.pass(7_200);
   expect(sent).toHaveLength(20);
 });

@@ -10,11 +10,10 @@ import { isUnavailable } from "../error-text.ts";
 import type { RpcMethod, WriteTarget } from "../method.ts";
 import { WriteOrder } from "./write-order.ts";
 
-/**
- * A write up to this size needs no memory. At a client agent it also fits the least window of an RPC stream, so it
- * reaches the server before the writes that are sent after it.
- */
+/** A write up to this size needs no memory. */
 const smallBytesMax = { leader: 8 * 1024, client: 64 * 1024 } as const;
+/** Fits the least window of an RPC stream, so it reaches the leader before the requests that are sent after it. */
+const unsplitBytesMax = 120 * 1024;
 
 interface WriteQueueDeps {
   readonly place: keyof typeof smallBytesMax;
@@ -36,8 +35,12 @@ export interface QueuedWrite<R> {
 
 interface Wait {
   readonly targets: readonly WriteTarget[];
-  readonly isLarge: boolean;
-  readonly over: Promise<unknown>;
+  /** Resolves when the earlier writes have ended. */
+  readonly turn: Promise<unknown> | undefined;
+  readonly bytes: number;
+  /** Absent for a small write. */
+  readonly claim: Claim | undefined;
+  acquire(): Promise<void> | undefined;
 }
 
 export class WriteQueue {
@@ -61,14 +64,12 @@ export class WriteQueue {
     if (targets[0]?.skipsQueue === true) return await write.send();
     const bytes = this.#bytesOf(method, request);
     using claim = bytes === 0 ? undefined : job.claimProposal();
-    const dueMs = this.#deps.clock.monotonicMs() + this.#deps.timeouts.rpcHoldTimeoutMs;
-    const acquire = (): Promise<void> | undefined => claim && this.#acquire(write, claim, { bytes, dueMs });
     const earlier = this.#orders.get(callerOf(write))?.findEarlier(targets) ?? [];
-    const turn = earlier.length === 0 ? undefined : Promise.all(earlier).then(() => undefined);
-    job.trace?.during("room", turn);
-    const over = turn === undefined ? acquire() : turn.then(acquire);
-    if (over === undefined) return await write.send();
-    return await whileHeld(() => this.#sendInOrder(write, { targets, isLarge: bytes > 0, over }));
+    const turn = earlier.length === 0 ? undefined : Promise.all(earlier);
+    const admission = turn === undefined ? claim?.acquire(bytes) : undefined;
+    if (turn === undefined && admission === undefined) return await write.send();
+    const acquire = (): Promise<void> | undefined => admission ?? claim?.acquire(bytes);
+    return await whileHeld(() => this.#sendInOrder(write, { targets, turn, bytes, claim, acquire }));
   }
 
   #bytesOf({ proposalBytes }: QueuedWrite<unknown>["method"], request: unknown): number {
@@ -76,44 +77,15 @@ export class WriteQueue {
     return bytes > smallBytesMax[this.#deps.place] ? bytes : 0;
   }
 
-  /**
-   * From `dueMs` on, a write without its HTTP client is dropped, or an application's retries would pile up. A client
-   * agent then sends the others, or without a leader each would add its hold timeout to those behind it.
-   */
-  #acquire(
-    { job, signal }: Pick<QueuedWrite<unknown>, "job" | "signal">,
-    claim: Claim,
-    { bytes, dueMs }: { readonly bytes: number; readonly dueMs: number },
-  ): Promise<void> | undefined {
-    const { clock, place } = this.#deps;
-    const leftMs = dueMs - clock.monotonicMs();
-    if (leftMs <= 0 && job.sender?.signal.aborted === true) return Promise.reject(new AbandonedError());
-    const admission = claim.acquire(bytes, signal);
-    if (admission === undefined) return undefined;
-    const gone = job.sender?.signal;
-    const endWait = (): void => claim[Symbol.dispose]();
-    const deadline = clock.after(Math.max(0, leftMs), () => {
-      if (place === "client" || gone?.aborted === true) endWait();
-      else gone?.addEventListener("abort", endWait);
-    });
-    return admission
-      .catch((error: unknown) => {
-        if (signal?.aborted === true || gone?.aborted === true) throw error;
-      })
-      .finally(() => {
-        deadline[Symbol.dispose]();
-        gone?.removeEventListener("abort", endWait);
-      });
-  }
-
-  async #sendInOrder<R>(write: QueuedWrite<R>, { targets, isLarge, over }: Wait): Promise<R> {
-    const caller = callerOf(write);
-    const order = getOrCreate(this.#orders, caller, () => new WriteOrder());
+  async #sendInOrder<R>(write: QueuedWrite<R>, wait: Wait): Promise<R> {
+    const { targets, turn, bytes } = wait;
+    const order = this.#orderOf(callerOf(write));
     const end = order.append(targets);
     const isRemote = this.#deps.place === "client";
-    const mayPause = (isRemote && isLarge) || targets.some(({ isDirect }) => isDirect !== true);
+    const mayPause =
+      (isRemote && bytes > unsplitBytesMax) || targets.some(({ isDirect }) => isDirect !== true);
     try {
-      await over;
+      await this.#wait(write, wait);
       await write.resume?.();
       const sending = write.send();
       if (!mayPause || order.isSuspended) end();
@@ -124,8 +96,45 @@ export class WriteQueue {
       if (isRemote && !(error instanceof AbandonedError)) order.isSuspended = isUnavailable(error);
       throw error;
     } finally {
-      end();
-      if (order.isEmpty && this.#orders.get(caller) === order) this.#orders.delete(caller);
+      // A dropped write still links the later ones to the earlier ones.
+      if (turn === undefined) end();
+      else void turn.then(end);
+    }
+  }
+
+  #orderOf(caller: string): WriteOrder {
+    return getOrCreate(this.#orders, caller, () => new WriteOrder(() => this.#orders.delete(caller)));
+  }
+
+  /**
+   * After the hold timeout, a write without its HTTP client is dropped, or an application's retries would pile up.
+   * A client agent then stops waiting for memory, or without a leader each write would add its timeout to the next.
+   */
+  async #wait({ job, signal }: Pick<QueuedWrite<unknown>, "job" | "signal">, wait: Wait): Promise<void> {
+    const { clock, place, timeouts } = this.#deps;
+    const dropped = Promise.withResolvers<true>();
+    const overdue = Promise.withResolvers<void>();
+    const drop = (): void => dropped.resolve(true);
+    const dropAt = (gone: AbortSignal | undefined): void =>
+      gone?.aborted === true ? drop() : gone?.addEventListener("abort", drop);
+    const waitFor = async (event: Promise<unknown>): Promise<void> => {
+      if ((await Promise.race([dropped.promise, event])) === true) throw new AbandonedError();
+    };
+    dropAt(signal);
+    using _deadline = clock.after(timeouts.rpcHoldTimeoutMs, () => {
+      dropAt(job.sender?.signal);
+      if (place === "client") overdue.resolve();
+    });
+    try {
+      const turn = wait.turn && waitFor(wait.turn);
+      job.trace?.during("room", turn);
+      await turn;
+      const admission = wait.acquire();
+      if (admission === undefined) return;
+      void overdue.promise.then(() => wait.claim?.[Symbol.dispose]());
+      await waitFor(Promise.allSettled([admission]));
+    } finally {
+      for (const gone of [signal, job.sender?.signal]) gone?.removeEventListener("abort", drop);
     }
   }
 }
