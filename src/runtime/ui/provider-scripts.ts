@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import type { UiFile, UiFiles } from "../../http/ui/files.ts";
+import { coalesce } from "../../lib/async/coalesce.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
@@ -20,14 +21,12 @@ class ProviderScriptError extends ProconsulError {
 
 /** Extends `files` with the scripts at `paths()`, read on each request. */
 export function withProviderScripts(files: UiFiles, paths: () => readonly string[], log: Log): UiFiles {
-  return {
-    find: async (name) => {
-      if (name !== providerScript || paths().length === 0) return files.find(name);
-      const parts: string[] = [];
-      for (const path of paths()) parts.push(`// ${basename(path)}\n\n${await textAt(path, log)}\n\n`);
-      return textFile(parts.join(""));
-    },
-  };
+  const combine = coalesce(async () => {
+    const parts: string[] = [];
+    for (const path of paths()) parts.push(`// ${basename(path)}\n\n${await textAt(path, log)}\n\n`);
+    return textFile(parts.join(""));
+  });
+  return { find: (name) => (name === providerScript && paths().length > 0 ? combine() : files.find(name)) };
 }
 
 async function textAt(path: string, log: Log): Promise<string> {
