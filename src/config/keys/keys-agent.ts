@@ -73,7 +73,7 @@ export const agentKeys = [
   ["log_json", "bool", false, "restart", "Logging.LogJSON",
     "Writes the log as JSON, one object per line.", "log-json"],
   ["log_file", "string", unset, "restart", "Logging.LogFilePath",
-    "Also writes the log to this file. A path that ends in `/` is a directory for `consul.log`. Any other path of a directory, such as `data_dir`, gets the suffix `.log`.", "log-file"],
+    "Also writes the log to this file. If `X` is a directory, such as `data_dir`, the path `X` writes `X.log` beside it, and `X/` writes `X/consul.log`.", "log-file"],
   ["log_rotate_duration", "duration", unset, "restart", "Logging.LogRotateDuration",
     "Age at which a log file is rotated. Defaults to 24h.", "log-rotate-duration"],
   ["log_rotate_bytes", "int", 0, "restart", "Logging.LogRotateBytes",

@@ -31,7 +31,7 @@ export const clusterKeys = [
   ["performance.leave_drain_time", "duration", "5s", "restart", "LeaveDrainTime",
     "Time for which a leaving server drains requests."],
   ["performance.rpc_hold_timeout", "duration", "7s", "restart", "RPCHoldTimeout",
-    "Maximum time to retry a request while there is no leader."],
+    "Maximum time to retry a request while there is no leader. A write that has waited this long for memory is dropped if its client has disconnected."],
   ["performance.grpc_keepalive_interval", "duration", "30s", "restart", "GRPCKeepaliveInterval",
     "Keepalive interval of idle gRPC connections; at least 1s."],
   ["performance.grpc_keepalive_timeout", "duration", "20s", "restart", "GRPCKeepaliveTimeout",

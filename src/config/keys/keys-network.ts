@@ -120,7 +120,7 @@ export const networkKeys = [
   ["dns_config.prefer_namespace", "bool", unset, "reload", "",
     "Reads `X` in `web.service.X.consul` as a namespace instead of a datacenter."],
   ["http_config.block_endpoints", "strings", [], "restart", "HTTPBlockEndpoints",
-    "Path prefixes for which the HTTP API returns 403. A path matches as sent or percent-decoded."],
+    "Path prefixes for which the HTTP API returns 403. A path matches as sent or percent-decoded. This blocks URLs, not keys: a transaction, or `?recurse` on a shorter prefix, still reaches them. Protect keys with ACLs."],
   ["http_config.allow_write_http_from", "strings", [], "restart", "AllowWriteHTTPFrom",
     "CIDR allowed to write through the HTTP API; all if unset. May be given several times.", "allow-write-http-from"],
   ["http_config.response_headers", "map", {}, "restart", "HTTPResponseHeaders",
