@@ -349,6 +349,7 @@ export class RequestStream {
         this.#send(frame, reply);
         if (reply.isComplete) break;
         await this.#frameRead?.promise;
+        await job.checkpoint("renderings");
       }
     } catch (error) {
       // No error response can follow a part of the reply.

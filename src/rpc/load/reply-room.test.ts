@@ -104,3 +104,17 @@ test.each([
   expect(clock.slicer.budgets().transfers.heldBytes).toBeLessThan(600_000);
   expect([await finish([calling]), clock.slicer.claimCount]).toEqual([[rowCount], 0]);
 });
+
+test("the frames of a long reply take turns", async () => {
+  const { clock, call, finish } = await connect(400);
+  const startJob = clock.slicer.startJob.bind(clock.slicer);
+  let turnCount = 0;
+  clock.slicer.startJob = (address) => {
+    const job = startJob(address);
+    const checkpoint = job.checkpoint.bind(job);
+    job.checkpoint = (queue) => checkpoint(queue).then(() => void (turnCount += 1));
+    return job;
+  };
+  await finish([call(new Scheduler(clock).startJob(""))]);
+  expect(turnCount).toBeGreaterThan(replyBytes / (256 * 1024));
+});
