@@ -354,6 +354,8 @@ class Session implements Disposable {
     // Also if the reload fails: a certificate that is missing may be written next.
     await this.#autoReload?.follow(next.config);
     const readTls = await preloadTls(tlsStanzasOf(next.config));
+    // The reads may have outlasted the agent.
+    if (this.#ending.signal.aborted) return;
     await running.reload({ ...next, readTls }, this.#prepareLogs(next.config));
     this.#log.info("Configuration reloaded");
   }
