@@ -2,6 +2,7 @@
  * Compares the servers' CPU time per operation between builds:
  *
  *     bun bench/cost/main.ts [PROGRAM...] [--rows put64,wake] [--rounds N] [--scale FACTOR] [--servers N]
+ *                            [--max-ratio RATIO]
  *
  * Ratios are to the first program; below 1 is cheaper. `bench/README.md` explains the method.
  */
@@ -14,6 +15,7 @@ import { LoopbackCluster } from "../support/loopback-cluster.ts";
 import { median, printHead, printRow, renderFigure } from "../support/table.ts";
 import { Connection } from "./connection.ts";
 import { loads, type Load, type Turn } from "./loads.ts";
+import { RatioLimit } from "./ratio-limit.ts";
 
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
@@ -21,11 +23,15 @@ const { values: options, positionals } = parseArgs({
     rows: { type: "string", default: Object.keys(loads).join() },
     rounds: { type: "string", default: "3" },
     scale: { type: "string", default: "1" },
+    "max-ratio": { type: "string" },
     servers: { type: "string", default: "3" },
   },
 });
 const programs = positionals.length === 0 ? [defaultProgram] : positionals.map((one) => resolve(one));
+const limit = new RatioLimit(options["max-ratio"], programs.length);
 const turnCount = Math.ceil(40 * Number(options.scale));
+/** An idle agent drops its compiled code 10 s after its start. That must not hit only some clusters amid a row. */
+const settleMs = 11_000;
 
 interface Subject {
   readonly turn: Turn;
@@ -80,6 +86,7 @@ for (let round = 0; round < Number(options.rounds); round += 1) {
     await cluster.start({ program, serverCount: Number(options.servers), config });
     clusters.push(cluster);
   }
+  await Bun.sleep(settleMs);
   for (const { load, rounds } of rows) rounds.push(await measure(clusters, load));
 }
 printHead(["row", "program", "cold µs", "warm µs", "warm ratio", "by round"]);
@@ -90,5 +97,8 @@ for (const { name, rounds } of rows) {
     const ratios = rounds.map(({ warm }) => (warm[at] ?? 0) / (warm[0] ?? 0));
     const byRound = ratios.map((one) => one.toFixed(3)).join(" ");
     printRow([name, program, cost("cold"), cost("warm"), median(ratios).toFixed(3), byRound]);
+    if (at > 0) limit.check(`${name} of ${program}`, median(ratios));
   }
 }
+for (const failure of limit.failures) console.error(failure);
+if (limit.failures.length > 0) process.exitCode = 1;
