@@ -84,6 +84,8 @@ export interface AgentProcessDeps {
 export interface AgentProcess {
   readonly agent: Agent;
   readonly quorum: AgentCore["quorum"];
+  /** Returns 0 on a client agent. */
+  appliedIndex(): number;
   /** Resolves when requests are no longer held for a sole voter's election. Never rejects. */
   readonly serving: Promise<void>;
   /**
@@ -304,6 +306,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   return {
     agent,
     quorum: core.quorum,
+    appliedIndex: () => core.consensus?.status().appliedIndex ?? 0,
     serving,
     reload: (next, applied) => applyReload(next, running, applied),
     leave: () => leaveCluster(assembly),

@@ -1,4 +1,4 @@
-/** Tests the memory release schedule, which depends only on CPU time and heap size. */
+/** Tests the memory release schedule, which depends only on CPU time, applied entries and heap size. */
 import { describe, expect, test } from "bun:test";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { MemoryReleaseSchedule, releaseMemoryWhenIdle } from "./memory-release.ts";
@@ -70,4 +70,21 @@ test("disposing stops the periodic check", () => {
   expect(clock.timerCount).toBe(1);
   giving[Symbol.dispose]();
   expect(clock.timerCount).toBe(0);
+});
+
+test.each([
+  [10, ["shrink", "release"]],
+  [500, []],
+])("a follower that applies %d entries a second with little CPU time runs %j", (rate, steps) => {
+  const times = new MemoryReleaseSchedule(0, { cpuMs: 0, heapBytes: smallHeap });
+  const due: string[] = [];
+  for (let nowMs = sweepMs; nowMs <= 60_000; nowMs += sweepMs) {
+    const step = times.sample(nowMs, {
+      cpuMs: 0,
+      heapBytes: smallHeap,
+      appliedIndex: (rate * nowMs) / 1_000,
+    });
+    if (step !== undefined) due.push(step);
+  }
+  expect(due).toEqual([...steps]);
 });

@@ -25,10 +25,14 @@ export interface Usage {
   /** Cumulative CPU time on all cores. */
   readonly cpuMs: number;
   readonly heapBytes: number;
+  /** Absent without a log. */
+  readonly appliedIndex?: number | undefined;
 }
 
 /** An idle agent uses about 0.5 % of a core, and a leader over 5 % while it recompiles after a shrink. */
 const quietShareMax = 0.1;
+/** A follower applies hundreds of entries a second within that share, and needs its compiled code for them. */
+const quietEntriesPerSecondMax = 50;
 const collectAfterMs = 10_000;
 const shrinkAfterMs = 30_000;
 const releaseAfterMs = 40_000;
@@ -38,7 +42,7 @@ const checkIntervalMs = 5_000;
 
 /** Decides which step is due. Has no access to the clock or the collector. */
 export class MemoryReleaseSchedule {
-  #last: { readonly nowMs: number; readonly cpuMs: number };
+  #last: { readonly nowMs: number; readonly cpuMs: number; readonly appliedIndex: number };
   #quietMs = 0;
   /** Steps run since the last busy period. */
   #done: readonly MemoryReleaseStep[] = [];
@@ -48,17 +52,19 @@ export class MemoryReleaseSchedule {
   #isAfterStep = true;
   #hasBeenBusy = false;
 
-  constructor(nowMs: number, { cpuMs }: Usage) {
-    this.#last = { nowMs, cpuMs };
+  constructor(nowMs: number, { cpuMs, appliedIndex = 0 }: Usage) {
+    this.#last = { nowMs, cpuMs, appliedIndex };
   }
 
   /** Records the usage and returns the step that is due. Call every few seconds. */
-  sample(nowMs: number, { cpuMs, heapBytes }: Usage): MemoryReleaseStep | undefined {
+  sample(nowMs: number, { cpuMs, heapBytes, appliedIndex = 0 }: Usage): MemoryReleaseStep | undefined {
     const sinceMs = nowMs - this.#last.nowMs;
-    const isBusy = cpuMs - this.#last.cpuMs > quietShareMax * sinceMs;
+    const isBusy =
+      cpuMs - this.#last.cpuMs > quietShareMax * sinceMs ||
+      appliedIndex - this.#last.appliedIndex > (quietEntriesPerSecondMax * sinceMs) / 1_000;
     // CPU used by the previous step does not count as a burst.
     const isBurst = isBusy && !this.#isAfterStep;
-    this.#last = { nowMs, cpuMs };
+    this.#last = { nowMs, cpuMs, appliedIndex };
     this.#isAfterStep = false;
     this.#hasBeenBusy ||= isBurst;
     if (isBurst) this.#done = [];
@@ -83,12 +89,12 @@ export class MemoryReleaseSchedule {
 }
 
 /** Checks periodically until disposed. Does nothing on Node, which does not expose its collector. */
-export function releaseMemoryWhenIdle(clock: Clock): Disposable {
+export function releaseMemoryWhenIdle(clock: Clock, appliedIndex?: () => number): Disposable {
   if (typeof Bun === "undefined") return { [Symbol.dispose]: () => undefined };
   const meter = new ProcessMeter();
-  const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage(meter));
+  const times = new MemoryReleaseSchedule(clock.monotonicMs(), usage(meter, appliedIndex?.()));
   return every(clock, checkIntervalMs, () => {
-    const step = times.sample(clock.monotonicMs(), usage(meter));
+    const step = times.sample(clock.monotonicMs(), usage(meter, appliedIndex?.()));
     if (step !== undefined) runStep(step);
   });
 }
@@ -110,7 +116,7 @@ function runStep(step: MemoryReleaseStep): void {
   }
 }
 
-function usage(meter: ProcessMeter): Usage {
+function usage(meter: ProcessMeter, appliedIndex: number | undefined): Usage {
   const { user, system } = process.cpuUsage();
-  return { cpuMs: (user + system) / 1_000, heapBytes: meter.memory().heapUsed };
+  return { cpuMs: (user + system) / 1_000, heapBytes: meter.memory().heapUsed, appliedIndex };
 }
