@@ -393,3 +393,20 @@ test("an alias host adds a second name for each gauge in the JSON only", () => {
   });
   expect(registry.prometheus()).not.toContain("web");
 });
+
+test("the last interval keeps its values while gauges and alternating series go on", () => {
+  const clock = new ManualClock();
+  const registry = new MetricsRegistry(clock);
+  const peers = Array.from({ length: 8 }, (_, at) => [{ name: "peer", value: String(at) }]);
+  const report = (value: number): void => {
+    registry.gauge("batch", value);
+    for (const [at, labels] of peers.entries()) registry.count("sent", at, labels);
+  };
+  for (const value of [1, 2, 3]) report(value);
+  clock.advance(10_000);
+  report(4);
+  expect(shown(registry)).toMatchObject({
+    Gauges: [{ Value: 3 }],
+    Counters: peers.map((_, at) => ({ Count: 3, Sum: 3 * at })),
+  });
+});

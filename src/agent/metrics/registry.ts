@@ -15,13 +15,15 @@ import { MetricsRing } from "./history.ts";
 import type { MetricsHistory } from "../../wire/api/responses.ts";
 import { lastingGauges } from "./lasting-gauges.ts";
 
-/** The series that a name last went to. Hot paths report the same labels each time, and so skip the lookups. */
+/** A series that a name recently went to. Hot paths report the same labels each time, and so skip the lookups. */
 interface LastSeries<Total extends Sample> {
   readonly labels: readonly MetricLabel[];
-  readonly generation: number;
   readonly running: Sample;
   readonly total: Total;
 }
+
+/** Label lists that are remembered for one name, such as one for each Raft peer. */
+const lastSeriesMax = 6;
 
 const noLabels: readonly MetricLabel[] = [];
 
@@ -63,10 +65,8 @@ export class MetricsRegistry implements Metrics {
   readonly #history = new MetricsRing();
   readonly #totals = { counters: new Map<string, Sample>(), samples: new Map<string, Summary>() };
   readonly #declared = new Map<string, Sample>();
-  readonly #lastCounters = new Map<string, LastSeries<Sample>>();
-  readonly #lastSamples = new Map<string, LastSeries<Summary>>();
-  /** Advances when series may have been evicted or replaced, which invalidates every `LastSeries`. */
-  #generation = 0;
+  readonly #lastCounters = new Map<string, LastSeries<Sample>[]>();
+  readonly #lastSamples = new Map<string, LastSeries<Summary>[]>();
   #weight = 1;
 
   constructor(clock: Clock, options: RegistryOptions = {}) {
@@ -97,7 +97,7 @@ export class MetricsRegistry implements Metrics {
 
   setFilter(filter: FilterRules): void {
     this.#filter = filter;
-    this.#generation += 1;
+    this.#forgetLastSeries();
     for (const names of Object.values(this.#names)) names.clear();
   }
 
@@ -112,8 +112,8 @@ export class MetricsRegistry implements Metrics {
 
   count(name: string, by = 1, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
-    const series =
-      this.#lastSeries(this.#lastCounters.get(name), labels, nowMs) ?? this.#counter(name, labels);
+    this.#at(nowMs);
+    const series = findSeries(this.#lastCounters.get(name), labels) ?? this.#counter(name, labels);
     if (series === undefined) return;
     const { running, total } = series;
     this.#measure(running, by, nowMs);
@@ -134,13 +134,21 @@ export class MetricsRegistry implements Metrics {
     const fullName = this.#fullName("gauge", name);
     if (fullName === undefined) return;
     const nowMs = this.#clock.wallMs();
-    added(this.#at(nowMs).gauges, this.#keyOf(fullName, labels), {
-      name: fullName,
-      labels,
-      value,
-      updatedMs: nowMs,
-      isLasting: lastingGauges.has(name),
-    });
+    const { gauges } = this.#at(nowMs);
+    const key = this.#keyOf(fullName, labels);
+    const gauge = gauges.get(key);
+    if (gauge === undefined)
+      added(gauges, key, {
+        name: fullName,
+        labels,
+        value,
+        updatedMs: nowMs,
+        isLasting: lastingGauges.has(name),
+      });
+    else {
+      gauge.value = value;
+      gauge.updatedMs = nowMs;
+    }
     if (this.#sinks.size > 0) this.#pass({ kind: "gauge", name: fullName, value, labels });
   }
 
@@ -153,7 +161,8 @@ export class MetricsRegistry implements Metrics {
 
   timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
-    const series = this.#lastSeries(this.#lastSamples.get(name), labels, nowMs) ?? this.#sample(name, labels);
+    this.#at(nowMs);
+    const series = findSeries(this.#lastSamples.get(name), labels) ?? this.#sample(name, labels);
     if (series === undefined) return;
     const { running, total } = series;
     this.#measure(running, ms, nowMs);
@@ -210,14 +219,10 @@ export class MetricsRegistry implements Metrics {
     return this.#at(nowMs).startMs + intervalMs - nowMs;
   }
 
-  /** Starts a new interval if one is due, and returns `last` if it still applies. */
-  #lastSeries<Total extends Sample>(
-    last: LastSeries<Total> | undefined,
-    labels: readonly MetricLabel[],
-    nowMs: number,
-  ): LastSeries<Total> | undefined {
-    this.#at(nowMs);
-    return last?.labels === labels && last.generation === this.#generation ? last : undefined;
+  /** Runs when series may have been evicted or replaced. */
+  #forgetLastSeries(): void {
+    this.#lastCounters.clear();
+    this.#lastSamples.clear();
   }
 
   /** Finds or creates a counter. Returns `undefined` if its name is filtered out. */
@@ -232,9 +237,9 @@ export class MetricsRegistry implements Metrics {
       this.#declared.get(key) ??
       renewed(totals, key) ??
       this.#added(totals, key, emptySample(fullName, labels));
-    const series = { labels, generation: this.#generation, running, total };
+    const series = { labels, running, total };
     // In a crowded table, every use must renew the series.
-    if (!hasTooManySeries(totals)) this.#lastCounters.set(name, series);
+    if (!hasTooManySeries(totals)) remember(this.#lastCounters, name, series);
     return series;
   }
 
@@ -249,13 +254,13 @@ export class MetricsRegistry implements Metrics {
     const total =
       totals.get(key) ??
       this.#added(totals, key, { ...emptySample(fullName, labels), recent: new RecentValues() });
-    const series = { labels, generation: this.#generation, running, total };
-    this.#lastSamples.set(name, series);
+    const series = { labels, running, total };
+    remember(this.#lastSamples, name, series);
     return series;
   }
 
   #added<T>(into: Map<string, T>, key: string, sample: T): T {
-    this.#generation += 1;
+    this.#forgetLastSeries();
     return added(into, key, sample);
   }
 
@@ -303,14 +308,18 @@ export class MetricsRegistry implements Metrics {
   }
 
   #at(nowMs: number): Interval {
-    if (nowMs >= this.#current.startMs && nowMs < this.#current.startMs + intervalMs) return this.#current;
-    this.#generation += 1;
+    const { startMs } = this.#current;
+    return nowMs >= startMs && nowMs < startMs + intervalMs ? this.#current : this.#startInterval();
+  }
+
+  #startInterval(): Interval {
+    this.#forgetLastSeries();
     this.#previous = this.#current;
     this.#history.add(this.#previous, (kind, name) => this.#fullName(kind, name));
     // Gauges stay until they are set again.
     this.#current = {
       ...emptyInterval(this.#intervalStart()),
-      gauges: new Map(this.#previous.gauges),
+      gauges: new Map(Array.from(this.#previous.gauges, ([key, gauge]) => [key, { ...gauge }])),
     };
     return this.#current;
   }
@@ -320,6 +329,20 @@ export class MetricsRegistry implements Metrics {
     const keys = getOrCreate(this.#labelKeys, labels, () => new Map());
     return getOrCreate(keys, name, () => seriesKey(name, labels));
   }
+}
+
+function findSeries<Total extends Sample>(
+  last: readonly LastSeries<Total>[] | undefined,
+  labels: readonly MetricLabel[],
+): LastSeries<Total> | undefined {
+  if (last !== undefined) for (const series of last) if (series.labels === labels) return series;
+  return undefined;
+}
+
+function remember<Series>(byName: Map<string, Series[]>, name: string, series: Series): void {
+  const last = byName.get(name);
+  if (last === undefined || last.length === lastSeriesMax) byName.set(name, [series]);
+  else last.push(series);
 }
 
 function emptyInterval(startMs: number): Interval {
