@@ -5,7 +5,8 @@
  *
  * Inputs accumulate until pending I/O is handled, so one step and one fsync serve everything that arrived together.
  * Two things are stepped earlier: a completed write, because clients are waiting for it, and a lone server's proposals
- * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest.
+ * in a long iteration, so that the disk writes one part of a batch while this thread reads the rest. In a
+ * cluster, proposals may wait longer: see `NextBatch`.
  */
 import { assert, must } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
@@ -16,10 +17,11 @@ import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { RaftCore } from "../core/core.ts";
 import type { Effects, Input, Leadership, Outgoing } from "../core/effects.ts";
-import type { SnapshotMetadata } from "../core/entry.ts";
+import type { Entry, SnapshotMetadata } from "../core/entry.ts";
 import type { RaftOptions } from "../core/options.ts";
 import type { Rules } from "../core/rules.ts";
 import { Applier, type UserSnapshot } from "./applier.ts";
+import { NextBatch } from "./batching/next-batch.ts";
 import { Compactor } from "./compaction/compactor.ts";
 import { defaultSchedule } from "./compaction/policy.ts";
 import type { Commands } from "./commands.ts";
@@ -116,6 +118,7 @@ export class Driver {
   readonly #inbound: Inbound;
   readonly #progress = new LogProgress();
   readonly #meter: RaftMeter;
+  readonly #nextBatch: NextBatch;
   #sampling: Disposable | undefined;
   #inputs: Input[] = [];
   /** Arrival time of the oldest proposal in `#inputs`. */
@@ -145,6 +148,7 @@ export class Driver {
     this.#violations = new ViolationReporter(deps);
     const input = (one: Input): void => this.input(one);
     const failed = (error: unknown): void => this.#fail(error);
+    this.#nextBatch = new NextBatch(clock, input);
     const mayHoldUp = (): boolean => deps.core.isAlone;
     this.#commits = new CommitQueue(
       { store: deps.store, clock, mayBlock: mayHoldUp, meter: this.#meter },
@@ -212,6 +216,11 @@ export class Driver {
     return this.#isStopped;
   }
 
+  get #uncommittedCount(): number {
+    const { appliedIndex, backlog } = this.applier;
+    return this.#isLeading ? this.#progress.appendedIndex - appliedIndex - backlog : 0;
+  }
+
   /** Starts serving peers and runs the first step. */
   start(): void {
     this.#serving = this.#deps.transport.serve(this.#inbound);
@@ -224,15 +233,20 @@ export class Driver {
   /** Queues an input for the next step. Ignored once stopped. */
   input(input: Input): void {
     if (this.#isStopped) return;
+    // A transfer, a restore or a change of the members must not overtake a proposal.
+    if (input.kind !== "response") this.#nextBatch.release();
     this.#inputs.push(input);
     this.schedule();
   }
 
   /** Like `input`, but a lone server steps at once if its disk is idle and a proposal has waited for `batchMsMax`. */
   propose(proposal: Extract<Input, { kind: "propose" }>, nowMs: MonotonicMs): void {
+    // A batch that is about to leave takes all further proposals along.
+    if (!this.#deps.core.isAlone)
+      return this.#inputs.at(-1)?.kind === "propose"
+        ? this.input(proposal)
+        : this.#nextBatch.add(proposal, this.#uncommittedCount);
     this.input(proposal);
-    // In a cluster, each batch also costs a message and a write for every follower.
-    if (!this.#deps.core.isAlone) return;
     this.#batchStartMs ??= nowMs;
     if (nowMs - this.#batchStartMs < batchMsMax || this.#commits.isRunning) return;
     this.#batchStartMs = undefined;
@@ -286,6 +300,7 @@ export class Driver {
     this.#sampling?.[Symbol.dispose]();
     this.#serving?.[Symbol.dispose]();
     this.#timer?.handle[Symbol.dispose]();
+    this.#nextBatch.release();
     this.#inputs = [];
     this.#inbound.stop();
     this.#outbound.stop();
@@ -363,8 +378,7 @@ export class Driver {
     this.#sendAll(effects.send);
     if (effects.write !== undefined) {
       this.#commits.push(effects.write);
-      this.#trackWrite(effects.write.entries.at(-1)?.index);
-      this.#measureWrite(effects.write.entries.length);
+      if (this.#isLeading) this.#measureWrite(effects.write.entries);
     }
     if (effects.sendAfterWrite.length > 0) {
       this.#commits.afterWrites(() => this.#sendAll(effects.sendAfterWrite));
@@ -395,6 +409,7 @@ export class Driver {
       this.#hasMoreCommitted = true;
       this.#fetchCommitted();
     }
+    this.#nextBatch.releaseIfDue(this.#uncommittedCount);
     this.#wakeAt(effects.wakeAtMs);
     this.#reportWait();
     this.#meter.main.end();
@@ -414,24 +429,23 @@ export class Driver {
     );
   }
 
-  #trackWrite(lastIndex: number | undefined): void {
-    if (!this.#isLeading || lastIndex === undefined) return;
-    this.#progress.appendedIndex = lastIndex;
-    this.#commits.afterWrites(() => void (this.#progress.durableIndex = lastIndex));
-  }
-
   #reportWait(): void {
     const { logWaits } = this.#deps.clock.slicer.load;
     logWaits.enter(this.#isLeading ? this.#progress.causeOf(this.applier) : undefined);
   }
 
   /** Records the leader's batch size and write latency. */
-  #measureWrite(entryCount: number): void {
-    if (!this.#isLeading || entryCount === 0) return;
+  #measureWrite(entries: readonly Entry[]): void {
+    const lastIndex = entries.at(-1)?.index;
+    if (lastIndex === undefined) return;
     const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
-    metrics.gauge("raft.leader.dispatchNumLogs", entryCount);
-    this.#commits.afterWrites(() => metrics.timer("raft.leader.dispatchLog", clock.monotonicMs() - startMs));
+    this.#progress.appendedIndex = lastIndex;
+    metrics.gauge("raft.leader.dispatchNumLogs", entries.length);
+    this.#commits.afterWrites(() => {
+      this.#progress.durableIndex = lastIndex;
+      metrics.timer("raft.leader.dispatchLog", clock.monotonicMs() - startMs);
+    });
   }
 
   #sendAll(all: readonly Outgoing[]): void {
