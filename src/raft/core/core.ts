@@ -474,7 +474,8 @@ export class RaftCore {
     if (hardState === undefined && !log.isDirty) return undefined;
     this.#writeToken += 1;
     if (hardState !== undefined) this.#voteToken = this.#writeToken;
-    return { token: this.#writeToken, hardState, ...log.takeDelta(this.#writeToken) };
+    const { restartAfter, truncateFrom, entries } = log.takeDelta(this.#writeToken);
+    return { token: this.#writeToken, hardState, restartAfter, truncateFrom, entries };
   }
 
   #role(): Role {

@@ -38,10 +38,12 @@ export interface StepEnd {
   readonly isWriting: boolean;
 }
 
-const none: readonly never[] = Object.freeze([]);
+/** Not frozen: iterating a frozen array takes a slow path. */
+const none: readonly never[] = [];
 
+/** Empties the list. Most have at most one element, which needs no call into the runtime. */
 function take<T>(list: T[]): readonly T[] {
-  return list.length === 0 ? none : list.splice(0);
+  return list.length === 0 ? none : list.length === 1 ? [list.pop() as T] : list.splice(0);
 }
 
 /** One per core. Request IDs start at 1 and are never reused, so a late response cannot match a newer request. */
@@ -143,7 +145,7 @@ export class Outbox {
   /** Returns and clears the collected effects. */
   drain(end: StepEnd): Effects {
     // Without a pending write, held messages can be sent immediately.
-    if (!end.isWriting) this.#send.push(...this.#sendAfterWrite.splice(0));
+    if (!end.isWriting && this.#sendAfterWrite.length > 0) this.#send.push(...this.#sendAfterWrite.splice(0));
     const effects: Effects = {
       send: take(this.#send),
       write: end.write,

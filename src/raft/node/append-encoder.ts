@@ -20,11 +20,15 @@ interface EncodedRequest {
 export class AppendEncoder {
   #window: EncodedRequest[] = [];
   #windowBytes = 0;
+  #highestIndex = 0;
 
   /** Returns the encoded request. The caller must not modify it. */
   encode(message: AppendEntriesRequest): Uint8Array {
     if (message.entries.length === 0) return encodeRequest(message);
-    const known = this.#window.find((one) => isSame(one.message, message));
+    // The first follower's request is newer than all, and needs no search.
+    const isNew = message.prevLogIndex > this.#highestIndex;
+    const known = isNew ? undefined : this.#window.findLast((one) => isSame(one.message, message));
+    if (isNew) this.#highestIndex = message.prevLogIndex;
     if (known !== undefined) return known.bytes;
     const bytes = encodeRequest(message);
     this.#window.push({ message, bytes });

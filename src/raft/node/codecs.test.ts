@@ -7,7 +7,8 @@ import { logIndex, term } from "../../domain/log-index.ts";
 import { serverId } from "../core/entry.ts";
 import { ChunkAssembler, chunkBytes, decodeChunkInfo, encodeChunkInfo, toChunks } from "./chunking.ts";
 import { configurationCodec } from "./configuration-codec.ts";
-import { decodeEntry, encodeEntries } from "./entry-codec.ts";
+import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
+import { decodeEntry, encodeEntry } from "./entry-codec.ts";
 import { vectorsOf } from "../../../tools/recordings.ts";
 
 interface LogVector {
@@ -25,7 +26,9 @@ test("Consul's stored entries round-trip byte for byte", () => {
     const bytes = Uint8Array.from(Buffer.from(one.boltdb_value_hex!, "hex"));
     const entry = decodeEntry(bytes);
     expect([entry.index, entry.term, entry.type] as number[]).toEqual([one.index!, one.term, one.log_type]);
-    expect(Buffer.from(encodeEntries([entry])[0]!).toString("hex")).toBe(one.boltdb_value_hex!);
+    const writer = new MsgpackWriter();
+    encodeEntry(writer, entry);
+    expect(Buffer.from(writer.take()).toString("hex")).toBe(one.boltdb_value_hex!);
     if (one.log_type !== 5) continue;
     const configuration = configurationCodec.decode(entry.data);
     expect(configuration.servers[0]).toMatchObject({ address: "127.0.0.1:21340", suffrage: "voter" });

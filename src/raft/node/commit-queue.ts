@@ -151,9 +151,10 @@ export class CommitQueue {
   #takeWrites(): readonly LogWrite[] {
     const writes = this.#waiting;
     this.#waiting = [];
-    for (const [at, write] of writes.entries()) {
+    for (const write of writes) {
       const count = firstPartLength(write);
       if (count === write.entries.length) continue;
+      const at = writes.indexOf(write);
       this.#waiting = [{ ...write, entries: write.entries.slice(count) }, ...writes.slice(at + 1)];
       return [
         ...writes.slice(0, at),
@@ -236,9 +237,7 @@ export class CommitQueue {
   }
 
   #release(): void {
-    let count = 0;
-    while (count < this.#held.length && (this.#held[count]?.token ?? 0) <= this.#durable) count += 1;
-    for (const held of this.#held.splice(0, count)) held.run();
+    while ((this.#held[0]?.token ?? Infinity) <= this.#durable) this.#held.shift()?.run();
   }
 }
 

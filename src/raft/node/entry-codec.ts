@@ -1,7 +1,7 @@
 /** Encodes entries for the disk and the wire as hashicorp/raft's `Log` struct. Source: protocol/raft.md §2, §5. */
 import { DecodeError } from "../../lib/errors.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
-import { MsgpackWriter } from "../../wire/msgpack/writer.ts";
+import type { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import { decodeMsgpack, type Infer } from "../../wire/schema/codec.ts";
 import { bytes, counter } from "../../wire/schema/scalars.ts";
 import { struct } from "../../wire/schema/struct.ts";
@@ -18,12 +18,10 @@ export const logStruct = struct("Log", {
 });
 export type LogStruct = Infer<typeof logStruct>;
 
-/** Maximum encoding overhead of an entry without extensions. */
-const logOverheadBytes = 96;
 const noBytes = new Uint8Array(0);
 
 /** Converts an entry to the wire struct. Empty data becomes nil, as in Consul. */
-export function toLogStruct(entry: Entry): LogStruct {
+function toLogStruct(entry: Entry): LogStruct {
   return {
     Data: entry.data.length === 0 ? null : entry.data,
     Extensions: entry.extensions === undefined || entry.extensions.length === 0 ? null : entry.extensions,
@@ -46,18 +44,8 @@ export function fromLogStruct(log: LogStruct): Entry {
     : { ...entry, extensions: log.Extensions };
 }
 
-/** Encodes entries as MessagePack into one shared buffer, because an allocation per entry would dominate the cost. */
-export function encodeEntries(entries: readonly Entry[]): readonly Uint8Array[] {
-  const room = entries.reduce((sum, entry) => sum + entry.data.length + logOverheadBytes, 0);
-  const writer = new MsgpackWriter(room);
-  const ends = entries.map((entry) => {
-    logStruct.encode(writer, toLogStruct(entry));
-    return writer.length;
-  });
-  const all = writer.take();
-  // A view makes the runtime move a small array into a buffer of its own.
-  if (ends.length === 1) return [all];
-  return ends.map((end, at) => all.subarray(ends[at - 1] ?? 0, end));
+export function encodeEntry(writer: MsgpackWriter, entry: Entry): void {
+  logStruct.encode(writer, toLogStruct(entry));
 }
 
 /** Decodes one entry; `data` aliases `encoded`. Throws `DecodeError`. */
@@ -68,4 +56,4 @@ export function decodeEntry(encoded: Uint8Array): Entry {
 }
 
 /** Entry codec for log stores, in hashicorp/raft's format. */
-export const entryCodec: EntryCodec = { encodeAll: encodeEntries, decode: decodeEntry };
+export const entryCodec: EntryCodec = { encode: encodeEntry, decode: decodeEntry };

@@ -5,6 +5,7 @@
  * into the next one, so that they share one fsync.
  */
 import type { LogIndex } from "../../domain/log-index.ts";
+import type { MsgpackWriter } from "../../wire/msgpack/writer.ts";
 import type { Entry, HardState, LogView } from "../core/entry.ts";
 import type { LogWrite } from "../core/effects.ts";
 import type { Integrity } from "./integrity.ts";
@@ -51,8 +52,7 @@ export interface LogStore extends LogView {
 
 /** On-disk entry format, injected into a store. */
 export interface EntryCodec {
-  /** One encoding for each entry, in order; they may share a buffer. */
-  encodeAll(entries: readonly Entry[]): readonly Uint8Array[];
+  encode(writer: MsgpackWriter, entry: Entry): void;
   /** `data` aliases `encoded`. Throws `DecodeError`. */
   decode(encoded: Uint8Array): Entry;
 }

@@ -4,6 +4,9 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Connection, ConnectionHandler, NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
+/** The socket needs a `Buffer`. A view of so small an array costs more than a copy, since it has no `ArrayBuffer` yet. */
+const copiedBytesMax = 1_000;
+
 /** Takes ownership of the socket and forwards its events to the handler. */
 export class SocketConnection implements Connection {
   readonly local: NetAddress;
@@ -76,7 +79,7 @@ export class SocketConnection implements Connection {
 
   write(bytes: Uint8Array): boolean {
     if (this.#isClosed || this.#socket.destroyed) return true;
-    return this.#socket.write(bytes);
+    return this.#socket.write(bytes.length <= copiedBytesMax ? Buffer.from(bytes) : bytes);
   }
 
   end(): void {

@@ -153,7 +153,7 @@ class DiskFile implements LogFile {
 
   async write(at: number, bytes: Uint8Array): Promise<void> {
     for (let done = 0; done < bytes.length;) {
-      done += await this.#writeSome(bytes.subarray(done), at + done);
+      done += await this.#writeSome(done === 0 ? bytes : bytes.subarray(done), at + done);
     }
     const finishing = finishWrite(this.#fd);
     if (finishing !== undefined) await finishing;

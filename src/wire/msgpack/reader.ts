@@ -14,6 +14,8 @@ import { kindOfTag, sizeOfTag, type MsgpackKind } from "./tags.ts";
 const nestingMax = 64;
 /** Maximum number of unknown field names that one reader records. */
 const unknownFieldsMax = 32;
+/** A new array up to this size has no `ArrayBuffer`. Its first view allocates one, which costs more than a copy. */
+const inlineBytesMax = 1_000;
 const emptyRaw = 0xa0;
 
 /**
@@ -245,7 +247,9 @@ export class MsgpackReader {
     const length = this.#bytesLength(tag);
     const start = this.#need(length);
     if (length <= shortBytesMax) return shortCopy(this.#bytes, start, length);
-    return this.#bytes.subarray(start, start + length);
+    const input = this.#bytes;
+    const isCopied = this.origin === "input" && input.length <= inlineBytesMax;
+    return isCopied ? input.slice(start, start + length) : input.subarray(start, start + length);
   }
 
   /** Returns a reader of the MessagePack inside the next byte value. */

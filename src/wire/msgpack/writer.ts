@@ -114,6 +114,28 @@ export class MsgpackWriter {
     return taken;
   }
 
+  /** Returns a writable view of the output, which is valid until the next write or `take`. */
+  view(start = 0): Uint8Array {
+    return this.#bytes.subarray(start, this.#at);
+  }
+
+  /** Discards the output and keeps the buffer. */
+  rewind(): void {
+    this.#at = 0;
+  }
+
+  /** Appends zero bytes. */
+  zeros(count: number): void {
+    this.#reserve(count);
+    this.#bytes.fill(0, this.#at, this.#at + count);
+    this.#at += count;
+  }
+
+  /** Overwrites four bytes of the output with a little-endian integer. */
+  patch(at: number, value: number): void {
+    this.#view.setUint32(at, value, true);
+  }
+
   #reserve(count: number): void {
     if (this.#at + count > this.#size) this.#grow(count);
   }

@@ -15,4 +15,6 @@ export const unusedFields: ReadonlySet<string> = new Set([
   "NodeMetaFilters",
   "PeerName",
   "Source",
+  // Our checksum of a Raft message, which the transport has verified
+  "CRC",
 ]);

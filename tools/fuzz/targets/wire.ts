@@ -24,6 +24,7 @@ import { HealthRequest } from "../../../src/wire/grpc/health.ts";
 import { ChunkedDecoder } from "../../../src/wire/http/chunked.ts";
 import { RequestHeadParser } from "../../../src/wire/http/request-head.ts";
 import { MsgpackReader } from "../../../src/wire/msgpack/reader.ts";
+import { MsgpackWriter } from "../../../src/wire/msgpack/writer.ts";
 import { decodeProto } from "../../../src/wire/protobuf/decode.ts";
 import { PairReader, readRequestHeader, readResponseHeader } from "../../../src/wire/rpc/framing.ts";
 import { readFullArchive } from "../../../src/wire/snapshot/archive.ts";
@@ -121,7 +122,7 @@ export const wireTargets: readonly FuzzTargetPlan[] = [
     { name: "raft-entry", form: "msgpack", seeds: () => [...raftBytes(), ...vectorBytes("fsm_log.json")] },
     (input) => {
       const entry = decodeEntry(input);
-      entryCodec.encodeAll([entry]);
+      entryCodec.encode(new MsgpackWriter(), entry);
     },
   ),
   pure({ name: "raft-configuration", form: "msgpack", seeds: raftBytes }, (input) => {

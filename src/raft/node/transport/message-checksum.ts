@@ -16,22 +16,23 @@ const fixMap = { empty: 0x80, full: 0x8f } as const;
 
 /** Returns the writer's bytes, which end in a map that starts at offset `mapStart`, with the field added. */
 export function takeWithChecksum(writer: MsgpackWriter, mapStart: number): Uint8Array {
-  for (let at = 0; at < fieldBytes; at += 1) writer.byte(fieldStart[at] ?? 0);
-  const bytes = writer.take();
-  const header = bytes[mapStart] ?? 0;
+  const map = writer.view(mapStart);
+  const header = map[0] ?? 0;
   assert(header >= fixMap.empty && header < fixMap.full, "a message is a map of fewer than 15 fields");
-  bytes[mapStart] = header + 1;
-  const sum = crc32(bytes.subarray(mapStart, -fieldBytes));
-  for (let at = 1; at <= 4; at += 1) bytes[bytes.length - at] = sum >>> (8 * (at - 1));
-  return bytes;
+  map[0] = header + 1;
+  const sum = crc32(map);
+  writer.raw(fieldStart);
+  for (let shift = 24; shift >= 0; shift -= 8) writer.byte(sum >>> shift);
+  return writer.take();
 }
 
-/** Throws `DecodeError` if the encoded map has a checksum that does not match. */
-export function verifyChecksum(map: Uint8Array): void {
+/** Throws `DecodeError` if the encoded map from offset `mapStart` on has a checksum that does not match. */
+export function verifyChecksum(map: Uint8Array, mapStart: number): void {
   const start = map.length - fieldBytes;
-  if (start < 0 || fieldStart.some((byte, at) => map[start + at] !== byte)) return;
+  if (start < mapStart) return;
+  for (let at = 0; at < fieldStart.length; at += 1) if (map[start + at] !== fieldStart[at]) return;
   let sum = 0;
   for (let at = map.length - 4; at < map.length; at += 1) sum = sum * 256 + (map[at] ?? 0);
-  if (sum !== crc32(map.subarray(0, start)))
+  if (sum !== crc32(map.subarray(mapStart, start)))
     throw new DecodeError("raft: a message was damaged in transit: its checksum does not match");
 }

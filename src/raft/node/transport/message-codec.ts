@@ -29,7 +29,7 @@ import type {
   RaftResponse,
 } from "../../core/messages.ts";
 import { configurationCodec, encodeLegacyPeers } from "../configuration-codec.ts";
-import { fromLogStruct, logStruct, toLogStruct } from "../entry-codec.ts";
+import { encodeEntry, fromLogStruct, logStruct } from "../entry-codec.ts";
 import { takeWithChecksum, verifyChecksum } from "./message-checksum.ts";
 import type { TransportReply } from "./transport.ts";
 
@@ -69,7 +69,7 @@ const entriesCodec: Codec<readonly Entry[] | null> = {
   encode: (writer, entries) => {
     if (entries === null) return writer.nil();
     writer.arrayHeader(entries.length);
-    for (const entry of entries) logStruct.encode(writer, toLogStruct(entry));
+    for (const entry of entries) encodeEntry(writer, entry);
   },
   decode: (reader) => {
     const count = reader.arrayHeader();
@@ -202,7 +202,7 @@ export function encodeRequest(message: RaftRequest): Uint8Array {
 
 /** Decodes a request body, which must fill `body`. Entries alias it. Throws `DecodeError`. */
 export function decodeRequest(kind: RaftRequest["kind"], body: Uint8Array): RaftRequest {
-  verifyChecksum(body);
+  verifyChecksum(body, 0);
   const reader = new MsgpackReader(body);
   const message = readRequest(kind, reader);
   reader.expectEnd();
@@ -230,7 +230,7 @@ export function decodeReply(kind: RaftRequest["kind"], reply: Uint8Array): Trans
     reader.expectEnd();
     return { kind: "error", error };
   }
-  verifyChecksum(reply.subarray(noErrorBytes));
+  verifyChecksum(reply, noErrorBytes);
   const message = readResponse(kind, reader);
   reader.expectEnd();
   return { kind: "response", message };

@@ -84,7 +84,7 @@ export class NetTransport implements Transport {
   readonly #violations: ViolationReporter;
   readonly #preamble: Uint8Array;
   readonly #peers = new Map<string, Peer>();
-  readonly #unflushed = new Set<RequestLane>();
+  #unflushed: RequestLane[] = [];
   readonly #appends = new AppendEncoder();
   readonly #inbound = new Set<InboundConnection>();
   readonly #snapshots = new Set<Connection>();
@@ -117,7 +117,7 @@ export class NetTransport implements Transport {
 
   flush(): void {
     for (const lane of this.#unflushed) lane.flush();
-    this.#unflushed.clear();
+    this.#unflushed = [];
   }
 
   async sendSnapshot(to: Destination, transfer: SnapshotTransfer): Promise<TransportResult> {
@@ -178,7 +178,7 @@ export class NetTransport implements Transport {
     this.#handler = undefined;
     this.#sweep?.[Symbol.dispose]();
     this.#sweep = undefined;
-    this.#unflushed.clear();
+    this.#unflushed = [];
     for (const peer of this.#peers.values()) closePeer(peer);
     this.#peers.clear();
     for (const connection of this.#snapshots) connection.destroy();
@@ -186,7 +186,7 @@ export class NetTransport implements Transport {
   }
 
   #sendOn(lane: RequestLane, request: LaneRequest): Promise<TransportResult> {
-    this.#unflushed.add(lane);
+    this.#unflushed.push(lane);
     return lane.send(request).then(toTransportResult);
   }
 

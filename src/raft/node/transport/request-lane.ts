@@ -160,7 +160,7 @@ export class RequestLane {
     this.#lastReceivedMs = this.#deps.clock.monotonicMs();
     this.#received.push(bytes);
     try {
-      for (;;) {
+      while (this.#received.length > 0) {
         const end = this.#scanner.scan(this.#received.bytes);
         if (end === undefined) break;
         this.#handleResponse(this.#received.take(end));

@@ -9,7 +9,7 @@
 import { damageOf } from "../error.ts";
 import { InlineWrites } from "./inline-writes.ts";
 import type { RecordRange } from "./layout.ts";
-import { RecordWriter, type LoggedCommit } from "./record.ts";
+import { RecordWriter, type EncodedCommit } from "./record.ts";
 import { consecutiveRecords } from "./scan.ts";
 import type { SegmentFiles } from "./segment-files.ts";
 
@@ -31,12 +31,12 @@ export class Journal implements JournalPosition {
   /** Set only to a segment that the durable manifest lists as the next. */
   next: number | undefined;
   readonly #files: SegmentFiles;
-  readonly #writer: RecordWriter;
+  readonly writer: RecordWriter;
   readonly #inline = new InlineWrites();
 
   constructor(files: SegmentFiles, { active, offset, next }: JournalPosition) {
     this.#files = files;
-    this.#writer = new RecordWriter(files.options.nonce);
+    this.writer = new RecordWriter(files.options.nonce, files.options.codec);
     this.active = active;
     this.offset = offset;
     this.next = next;
@@ -46,12 +46,12 @@ export class Journal implements JournalPosition {
    * Writes a commit, and returns its position, as a promise unless it is durable already. Throws or rejects with the
    * system's error. The caller passes the position to `advance`. For `mayBlock`, see `LogCommit`.
    */
-  append(sequence: number, commit: LoggedCommit, mayBlock = true): RecordRange | Promise<RecordRange> {
+  append(commit: EncodedCommit, mayBlock = true): RecordRange | Promise<RecordRange> {
     if (this.offset >= this.#files.options.segmentBytes && this.next !== undefined)
       [this.active, this.offset, this.next] = [this.next, 0, undefined];
     const { active: segment, offset: start } = this;
     const file = this.#files.get(segment);
-    const record = this.#writer.encode(sequence, commit);
+    const { record } = commit;
     const bytes = start + record.length <= file.size ? record : this.#withGrowth(record);
     const write = { startMs: performance.now(), entryCount: commit.entryCount, bytes: bytes.length };
     const done = (): RecordRange => {

@@ -7,6 +7,7 @@
 import { assert } from "../../../lib/assert.ts";
 import { logIndex, type LogIndex } from "../../../domain/log-index.ts";
 import type { HardState } from "../../../raft/core/entry.ts";
+import type { LogCommit } from "../../../raft/node/log-store.ts";
 import type { LoggedCommit } from "./record.ts";
 
 export const extentBytes = 262_144;
@@ -41,7 +42,7 @@ export interface Extent extends RecordRange {
 }
 
 /** Returns the state after the next commit, or `undefined` if that is not contiguous with the log. */
-export function stateAfter(state: LogState, commit: LoggedCommit): LogState | undefined {
+export function stateAfter(state: LogState, commit: LogCommit): LogState | undefined {
   let first: number = state.firstIndex;
   let last: number = state.lastIndex;
   let { hardState } = state;
@@ -55,7 +56,7 @@ export function stateAfter(state: LogState, commit: LoggedCommit): LogState | un
       if (truncateFrom < first) return undefined;
       last = truncateFrom - 1;
     }
-    for (const { entry } of entries) {
+    for (const entry of entries) {
       if (entry.index !== last + 1) return undefined;
       last += 1;
     }
@@ -98,7 +99,7 @@ export class LogLayout {
     for (const { restartAfter, truncateFrom, entries } of commit.changes) {
       if (restartAfter !== undefined) [this.#extents, first] = [[], Infinity];
       if (truncateFrom !== undefined) this.#extents = clip(this.#extents, 0, truncateFrom - 1);
-      first = Math.min(first, entries[0]?.entry.index ?? Infinity);
+      first = Math.min(first, entries[0]?.index ?? Infinity);
     }
     if (first <= after.lastIndex) {
       const { segment, start, end } = record;

@@ -50,7 +50,7 @@ function readRun(
       // A lost write leaves a record from an earlier use of the file.
       if (record.head.sequence < sequence) break;
       for (const change of decodeRecord(record.bytes, record.head, codec).changes) {
-        for (const { entry } of change.entries) {
+        for (const entry of change.entries) {
           if (entry.index < first || entry.index > last) continue;
           // An index that comes again follows a truncation.
           const position = entry.index - (entries[0]?.index ?? Infinity);

@@ -1,4 +1,4 @@
-/** The newest entries of the log in memory, so that applying and replicating them reads no file. */
+/** The newest entries of the log in memory, so that applying, replicating and packing them reads no file. */
 import type { Entry } from "../../../raft/core/entry.ts";
 import type { LoggedCommit } from "./record.ts";
 
@@ -26,11 +26,19 @@ export class RecentEntries {
     return this.#entries[index - this.firstIndex];
   }
 
+  /** Returns `undefined` if the first of these entries is no longer held. */
+  range(first: number, last: number): readonly Entry[] | undefined {
+    const { firstIndex } = this;
+    return first < firstIndex
+      ? undefined
+      : this.#entries.slice(first - firstIndex, Math.max(first, last + 1) - firstIndex);
+  }
+
   add({ changes }: LoggedCommit): void {
     for (const { restartAfter, truncateFrom, entries } of changes) {
       if (restartAfter !== undefined) this.#keep(0, 0);
       if (truncateFrom !== undefined) this.#keep(0, Math.max(0, truncateFrom - this.firstIndex));
-      for (const { entry } of entries) {
+      for (const entry of entries) {
         this.#entries.push(entry);
         this.#bytes += bytesOf(entry);
       }

@@ -8,11 +8,11 @@
  * Integers are little-endian. The sequence increases by one per commit across all segments, so a stale record in a
  * reused block has a lower sequence. The nonce prevents client data from being mistaken for a record.
  */
-import { must } from "../../../lib/assert.ts";
+import { MsgpackWriter } from "../../../wire/msgpack/writer.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { logIndex, term, type LogIndex } from "../../../domain/log-index.ts";
 import type { Entry, HardState, LogEnd } from "../../../raft/core/entry.ts";
-import type { EntryCodec, LogCommit } from "../../../raft/node/log-store.ts";
+import type { EntryCodec, LogChange, LogCommit } from "../../../raft/node/log-store.ts";
 import { crc32 } from "../../../lib/bytes/native-crc32.ts";
 
 /** Record alignment: one physical sector and one page of the page cache. */
@@ -38,142 +38,103 @@ const kinds = {
 const utf8 = new TextEncoder();
 const fromUtf8 = new TextDecoder();
 
-/** An entry with its on-disk encoding. The buffer is immutable. */
-export interface LoggedEntry {
-  readonly entry: Entry;
-  readonly encoded: Uint8Array;
-}
-
-/** A change whose entries have been encoded. */
-export interface LoggedChange {
-  readonly hardState: HardState | undefined;
-  readonly restartAfter: LogIndex | undefined;
-  readonly truncateFrom: LogIndex | undefined;
-  readonly entries: readonly LoggedEntry[];
-}
-
-/** A commit whose entries have been encoded. */
-export interface LoggedCommit {
-  readonly changes: readonly LoggedChange[];
-  readonly compactThrough: LogIndex | undefined;
+/** A commit as a record holds it. */
+export interface LoggedCommit extends Pick<LogCommit, "changes" | "compactThrough"> {
   readonly entryCount: number;
   /** Total size of the encoded entries. */
   readonly bytes: number;
 }
 
-/** Encodes the entries of a commit. */
-export function toLoggedCommit(commit: LogCommit, codec: EntryCodec): LoggedCommit {
-  let bytes = 0;
-  let entryCount = 0;
-  const changes = commit.changes.map(({ hardState, restartAfter, truncateFrom, entries }) => {
-    const encodings = codec.encodeAll(entries);
-    const logged = entries.map((entry, at) => {
-      const encoded = must(encodings[at], "every entry has been encoded");
-      bytes += encoded.length;
-      return { entry, encoded };
-    });
-    entryCount += logged.length;
-    return { hardState, restartAfter, truncateFrom, entries: logged };
-  });
-  return { changes, compactThrough: commit.compactThrough, entryCount, bytes };
+export interface EncodedCommit extends LoggedCommit {
+  /** Padded to whole blocks. Valid until its writer encodes the next. */
+  readonly record: Uint8Array;
 }
 
-/** Encodes records into a reusable buffer. */
+/** Encodes records, with their entries, straight into a reusable buffer. */
 export class RecordWriter {
   readonly #nonce: Uint8Array;
-  #buffer = new Uint8Array(16 * blockBytes);
-  #view = new DataView(this.#buffer.buffer);
-  #at = 0;
+  readonly #codec: EntryCodec;
+  #output = new MsgpackWriter();
   #operations = 0;
 
-  constructor(nonce: Uint8Array) {
+  constructor(nonce: Uint8Array, codec: EntryCodec) {
     this.#nonce = nonce;
+    this.#codec = codec;
   }
 
-  /** Returns the record, padded to whole blocks. Valid until the next call. */
-  encode(sequence: number, commit: LoggedCommit): Uint8Array {
-    this.#at = headerBytes;
+  encode(sequence: number, { changes, compactThrough }: LogCommit): EncodedCommit {
+    this.#begin(sequence);
+    let entryCount = 0;
+    let bytes = 0;
+    for (const { hardState, restartAfter, truncateFrom, entries } of changes) {
+      if (hardState !== undefined) this.#hardState(hardState);
+      if (restartAfter !== undefined) this.#index(kinds.restartAfter, restartAfter);
+      if (truncateFrom !== undefined) this.#index(kinds.truncateFrom, truncateFrom);
+      for (const entry of entries) bytes += this.#entry(entry);
+      entryCount += entries.length;
+    }
+    if (compactThrough !== undefined) this.#index(kinds.compactThrough, compactThrough);
+    return { changes, compactThrough, entryCount, bytes, record: this.#finish() };
+  }
+
+  /** Writes the header. `#finish` fills in the length, the operations and the checksum. */
+  #begin(sequence: number): void {
+    this.#output.rewind();
     this.#operations = 0;
-    for (const change of commit.changes) this.#change(change);
-    if (commit.compactThrough !== undefined) this.#index(kinds.compactThrough, commit.compactThrough);
-    const end = this.#at;
-    const paddedEnd = roundUpToBlocks(end);
-    this.#reserve(paddedEnd - end);
-    this.#buffer.fill(0, end, paddedEnd);
-    this.#at = 0;
     this.#uint32(magic);
-    this.#uint32(end - headerBytes);
-    this.#bytes(this.#nonce);
+    this.#uint32(0);
+    this.#output.raw(this.#nonce);
     this.#uint64(sequence);
-    this.#uint32(this.#operations);
-    this.#uint32(checksum(this.#buffer.subarray(0, end)));
-    const record = this.#buffer.subarray(0, paddedEnd);
-    if (paddedEnd > retainedBytesMax) this.#resize(16 * blockBytes, 0);
+    this.#uint64(0);
+  }
+
+  #finish(): Uint8Array {
+    const output = this.#output;
+    const end = output.length;
+    output.zeros(roundUpToBlocks(end) - end);
+    const record = output.view();
+    output.patch(4, end - headerBytes);
+    output.patch(24, this.#operations);
+    output.patch(checkedBytes, checksum(record, end));
+    if (record.length > retainedBytesMax) this.#output = new MsgpackWriter();
     return record;
   }
 
-  #change({ hardState, restartAfter, truncateFrom, entries }: LoggedChange): void {
-    if (hardState !== undefined) {
-      const vote = utf8.encode(hardState.votedFor ?? "");
-      this.#index(kinds.hardState, hardState.term);
-      this.#reserve(5 + vote.length);
-      this.#byte(hardState.votedFor === undefined ? 0 : 1);
-      this.#uint32(vote.length);
-      this.#bytes(vote);
-      if (hardState.repair !== undefined) {
-        this.#index(kinds.repair, hardState.repair.index);
-        this.#reserve(8);
-        this.#uint64(hardState.repair.term);
-      }
-    }
-    if (restartAfter !== undefined) this.#index(kinds.restartAfter, restartAfter);
-    if (truncateFrom !== undefined) this.#index(kinds.truncateFrom, truncateFrom);
-    for (const { encoded } of entries) {
-      this.#reserve(5 + encoded.length);
-      this.#operations += 1;
-      this.#byte(kinds.entry);
-      this.#uint32(encoded.length);
-      this.#bytes(encoded);
-    }
+  #hardState(state: HardState): void {
+    const vote = utf8.encode(state.votedFor ?? "");
+    this.#index(kinds.hardState, state.term);
+    this.#output.byte(state.votedFor === undefined ? 0 : 1);
+    this.#uint32(vote.length);
+    this.#output.raw(vote);
+    if (state.repair === undefined) return;
+    this.#index(kinds.repair, state.repair.index);
+    this.#uint64(state.repair.term);
+  }
+
+  /** Returns the size of the encoded entry. */
+  #entry(entry: Entry): number {
+    const output = this.#output;
+    this.#operations += 1;
+    output.byte(kinds.entry);
+    this.#uint32(0);
+    const start = output.length;
+    this.#codec.encode(output, entry);
+    output.patch(start - 4, output.length - start);
+    return output.length - start;
   }
 
   #index(kind: number, value: number): void {
-    this.#reserve(9);
     this.#operations += 1;
-    this.#byte(kind);
+    this.#output.byte(kind);
     this.#uint64(value);
   }
 
-  #byte(value: number): void {
-    this.#buffer[this.#at] = value;
-    this.#at += 1;
-  }
-
   #uint32(value: number): void {
-    this.#view.setUint32(this.#at, value, true);
-    this.#at += 4;
+    this.#output.words(4, value, 0, 0, 0);
   }
 
   #uint64(value: number): void {
-    this.#uint32(value % twoTo32);
-    this.#uint32(Math.floor(value / twoTo32));
-  }
-
-  #bytes(bytes: Uint8Array): void {
-    this.#buffer.set(bytes, this.#at);
-    this.#at += bytes.length;
-  }
-
-  #reserve(more: number): void {
-    const needed = this.#at + more;
-    if (needed > this.#buffer.length) this.#resize(Math.max(needed, 2 * this.#buffer.length), this.#at);
-  }
-
-  #resize(length: number, copyBytes: number): void {
-    const buffer = new Uint8Array(length);
-    buffer.set(this.#buffer.subarray(0, copyBytes));
-    this.#buffer = buffer;
-    this.#view = new DataView(buffer.buffer);
+    this.#output.words(8, value >>> 0, Math.floor(value / twoTo32), 0, 0);
   }
 }
 
@@ -208,7 +169,7 @@ export function decodeRecordHead(block: Uint8Array, nonce: Uint8Array): RecordHe
 
 /** Verifies the length and checksum of `record`, which must exclude the padding. */
 export function isIntact(record: Uint8Array, head: RecordHead): boolean {
-  return record.length === head.length && checksum(record) === head.sum;
+  return record.length === head.length && checksum(record, head.length) === head.sum;
 }
 
 /** Decodes an intact record. The result aliases its buffer. Throws `DecodeError` for malformed content. */
@@ -222,8 +183,8 @@ class OperationReader {
   readonly #record: Uint8Array;
   readonly #view: DataView;
   readonly #codec: EntryCodec;
-  readonly #changes: LoggedChange[] = [];
-  #entries: LoggedEntry[] = [];
+  readonly #changes: LogChange[] = [];
+  #entries: Entry[] = [];
   #compactThrough: LogIndex | undefined;
   #at = headerBytes;
   #entryCount = 0;
@@ -240,7 +201,7 @@ class OperationReader {
     const kind = this.#take(1)[0];
     if (kind === kinds.entry) {
       const encoded = this.#take(this.#uint32());
-      this.#entries.push({ entry: this.#codec.decode(encoded), encoded });
+      this.#entries.push(this.#codec.decode(encoded));
       this.#entryCount += 1;
       this.#bytes += encoded.length;
       return;
@@ -272,7 +233,7 @@ class OperationReader {
     this.#entries = [];
   }
 
-  #push(parts: Partial<LoggedChange>): void {
+  #push(parts: Partial<LogChange>): void {
     const { hardState, restartAfter, truncateFrom, entries = [] } = parts;
     this.#changes.push({ hardState, restartAfter, truncateFrom, entries });
   }
@@ -317,6 +278,6 @@ function uint64(view: DataView, at: number): number {
 }
 
 /** Covers header and payload, except the checksum field. */
-function checksum(record: Uint8Array): number {
-  return crc32(record.subarray(headerBytes), crc32(record.subarray(0, checkedBytes)));
+function checksum(record: Uint8Array, end: number): number {
+  return crc32(record.subarray(headerBytes, end), crc32(record.subarray(0, checkedBytes)));
 }

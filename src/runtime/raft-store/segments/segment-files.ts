@@ -12,7 +12,7 @@ import { toDamage } from "../error.ts";
 import type { LogFile, LogFolder } from "../log-folder.ts";
 import { extentBytes, type Extent } from "./layout.ts";
 import { readExtent, type ExtentContents } from "./read-extent.ts";
-import { blockBytes, RecordWriter, toLoggedCommit } from "./record.ts";
+import { blockBytes, RecordWriter } from "./record.ts";
 import type { RecordFormat } from "./scan.ts";
 
 const namePattern = /^segment-(\d+)$/u;
@@ -89,7 +89,7 @@ export class SegmentFiles {
   /** Writes contiguous entries to new segments, one record for each extent. */
   async writePacked(entries: Iterable<Entry>, sequence: number): Promise<readonly Extent[]> {
     const { nonce, codec, segmentBytes } = this.options;
-    const writer = new RecordWriter(nonce);
+    const writer = new RecordWriter(nonce, codec);
     const extents: Extent[] = [];
     for (const batch of inBatches(entries)) {
       const change = {
@@ -98,8 +98,7 @@ export class SegmentFiles {
         truncateFrom: undefined,
         entries: batch,
       };
-      const commit = toLoggedCommit({ changes: [change] }, codec);
-      const record = writer.encode(sequence, commit);
+      const { record, bytes } = writer.encode(sequence, { changes: [change] });
       const previous = extents.at(-1);
       const { segment, end: start } =
         previous !== undefined && previous.end < segmentBytes
@@ -115,7 +114,7 @@ export class SegmentFiles {
         sequence,
         first,
         last,
-        bytes: commit.bytes,
+        bytes,
       });
     }
     return extents;

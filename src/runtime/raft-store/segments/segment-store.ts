@@ -21,7 +21,6 @@ import { setLogFilesAside } from "../set-aside.ts";
 import { stateAfter, type Extent } from "./layout.ts";
 import { manifestCopyName, manifestName } from "./manifest.ts";
 import type { ExtentContents } from "./read-extent.ts";
-import { toLoggedCommit } from "./record.ts";
 import { segmentName } from "./segment-files.ts";
 import type { SegmentedLog } from "./segmented-log.ts";
 
@@ -140,14 +139,14 @@ export class SegmentStore implements LogStore {
   async #commit(commit: LogCommit): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     const stored = this.#stored;
-    const logged = toLoggedCommit(commit, stored.files.options.codec);
     // Validates before writing: a segment must never hold a commit that cannot be applied.
-    const after = stateAfter(stored.layout.state, logged);
+    const after = stateAfter(stored.layout.state, commit);
     assert(after !== undefined, "appends must be contiguous, and only existing entries can be truncated");
+    const logged = stored.journal.writer.encode(after.sequence, commit);
     const { firstIndex } = this;
     let lagMs: number = markerLagMs.inline;
     try {
-      const written = stored.journal.append(after.sequence, logged, commit.mayBlock);
+      const written = stored.journal.append(logged, commit.mayBlock);
       if (written instanceof Promise)
         lagMs = commit.mayBlock === false ? markerLagMs.replicated : markerLagMs.onlyCopy;
       stored.add(logged, written instanceof Promise ? await written : written, after);

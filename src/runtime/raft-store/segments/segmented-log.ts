@@ -195,10 +195,9 @@ export class SegmentedLog {
   async #pack(segment: number): Promise<void> {
     const { files, layout } = this;
     const { firstIndex, sequence } = layout.state;
-    const entries = files.entriesOf(
-      layout.extents.filter((one) => one.segment === segment),
-      firstIndex,
-    );
+    const extents = layout.extents.filter((one) => one.segment === segment);
+    const first = Math.max(firstIndex, extents[0]?.first ?? 0);
+    const entries = this.recent.range(first, extents.at(-1)?.last ?? 0) ?? files.entriesOf(extents, first);
     try {
       layout.replace(segment, await files.atomically(() => files.writePacked(entries, sequence)));
     } catch (error) {
