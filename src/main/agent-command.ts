@@ -234,7 +234,7 @@ class Session implements Disposable {
     });
     takeOverPidFile?.();
     if (this.#isReloadPending) this.#reloadNow();
-    this.#undo.add(releaseMemoryWhenIdle(systemClock, () => this.#process?.appliedIndex() ?? 0));
+    this.#undo.add(releaseMemoryWhenIdle(systemClock, () => this.#process?.consensus?.status().appliedIndex ?? 0));
     this.#undo.add(startWatchdog(systemClock));
     await this.#autoReload?.start(() => {
       this.#log.info("auto-reload: configuration files have changed");

@@ -81,11 +81,9 @@ export interface AgentProcessDeps {
   readonly ended?: Promise<unknown>;
 }
 
-export interface AgentProcess {
+export interface AgentProcess extends Pick<AgentCore, "quorum"> {
   readonly agent: Agent;
-  readonly quorum: AgentCore["quorum"];
-  /** Returns 0 on a client agent. */
-  appliedIndex(): number;
+  readonly consensus: AgentCore["consensus"];
   /** Resolves when requests are no longer held for a sole voter's election. Never rejects. */
   readonly serving: Promise<void>;
   /**
@@ -306,7 +304,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   return {
     agent,
     quorum: core.quorum,
-    appliedIndex: () => core.consensus?.status().appliedIndex ?? 0,
+    consensus: core.consensus,
     serving,
     reload: (next, applied) => applyReload(next, running, applied),
     leave: () => leaveCluster(assembly),

@@ -469,13 +469,12 @@ export class RaftCore {
 
   /** Combines hard state and log changes in one atomic write, so that no entry is durable before its term (R1). */
   #takeWrite(): LogWrite | undefined {
-    const { log } = this.#state;
     const hardState = this.#state.takeHardState();
-    if (hardState === undefined && !log.isDirty) return undefined;
-    this.#writeToken += 1;
-    if (hardState !== undefined) this.#voteToken = this.#writeToken;
-    const { restartAfter, truncateFrom, entries } = log.takeDelta(this.#writeToken);
-    return { token: this.#writeToken, hardState, restartAfter, truncateFrom, entries };
+    if (hardState === undefined && !this.#state.log.isDirty) return undefined;
+    const token = (this.#writeToken += 1);
+    if (hardState !== undefined) this.#voteToken = token;
+    const { restartAfter, truncateFrom, entries } = this.#state.log.takeDelta(token);
+    return { token, hardState, restartAfter, truncateFrom, entries };
   }
 
   #role(): Role {

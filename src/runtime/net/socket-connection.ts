@@ -4,7 +4,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Connection, ConnectionHandler, NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
-/** The socket needs a `Buffer`. A view of so small an array costs more than a copy, since it has no `ArrayBuffer` yet. */
+/** The socket needs a `Buffer`. So small an array has no `ArrayBuffer` yet, and a view costs more than a copy. */
 const copiedBytesMax = 1_000;
 
 /** Takes ownership of the socket and forwards its events to the handler. */
