@@ -1,8 +1,8 @@
 /**
  * Test runner. Prints one line per process, and the full output of failures at the end.
  *
- *     npm test                         all tests but the slow ones
- *     npm run test:slow                the npm packages, the web UI in a browser, the manual, the distributions
+ *     npm test                         the quick tests, and a few of whole clusters
+ *     npm run test:slow                all others
  *     npm test -- src/wire cluster/join tests whose path contains one of the words
  *     npm test -- --all                both, and the Linux packages and containers, with one build
  *     npm run test:quick               tests that start no process, without the simulators
@@ -21,6 +21,7 @@ import { ImportGraph } from "./import-graph.ts";
 import { affectedBy, groupsOf, isQuick, isSlow, packageFiles, processStarters, testFiles } from "./plan.ts";
 import { endTests, runTestGroup, testTimeoutMs, type GroupOutcome, type TestGroup } from "./process.ts";
 import { conclude, printOutcome } from "./report.ts";
+import { longestFirst, saveTimings } from "./timings.ts";
 
 const root = join(import.meta.dirname, "../..");
 /** Tests wait for other processes, so two extra workers keep all cores busy. */
@@ -47,7 +48,7 @@ async function runAll(
   const folder = mkdtempSync(join(tmpdir(), "test-results-"));
   // Also cleans up after an interrupt, since the executable is large.
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const waiting = [...groupsOf(files)];
+  const waiting = [...longestFirst(root, groupsOf(files))];
   let running = 0;
   const startsProcess = ({ paths }: TestGroup): boolean => paths.some((path) => starters.has(path));
   const built = waiting.some(startsProcess) ? buildProgram(isComplete, folder) : Promise.resolve({});
@@ -61,8 +62,15 @@ async function runAll(
     outcomes.push(outcome);
     printOutcome(outcome);
   };
+  let isBuilt = false;
+  void built.then(() => (isBuilt = true));
+  /** Prefers the groups that need no program while it is being built. */
+  const takeNext = (): TestGroup | undefined => {
+    const at = waiting.findIndex((group) => isBuilt || !startsProcess(group));
+    return waiting.splice(Math.max(0, at), 1)[0];
+  };
   const work = async (): Promise<void> => {
-    for (let group = waiting.shift(); group !== undefined; group = waiting.shift()) await run(group);
+    for (let group = takeNext(); group !== undefined; group = takeNext()) await run(group);
   };
   /** Many tests wait on timers. Starts additional groups while CPUs are idle. */
   const fillIdleTime = async (): Promise<void> => {
@@ -114,10 +122,10 @@ function selectFiles(
   const changed = changedFiles(root, args);
   if (changed !== undefined) return files.filter(affectedBy(changed, graph));
   if (args.includes("--all")) return [...(words.length === 0 ? packageTests() : []), ...files];
-  if (args.includes("--slow")) return files.filter(isSlow);
-  if (!args.includes("--quick")) return words.length > 0 ? files : files.filter((path) => !isSlow(path));
   const starters = processStarters(graph);
-  return files.filter((path) => isQuick(path, starters));
+  if (args.includes("--slow")) return files.filter((path) => isSlow(path, starters));
+  if (args.includes("--quick")) return files.filter((path) => isQuick(path, starters));
+  return words.length > 0 ? files : files.filter((path) => !isSlow(path, starters));
 }
 
 async function main(args: readonly string[]): Promise<number> {
@@ -132,7 +140,10 @@ async function main(args: readonly string[]): Promise<number> {
   }
   if (files.length === 1) return runPlainly(files.map((path) => `./${path}`));
   const isComplete = rest.length === 0 && !isChanged;
-  return conclude(await runAll(files, { starters: processStarters(graph), isComplete }));
+  const outcomes = await runAll(files, { starters: processStarters(graph), isComplete });
+  const isCommitted = args.includes("--all") && process.env["UPDATE_TIMINGS"] === "1";
+  if (isComplete) saveTimings(root, outcomes, { isCommitted });
+  return conclude(outcomes);
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {

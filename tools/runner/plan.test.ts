@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { changedFiles } from "./changed-files.ts";
 import { ImportGraph } from "./import-graph.ts";
-import { affectedBy, isQuick, processStarters, testFiles } from "./plan.ts";
+import { affectedBy, coreFiles, isQuick, isSlow, processStarters, testFiles } from "./plan.ts";
+import { longestFirst, saveTimings } from "./timings.ts";
 
 const root = mkdtempSync(join(tmpdir(), "test-plan-"));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -28,6 +29,29 @@ const files = testFiles(root);
 test("quick tests start no process, also not through a helper", () => {
   const quick = files.filter((path) => isQuick(path, processStarters(graph)));
   expect(quick).toEqual(["src/main/agent.test.ts", "src/main/types.test.ts"]);
+});
+
+test("the slow tier has all but the quick tests and the core files, which exist", () => {
+  const slow = [...files, ...coreFiles].filter((path) => isSlow(path, processStarters(graph)));
+  expect(slow).toEqual(["src/runtime/spawn.test.ts", "test/real.test.ts"]);
+  expect(testFiles(join(import.meta.dirname, "../.."), coreFiles)).toHaveLength(coreFiles.length);
+});
+
+test("groups start by their last timings, the unknown and the longest first", () => {
+  const groups = ["a", "b", "new"].map((name) => ({ name, paths: [] }));
+  const order = () => longestFirst(root, groups).map(({ name }) => name);
+  saveTimings(
+    root,
+    [
+      { name: "a", ms: 1_000 },
+      { name: "b", ms: 5_000 },
+    ],
+    { isCommitted: true },
+  );
+  rmSync(join(root, "node_modules"), { recursive: true });
+  expect(order()).toEqual(["new", "b", "a"]);
+  saveTimings(root, [{ name: "a", ms: 9_000 }], { isCommitted: false });
+  expect(order()).toEqual(["new", "a", "b"]);
 });
 
 test.each([

@@ -1,21 +1,21 @@
-/** Selects, groups and orders the test files. */
+/** Selects and groups the test files. */
 import { dirname } from "node:path";
-import { areaOf, pureAreas } from "../check/layers.ts";
+import { areaOf } from "../check/layers.ts";
 import { codeFolders, filesBelow, isTestFile } from "../check/source-files.ts";
 import type { ImportGraph } from "./import-graph.ts";
 import type { TestGroup } from "./process.ts";
 
-/** A year of operation, packages, the web UI in a browser, the manual, etcd, Wine, and a start per damaged file. */
-const slowPrefixes: readonly string[] = [
-  "test/cluster/disk-usage",
-  "test/rotation/year",
-  "test/packages/",
-  "test/ui/",
-  "test/docs/manual",
-  "test/etcd/",
-  "test/windows/",
-  "test/rotation/",
-  "test/cluster/damage-each-file",
+/** `npm test` runs these beside the quick tests. None needs Go. */
+export const coreFiles: readonly string[] = [
+  "sim/cluster/run.test.ts",
+  "test/cluster/join.test.ts",
+  "test/cluster/operator-session.test.ts",
+  "test/cluster/restart.test.ts",
+  "test/cluster/sync-order.test.ts",
+  "test/compare/conformance.test.ts",
+  "test/data-formats/data-formats.test.ts",
+  "test/examples/seed-flow.test.ts",
+  "test/security/access-matrix.test.ts",
 ];
 
 /** These start no process, but each runs seeded inputs for many seconds. */
@@ -27,42 +27,6 @@ export const packageFiles: readonly string[] = [
   "test/packages/containers.ts",
   "test/packages/old-host.ts",
 ];
-
-/** Path prefixes in run order: slowest first, so that the run does not end on one slow file. */
-const order: readonly string[] = [
-  // These do not need the executable, which is still being built.
-  "test/wake-ups/",
-  "test/stalls/",
-  "sim/cluster",
-  ...slowPrefixes,
-  "test/stream/",
-  "test/interop/go-client",
-  "src/runtime/",
-  "test/compare/conformance",
-  "test/cluster/",
-  "test/locks/",
-  "tools/torture/",
-  "test/",
-  "tools/",
-  "src/http/",
-  "src/server/",
-  "sim/",
-  "src/raft/",
-  "src/wire/",
-];
-
-const hasPrefix = (path: string, prefixes: readonly string[]): boolean =>
-  prefixes.some((start) => path.startsWith(start));
-
-function rankOf(path: string): number {
-  const rank = order.findIndex((start) => path.startsWith(start));
-  if (rank !== -1) return rank;
-  const area = path.startsWith("src/") ? areaOf(path) : undefined;
-  return area !== undefined && pureAreas.has(area) ? order.length + 1 : order.length;
-}
-
-/** Reports whether the file belongs to `npm run test:slow`. */
-export const isSlow = (path: string): boolean => hasPrefix(path, slowPrefixes);
 
 /**
  * Returns the files that start a process, or import a helper that does. Product code counts only for its own tests:
@@ -78,7 +42,12 @@ export function processStarters(graph: ImportGraph): ReadonlySet<string> {
 
 /** Reports whether the file belongs to `npm run test:quick`. */
 export function isQuick(path: string, starters: ReadonlySet<string>): boolean {
-  return !starters.has(path) && !isSlow(path) && !hasPrefix(path, longRunPrefixes);
+  return !starters.has(path) && !longRunPrefixes.some((start) => path.startsWith(start));
+}
+
+/** Reports whether the file belongs to `npm run test:slow`, and not to `npm test`. */
+export function isSlow(path: string, starters: ReadonlySet<string>): boolean {
+  return !isQuick(path, starters) && !coreFiles.includes(path);
 }
 
 /** Returns the tests whose path contains one of `words`, or all tests if there are none. */
@@ -100,12 +69,12 @@ export function affectedBy(changed: readonly string[], graph: ImportGraph): (pat
 }
 
 /**
- * Groups files into processes, in run order. One source area shares a process, so its imports load once, and one
+ * Groups files into processes. One source area shares a process, so its imports load once, and one
  * `test/ui` directory shares a browser. Every other file gets its own process, so its children exit with it.
  */
 export function groupsOf(files: readonly string[]): readonly TestGroup[] {
   const groups = new Map<string, string[]>();
-  for (const path of files.toSorted((one, other) => rankOf(one) - rankOf(other))) {
+  for (const path of files) {
     const name = groupOf(path);
     groups.set(name, [...(groups.get(name) ?? []), path]);
   }
