@@ -10,7 +10,7 @@ export function isSliced<T>(outcome: MaybeSliced<T>): outcome is SlicedWork<T> {
   return (
     typeof outcome === "object" &&
     outcome !== null &&
-    Reflect.get(outcome, Symbol.toStringTag) === "Generator"
+    (outcome as { readonly [Symbol.toStringTag]?: string })[Symbol.toStringTag] === "Generator"
   );
 }
 

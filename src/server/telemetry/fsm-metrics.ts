@@ -41,7 +41,7 @@ const timers = new Map<number, { readonly name: string; readonly operation?: str
 
 /** Entries replayed after a restart are decoded later, so they get no `op` label. */
 function operationOf(decoded: unknown): unknown {
-  return typeof decoded === "object" && decoded !== null ? Reflect.get(decoded, "Op") : undefined;
+  return (decoded as { readonly Op?: unknown } | null | undefined)?.Op;
 }
 
 export function instrumentFsm(machine: StateMachine, { clock, metrics }: Meter): StateMachine {

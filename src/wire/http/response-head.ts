@@ -46,7 +46,8 @@ export function errorBody(status: number, detail: string): string {
 interface Field {
   readonly name: string;
   readonly value: string;
-  readonly line: string;
+  /** Set when the field is repeated. */
+  line: string | undefined;
 }
 
 /** Renders header lines. Keeps the last line of each position, since most responses differ only in their index. */
@@ -58,9 +59,14 @@ export class FieldRenderer {
     let at = 0;
     for (const name in headers) {
       const value = headers[name] as string;
-      let field = this.#last[at];
-      if (field?.name !== name || field.value !== value) this.#last[at] = field = renderField(name, value);
-      text += field.line;
+      const field = this.#last[at];
+      if (field?.name === name && field.value === value) {
+        // Unlike `+`, `join` returns a flat string, which each further response copies in one piece.
+        text += field.line ??= [name, ": ", safeValue(value), "\r\n"].join("");
+      } else {
+        this.#last[at] = { name, value, line: undefined };
+        text += `${name}: ${safeValue(value)}\r\n`;
+      }
       at += 1;
     }
     return text;
@@ -68,10 +74,8 @@ export class FieldRenderer {
 }
 
 /** Replaces line breaks in the value with spaces, against header injection. */
-function renderField(name: string, value: string): Field {
-  const safe = lineBreaks.test(value) ? value.replace(allLineBreaks, " ") : value;
-  // Unlike `+`, `join` returns a flat string, which each response copies in one piece.
-  return { name, value, line: [name, ": ", safe, "\r\n"].join("") };
+function safeValue(value: string): string {
+  return lineBreaks.test(value) ? value.replace(allLineBreaks, " ") : value;
 }
 
 export function hasBody(status: number): boolean {
