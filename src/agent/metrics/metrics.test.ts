@@ -410,3 +410,19 @@ test("the last interval keeps its values while gauges and alternating series go 
     Counters: peers.map((_, at) => ({ Count: 3, Sum: 3 * at })),
   });
 });
+
+test("each timer counts once, with the weight, filter and interval of its time", () => {
+  const clock = new ManualClock();
+  const registry = new MetricsRegistry(clock);
+  for (let count = 0; count < 300; count += 1) registry.timer("took", 1);
+  registry.weighted(10, () => registry.timer("took", 1));
+  registry.timer("took", 1);
+  registry.setFilter({ allowed: [], blocked: [], isDefaultAllowed: false });
+  registry.timer("took", 1);
+  registry.setFilter({ allowed: [], blocked: [], isDefaultAllowed: true });
+  registry.timer("took", 1);
+  clock.advance(10_000);
+  registry.timer("took", 1);
+  expect(registry.prometheus()).toContain("consul_took_count 313\n");
+  expect(shown(registry).Samples).toMatchObject([{ Count: 312 }]);
+});

@@ -13,6 +13,7 @@ import { intervalMs, RecentValues, type Gauge, type Interval, type Sample, type 
 import { seriesKey, prometheusText, type PlainSeries } from "./prometheus-text.ts";
 import { MetricsRing } from "./history.ts";
 import type { MetricsHistory } from "../../wire/api/responses.ts";
+import { SampleBuffer, type BufferedSample } from "./sample-buffer.ts";
 import { lastingGauges } from "./lasting-gauges.ts";
 
 /** A series that a name recently went to. Hot paths report the same labels each time, and so skip the lookups. */
@@ -68,6 +69,8 @@ export class MetricsRegistry implements Metrics {
   readonly #lastCounters = new Map<string, LastSeries<Sample>[]>();
   readonly #lastSamples = new Map<string, LastSeries<Summary>[]>();
   #weight = 1;
+  /** Flushed before a read, and before the interval, the filter or the weight changes. */
+  readonly #buffer = new SampleBuffer((sample) => this.#record(sample));
 
   constructor(clock: Clock, options: RegistryOptions = {}) {
     this.#clock = clock;
@@ -96,16 +99,19 @@ export class MetricsRegistry implements Metrics {
   }
 
   setFilter(filter: FilterRules): void {
+    this.#buffer.flush();
     this.#filter = filter;
     this.#forgetLastSeries();
     for (const names of Object.values(this.#names)) names.clear();
   }
 
   weighted(times: number, report: () => void): void {
+    this.#buffer.flush();
     this.#weight = times;
     try {
       report();
     } finally {
+      this.#buffer.flush();
       this.#weight = 1;
     }
   }
@@ -162,18 +168,25 @@ export class MetricsRegistry implements Metrics {
   timer(name: string, ms: number, labels: readonly MetricLabel[] = noLabels): void {
     const nowMs = this.#clock.wallMs();
     this.#at(nowMs);
+    this.#buffer.add({ name, labels, value: ms, nowMs });
+    const fullName = this.#sinks.size > 0 ? this.#fullName("sample", name) : undefined;
+    if (fullName === undefined) return;
+    for (let left = this.#weight; left > 0; left -= 1)
+      this.#pass({ kind: "sample", name: fullName, value: ms, labels });
+  }
+
+  #record({ name, labels, value, nowMs }: BufferedSample): void {
     const series = findSeries(this.#lastSamples.get(name), labels) ?? this.#sample(name, labels);
     if (series === undefined) return;
     const { running, total } = series;
-    this.#measure(running, ms, nowMs);
-    this.#measure(total, ms, nowMs);
-    total.recent.add(ms, nowMs, this.#weight);
-    for (let left = this.#sinks.size > 0 ? this.#weight : 0; left > 0; left -= 1)
-      this.#pass({ kind: "sample", name: total.name, value: ms, labels });
+    this.#measure(running, value, nowMs);
+    this.#measure(total, value, nowMs);
+    total.recent.add(value, nowMs, this.#weight);
   }
 
   /** Renders the last complete interval as JSON, or the current one if there is none yet. */
   json(): string {
+    this.#buffer.flush();
     const running = this.#at(this.#clock.wallMs());
     const shown = this.#previous ?? running;
     return JSON.stringify({
@@ -192,6 +205,7 @@ export class MetricsRegistry implements Metrics {
   /** Renders all series since startup in Prometheus format. */
   prometheus(): string {
     this.collect();
+    this.#buffer.flush();
     const nowMs = this.#clock.wallMs();
     const { retentionMs = Number.POSITIVE_INFINITY } = this.#options;
     const { gauges } = this.#at(nowMs);
@@ -313,6 +327,7 @@ export class MetricsRegistry implements Metrics {
   }
 
   #startInterval(): Interval {
+    this.#buffer.flush();
     this.#forgetLastSeries();
     this.#previous = this.#current;
     this.#history.add(this.#previous, (kind, name) => this.#fullName(kind, name));
