@@ -151,24 +151,27 @@ class DiskFile implements LogFile {
     this.#size = Math.max(this.#size, at + bytes.length);
   }
 
-  async write(at: number, bytes: Uint8Array): Promise<void> {
-    for (let done = 0; done < bytes.length;) {
-      done += await this.#writeSome(done === 0 ? bytes : bytes.subarray(done), at + done);
-    }
-    const finishing = finishWrite(this.#fd);
-    if (finishing !== undefined) await finishing;
-    this.#size = Math.max(this.#size, at + bytes.length);
+  /** Makes one promise, since each commit comes here. */
+  write(at: number, bytes: Uint8Array): Promise<void> {
+    return new Promise((resolve, reject) => {
+      let done = 0;
+      const finish = (): void => {
+        this.#size = Math.max(this.#size, at + bytes.length);
+        resolve();
+      };
+      const proceed = (error: Error | null, count: number): void => {
+        if (error !== null) return reject(error);
+        done += count;
+        if (done < bytes.length) return write(this.#fd, bytes, done, bytes.length - done, at + done, proceed);
+        const finishing = finishWrite(this.#fd);
+        if (finishing === undefined) finish();
+        else finishing.then(finish, reject);
+      };
+      proceed(null, 0);
+    });
   }
 
   close(): void {
     closeSync(this.#fd);
-  }
-
-  #writeSome(bytes: Uint8Array, at: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      write(this.#fd, bytes, 0, bytes.length, at, (error, count) =>
-        error === null ? resolve(count) : reject(error),
-      );
-    });
   }
 }
