@@ -210,7 +210,8 @@ describe("with a build of the sources", () => {
   test("runtime variables get defaults unless the operator set them, and the defaults are listed for removal", async () => {
     const name = "MIMALLOC_PURGE_HOLES_MIN_INTERVAL";
     const others =
-      "UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease BUN_JSC_thresholdForFTLOptimizeAfterWarmUp";
+      "UV_THREADPOOL_SIZE BUN_JSC_heapGrowthMaxIncrease BUN_JSC_thresholdForFTLOptimizeAfterWarmUp " +
+      "BUN_JSC_maximumInliningDepth BUN_JSC_maximumFunctionForCallInlineCandidateBytecodeCostForFTL";
     expect(await started()).toMatchObject({ own: `${name} ${others}`, interval: "2000" });
     const chosen = await run(inTree("app/bin/proconsul"), { env: { [name]: "2" } });
     expect(chosen.said).toMatchObject({ own: others, interval: "2" });
