@@ -10,7 +10,7 @@
  * Source: Ongaro 2014, §3.5–3.6, §3.10, §4, §6.2, §6.4.
  */
 import { assert, must } from "../../lib/assert.ts";
-import { logIndex, type LogIndex } from "../../domain/log-index.ts";
+import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
 import { entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
@@ -39,6 +39,7 @@ export class LeaderState {
   readonly #replicator: Replicator;
   readonly #transfer: LeadershipTransfer;
   readonly #reads = new ReadIndexQueue();
+  readonly #term: Term;
   /** Index of this term's no-op entry. Committing it also commits all entries of earlier terms. */
   readonly #termStart: LogIndex;
   /** The first entry was gone at the election, so nothing shows that a configuration of that index came from it. */
@@ -50,7 +51,10 @@ export class LeaderState {
    * the true commit index only by committing an entry of its own term (§6.4).
    */
   constructor(state: RaftState) {
+    assert(state.votedFor !== undefined, "a leader has voted in its term (R2)");
+    assert(state.repair === undefined, "a leader is not under repair (R18)");
     this.#state = state;
+    this.#term = state.term;
     this.#replicator = new Replicator(state);
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
     this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
@@ -82,15 +86,14 @@ export class LeaderState {
    * against a caller that acts on an outdated configuration.
    */
   changeConfiguration(o: { proposalId: number; change: ConfigurationChange; prevIndex?: LogIndex }): void {
-    const { membership, commitIndex, rules, outbox, codec, log, term } = this.#state;
+    const { membership, outbox, codec, log, term } = this.#state;
     const { latest } = membership;
     const refusal = this.#refusalReason();
     if (refusal !== undefined)
       return outbox.refuse(o.proposalId, refusal === "restoreInProgress" ? "changePending" : refusal);
     if (o.prevIndex !== undefined && o.prevIndex !== latest.index)
       return outbox.refuse(o.proposalId, "changeInvalid");
-    const may = { commitIndex, configurationIndex: latest.index, termStart: this.#termStart };
-    if (!rules.mayChangeConfiguration(may)) return outbox.refuse(o.proposalId, "changePending");
+    if (!this.#mayChangeConfiguration()) return outbox.refuse(o.proposalId, "changePending");
     const next = changedConfiguration(latest.configuration, o.change);
     if (next === undefined) return outbox.refuse(o.proposalId, "changeInvalid");
     const firstIndex = logIndex(log.lastIndex + 1);
@@ -182,7 +185,10 @@ export class LeaderState {
    * A leader that removes itself stays until that change commits, because it may be needed to replicate it (§4.2.2).
    */
   conclude(): StepDownReason | undefined {
-    const { membership, id } = this.#state;
+    const { membership, id, term, leader, log } = this.#state;
+    assert(term === this.#term, "leadership ends with its term (R2)");
+    assert(leader?.id === id, "a leader reports itself as the leader (R2)");
+    assert(log.lastIndex >= this.#termStart, "a leader's log ends in its term (R4)");
     this.#maybeCommit();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
     if (!this.#leaderLeaseHolds()) return "leaseExpired";
@@ -253,16 +259,28 @@ export class LeaderState {
    * voters (R19). The entry's index records that this is done, so a restart or a truncation needs no other state.
    */
   #replicateRecoveredConfiguration(): void {
-    const { membership, commitIndex, rules, codec } = this.#state;
+    const { membership, codec } = this.#state;
     const { configuration, index: configurationIndex } = membership.latest;
     if (!this.#mayBeRecovered || configurationIndex !== recoveredConfigurationIndex) return;
     if (this.#refusalReason() !== undefined) return;
-    if (rules.mayChangeConfiguration({ commitIndex, configurationIndex, termStart: this.#termStart }))
+    if (this.#mayChangeConfiguration())
       this.#append({ type: entryType.configuration, data: codec.encode(configuration) });
+  }
+
+  #mayChangeConfiguration(): boolean {
+    const { membership, commitIndex, rules } = this.#state;
+    const configurationIndex = membership.latest.index;
+    return rules.mayChangeConfiguration({ commitIndex, configurationIndex, termStart: this.#termStart });
   }
 
   #append({ type, data, extensions }: Proposal): void {
     const { log, term } = this.#state;
+    assert(!this.#transfer.isInProgress, "the log does not grow during a leadership transfer (R11)");
+    assert(this.#restore === undefined, "no entry takes the index of a planned restore (R16)");
+    assert(
+      type !== entryType.configuration || this.#mayChangeConfiguration(),
+      "configuration changes do not overlap (R10)",
+    );
     const entry = { index: logIndex(log.lastIndex + 1), term, type, data };
     this.#state.append(extensions === undefined ? entry : { ...entry, extensions });
   }
@@ -311,6 +329,8 @@ export class LeaderState {
     const acked = this.#replicator.perVoter(round, (progress) => progress.ackedRound);
     if (!rules.readIsConfirmed(acked, round)) return;
     for (const read of this.#reads.takeConfirmed()) {
+      assert(read.readIndex >= this.#termStart, "a read observes the writes of earlier terms (R8)");
+      assert(read.readIndex <= commitIndex, "a read observes only committed entries (R8)");
       outbox.outcome({ kind: "verified", proposalId: read.proposalId, readIndex: read.readIndex });
     }
   }

@@ -9,6 +9,7 @@
  * Such a leader tries each voter with room in turn. If none takes over, it stays leader to keep serving reads.
  * Source: Ongaro 2014, §3.10.
  */
+import { assert } from "../../lib/assert.ts";
 import type { RefusalReason } from "./effects.ts";
 import { logIndex } from "../../domain/log-index.ts";
 import type { ServerId } from "./entry.ts";
@@ -129,7 +130,9 @@ export class LeadershipTransfer {
   }
 
   #start(proposalId: number | undefined, target: ServerId): void {
-    const { nowMs, options } = this.#state;
+    const { nowMs, options, id } = this.#state;
+    assert(this.#transfer === undefined, "one leadership transfer runs at a time");
+    assert(target !== id, "leadership is transferred to another server");
     const deadlineMs = nowMs + options.electionTimeoutMs;
     this.#transfer = { proposalId, target, deadlineMs, requestId: undefined };
   }

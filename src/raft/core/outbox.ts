@@ -2,6 +2,7 @@
  * Collects the effects of one step. Separates messages that may be sent immediately from those that must wait until the
  * pending writes are durable (R3).
  */
+import { assert } from "../../lib/assert.ts";
 import type { LogIndex } from "../../domain/log-index.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import type {
@@ -67,6 +68,7 @@ export class Outbox {
 
   /** Queues a request for immediate sending and returns its ID. */
   request(draft: Draft): number {
+    assert(draft.message.kind !== "requestVote", "a vote request waits until its term is durable (R3)");
     const requestId = this.#nextId();
     this.#send.push(toRequest(draft, requestId));
     return requestId;
@@ -144,6 +146,7 @@ export class Outbox {
 
   /** Returns and clears the collected effects. */
   drain(end: StepEnd): Effects {
+    assert(end.write === undefined || end.isWriting, "a new write holds back its messages (R3)");
     // Without a pending write, held messages can be sent immediately.
     if (!end.isWriting && this.#sendAfterWrite.length > 0) this.#send.push(...this.#sendAfterWrite.splice(0));
     const effects: Effects = {

@@ -102,6 +102,11 @@ export class Progress {
 
   /** Records a request with entries `nextIndex` … `through` (none if `through < nextIndex`) and this commit index. */
   sent(through: LogIndex, commitIndex: LogIndex): void {
+    assert(
+      this.#mode === "pipeline" || this.#inflight === 0,
+      "only a pipeline has several requests in flight",
+    );
+    assert(this.unconfirmedAfter === undefined, "an unconfirmed repair gets no entries (R18)");
     this.#inflight += 1;
     this.#sentCommit = commitIndex;
     // In probe mode, `nextIndex` advances only on success.
@@ -156,6 +161,7 @@ export class Progress {
 
   /** Enters snapshot mode, which pauses appends. */
   snapshotSent(): void {
+    assert(this.unconfirmedAfter === undefined, "an unconfirmed repair gets no snapshot (R18)");
     this.#mode = "snapshot";
     this.#epoch += 1;
     this.#inflight = 1;

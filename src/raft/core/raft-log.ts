@@ -145,6 +145,7 @@ export class RaftLog {
 
   /** Discards the whole log, which then continues after the snapshot at `snapshotEnd`. */
   restart(snapshotEnd: { index: LogIndex; term: Term }): void {
+    assert(snapshotEnd.index >= this.#snapshotIndex, "the snapshot index must not decrease");
     this.#tail = [];
     this.#tailBytes = 0;
     this.#snapshotIndex = snapshotEnd.index;
@@ -176,6 +177,7 @@ export class RaftLog {
     if (through < this.#firstIndex) return;
     this.#firstIndex = logIndex(through + 1);
     if (this.#firstIndex > this.#tailFirst) this.#evict(this.#firstIndex - this.#tailFirst);
+    this.#assertStructure();
   }
 
   /** True if there are changes that `takeDelta` has not yet returned. */
@@ -189,6 +191,7 @@ export class RaftLog {
 
   /** Returns the changes that storage needs to catch up with memory, and tracks them as write `token`. */
   takeDelta(token: number): LogDelta {
+    this.#assertStructure();
     const from = this.#issuedIndex + 1 - this.#tailFirst;
     const delta: LogDelta = {
       restartAfter: this.#restartAfter,
@@ -211,18 +214,27 @@ export class RaftLog {
       next = this.#pending[0];
     }
     this.#trimWindow();
+    this.#assertStructure();
   }
 
-  /** Returns the violated structural invariants, for tests. */
+  /** Returns the first violated structural invariant, for tests. */
   problems(): readonly string[] {
-    const found: string[] = [];
-    if (this.#durableIndex > this.#lastIndex) found.push("durable index lies beyond the log");
-    if (this.#firstIndex > this.#snapshotIndex + 1)
-      found.push("entries are missing between snapshot and log");
-    if (this.#tailFirst + this.#tail.length !== this.#lastIndex + 1)
-      found.push("tail does not reach the last index");
-    if (this.#tailFirst > this.#durableIndex + 1) found.push("an entry is neither in memory nor durable");
-    return found;
+    const claim = this.#brokenClaim();
+    return claim === undefined ? [] : [`broken claim: ${claim}`];
+  }
+
+  #assertStructure(): void {
+    const claim = this.#brokenClaim();
+    assert(claim === undefined, claim ?? "");
+  }
+
+  #brokenClaim(): string | undefined {
+    if (this.#durableIndex > this.#issuedIndex) return "only written entries are durable (R3)";
+    if (this.#issuedIndex > this.#lastIndex) return "the written entries end within the log";
+    if (this.#firstIndex > this.#snapshotIndex + 1) return "the log continues the snapshot (R9)";
+    if (this.#tailFirst + this.#tail.length !== this.#lastIndex + 1) return "the tail ends at the last index";
+    if (this.#tailFirst > this.#durableIndex + 1) return "each entry is in memory or durable";
+    return undefined;
   }
 
   #snapshotTermAt(index: LogIndex): Term | undefined {

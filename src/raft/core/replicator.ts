@@ -6,7 +6,7 @@
  *
  * Source: protocol/raft.md §3; Ongaro 2014, §3.5, §5, §10.2.
  */
-import { must } from "../../lib/assert.ts";
+import { assert, must } from "../../lib/assert.ts";
 import type { MonotonicMs } from "../../lib/clock.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
@@ -243,6 +243,7 @@ export class Replicator {
     if (sent === undefined) return undefined;
     this.#sent.delete(requestId);
     if (sent.kind === "heartbeat") sent.progress.heartbeatsInflight -= 1;
+    assert(sent.progress.heartbeatsInflight >= 0, "each heartbeat is answered once");
     return this.#progress.get(sent.to) === sent.progress ? sent : undefined;
   }
 
@@ -322,6 +323,8 @@ export class Replicator {
    */
   #sendNext(id: ServerId, progress: Progress, round: number): readonly Entry[] | undefined {
     const { log, nowMs, options, commitIndex } = this.#state;
+    assert(progress.matchIndex <= log.lastIndex, "a follower matches only entries of the leader (R5)");
+    assert(progress.nextIndex <= log.lastIndex + 1, "replication skips no entry (R14)");
     if (!progress.maySend(nowMs, options.appendInflightMax)) return undefined;
     const previous = logIndex(progress.nextIndex - 1);
     const isEmpty = progress.nextIndex > log.lastIndex;

@@ -131,6 +131,7 @@ export class RaftState {
 
   /** Records the vote for the current term. It must be durable before any message reveals it (R3). */
   vote(candidate: string): void {
+    assert(this.rules.mayVote(this.#votedFor, candidate), "a server votes for one candidate in a term (R2)");
     this.#votedFor = candidate;
     this.#hardStateIsDirty = true;
   }
@@ -162,6 +163,7 @@ export class RaftState {
 
   /** Appends an entry. A configuration takes effect immediately, before it commits (§4.1). */
   append(entry: Entry): void {
+    assert(!this.rules.isNewerTerm(entry.term, this.#term), "no entry is from a future term (R1)");
     this.log.append(entry);
     if (entry.type !== entryType.configuration) return;
     this.membership.append({ configuration: this.codec.decode(entry.data), index: entry.index });
@@ -204,7 +206,10 @@ export class RaftState {
   /** Returns the next batch of committed entries and advances the applied index, so each is returned once (R7). */
   takeCommitted(): readonly Entry[] {
     const through = this.rules.applyThrough(this.#commitIndex, this.log.lastIndex);
-    if (through <= this.#appliedIndex) return [];
+    assert(this.#commitIndex <= this.log.lastIndex, "the log reaches the commit index (R6)");
+    assert(this.#appliedIndex <= through, "only committed entries are applied (R7)");
+    assert(this.log.firstIndex <= this.#appliedIndex + 1, "only applied entries are compacted (R9)");
+    if (through === this.#appliedIndex) return [];
     const from = logIndex(this.#appliedIndex + 1);
     const end = logIndex(Math.min(through, this.#appliedIndex + this.options.applyEntriesMax));
     const entries = this.log.entries(from, end, this.options.applyBytesMax);
