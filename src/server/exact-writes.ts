@@ -9,7 +9,7 @@
 import { deregisterCommand } from "../fsm/catalog/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
-import { getCheck, getService } from "../state/catalog/tables.ts";
+import { getCheck } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
@@ -122,7 +122,7 @@ function stepsOf(scope: Scope, op: TxnOp): readonly TxnOp[] {
   if (service !== null) {
     const row = service.Service;
     if (
-      amended(getService(scope.peer(row.PeerName), service.Node, row.ID), row, uncompared.service) ===
+      amended(registeredService(scope.peer(row.PeerName), service.Node, row.ID), row, uncompared.service) ===
       undefined
     )
       return [op];

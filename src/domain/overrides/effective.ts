@@ -1,4 +1,4 @@
-/** Finds, among listed override records, the drain and the weight that apply to an instance. */
+/** Finds the drain and the weight that apply to an instance, for the state machine and for its clients. */
 
 interface Target {
   readonly Node: string;
@@ -30,24 +30,32 @@ export function destinationOf({ Kind, Proxy }: Service): Omit<Target, "Node"> | 
   return { ServiceID, ServiceName: String(ServiceName) };
 }
 
-/** Indexes the records, and returns a lookup that has the precedence of the state machine. */
+/** Applies the precedence (OV3): the instance's own setting, else that of the instance it proxies, else its node's. */
+export function findEffective<Setting extends object>(
+  Node: string,
+  service: Service,
+  getRecord: (target: Target) => Row<Setting> | undefined,
+): Effective<Setting> {
+  const destination = destinationOf(service);
+  const sources = [
+    { SetOn: "instance", record: getRecord({ Node, ServiceID: service.ID, ServiceName: service.Service }) },
+    { SetOn: "destination", record: destination && getRecord({ Node, ...destination }) },
+    { SetOn: "node", record: getRecord({ Node, ServiceID: "", ServiceName: "" }) },
+  ] as const;
+  const first = (kind: "Drain" | "Weight"): Effective<Setting>["Drain"] => {
+    for (const { SetOn, record } of sources) {
+      const setting = record?.[kind];
+      if (setting) return { ...setting, SetOn };
+    }
+    return undefined;
+  };
+  return { Drain: first("Drain"), Weight: first("Weight") };
+}
+
+/** Indexes listed records, and returns `findEffective` over them. */
 export function effectiveOverrides<Setting extends object>(
   rows: readonly Row<Setting>[],
 ): (node: string, service: Service) => Effective<Setting> {
   const byKey = new Map(rows.map((row) => [keyOf(row), row]));
-  return (Node, service) => {
-    const sources = [
-      ["instance", { ServiceID: service.ID, ServiceName: service.Service }],
-      ["destination", destinationOf(service)],
-      ["node", { ServiceID: "", ServiceName: "" }],
-    ] as const;
-    const first = (kind: "Drain" | "Weight"): Effective<Setting>["Drain"] => {
-      for (const [SetOn, target] of sources) {
-        const setting = target && byKey.get(keyOf({ Node, ...target }))?.[kind];
-        if (setting) return { ...setting, SetOn };
-      }
-      return undefined;
-    };
-    return { Drain: first("Drain"), Weight: first("Weight") };
-  };
+  return (node, service) => findEffective(node, service, (target) => byKey.get(keyOf(target)));
 }

@@ -4,6 +4,7 @@ import { deleteNode, register, restoreRegistration, isLongRegistration } from ".
 import { nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
+import type { EffectiveService, NodeService } from "../../wire/definitions/service.ts";
 import { withDefaultPort } from "../../wire/definitions/named-ports.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { ptr } from "../../wire/schema/collections.ts";
@@ -120,7 +121,7 @@ function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotReco
   for (const node of nodes.scan(view).values()) {
     const base = { ...registrationOf(node), ...(isLegacy && { PeerName: null }) };
     yield record(base);
-    for (const Service of servicesOfNode(view, node.Node)) yield record({ ...base, Service });
+    for (const row of servicesOfNode(view, node.Node)) yield record({ ...base, Service: snapshotRow(row) });
     for (const Check of nodeChecks(view, node.Node)) yield record({ ...base, Check });
   }
 }
@@ -129,8 +130,13 @@ function* catalogRecords(view: Scope, isLegacy: boolean): Generator<SnapshotReco
 function* namespaceRecords(view: Scope): Generator<SnapshotRecord> {
   const base = LoggedRegistration.make({ PeerName: view.peerName });
   for (const { node, row } of services.scan(view).values())
-    yield record({ ...base, Node: nodes.get(view, node)?.Node ?? node, Service: row });
+    yield record({ ...base, Node: nodes.get(view, node)?.Node ?? node, Service: snapshotRow(row) });
   for (const Check of checks.scan(view).values()) yield record({ ...base, Node: Check.Node, Check });
+}
+
+/** A snapshot has the weights in effect: a restore applies no override, and their records hold the owner's. */
+function snapshotRow(row: EffectiveService): NodeService {
+  return row;
 }
 
 function registrationOf(node: Node): LoggedRegistration {

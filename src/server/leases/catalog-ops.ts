@@ -25,7 +25,7 @@ import {
   leasedNodeMeta,
   pingCheckId,
 } from "../../wire/external/marks.ts";
-import type { NodeService } from "../../wire/definitions/service.ts";
+import type { NodeService, RegisteredService } from "../../wire/definitions/service.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
@@ -79,12 +79,12 @@ export function registrationOps(scope: Scope, authorizer: Authorizer, rows: Leas
 }
 
 /** Returns the service of a lease, with the values that its owner has registered. */
-export function leasedService(scope: Scope, { Node: node, ServiceID }: HealthCheck): NodeService {
+export function leasedService(scope: Scope, { Node: node, ServiceID }: HealthCheck): RegisteredService {
   return must(registeredService(scope, node, ServiceID), "a lease has a service");
 }
 
 /** Stores a changed service, and the checks that repeat its former tags. The state machine updates a drain's check. */
-export function updateOps(scope: Scope, node: string, Service: NodeService): readonly TxnOp[] {
+export function updateOps(scope: Scope, node: string, Service: RegisteredService): readonly TxnOp[] {
   const outdated = checksOfService(scope, node, Service.ID).filter(
     (check) => !isDrainCheck(check) && !isSameValue(check.ServiceTags ?? [], Service.Tags ?? []),
   );
@@ -105,7 +105,8 @@ export function checkOp(Check: HealthCheck): TxnOp {
 
 /** Removes the service of a lease. */
 export function removalOps(scope: Scope, { Node: node, ServiceID }: HealthCheck): readonly TxnOp[] {
-  const Service = getService(scope, node, ServiceID);
+  // A deletion stores no weights, so either view serves.
+  const Service: NodeService | undefined = getService(scope, node, ServiceID);
   return Service === undefined ? [] : [TxnOp.make({ Service: { Verb: "delete-cas", Node: node, Service } })];
 }
 

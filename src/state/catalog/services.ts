@@ -1,7 +1,7 @@
 /** Service instance mutations. Source: Consul's ensureServiceTxn and deleteServiceTxn. */
 import * as codes from "../../domain/errors/codes.ts";
 import { metaProblem, serviceMetaProblem } from "../../domain/metadata-rules.ts";
-import type { NodeService, Weights } from "../../wire/definitions/service.ts";
+import type { NodeService, RegisteredService, Weights } from "../../wire/definitions/service.ts";
 import { deleteCheck } from "./checks.ts";
 import { checksOfService, getNode, getService, rowKey, services, checks } from "./tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
@@ -28,7 +28,7 @@ export function ensureService(
   scope: Scope,
   index: number,
   nodeName: string,
-  service: NodeService,
+  service: RegisteredService,
 ): Refusal | undefined {
   const problem = invalidMetaText(scope, nodeName, service) ?? meshProblem(scope, service);
   if (problem !== undefined) return new Refusal(problem);
@@ -93,7 +93,11 @@ export function* deleteService(
 }
 
 /** Normalizes a registration for storage: valid weights and the given indexes. */
-export function storedService(service: NodeService, createIndex: number, modifyIndex: number): NodeService {
+export function storedService(
+  service: RegisteredService,
+  createIndex: number,
+  modifyIndex: number,
+): NodeService {
   return {
     ...service,
     Weights: usableWeights(service.Weights),
@@ -113,7 +117,7 @@ function usableWeights(weights: Weights | null): Weights {
 /**
  * Tests if the catalog already holds this registration. If so, the write is skipped, including virtual IP assignment.
  */
-export function isRegistered(scope: Scope, node: string, service: NodeService): boolean {
+export function isRegistered(scope: Scope, node: string, service: RegisteredService): boolean {
   const existing = registeredService(scope, node, service.ID);
   // Consul compares these two by pointer, so they never match.
   const hasPointers = service.Connect.SidecarService !== null || service.Connect.PeerMeta !== null;

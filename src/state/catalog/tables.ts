@@ -6,7 +6,7 @@
  * whose names follow Consul's state store.
  */
 import { lowerName } from "../../domain/lower-name.ts";
-import type { NodeService } from "../../wire/definitions/service.ts";
+import type { EffectiveService, NodeService } from "../../wire/definitions/service.ts";
 import { isLeaseCheck } from "../../wire/external/marks.ts";
 import type { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
@@ -64,7 +64,7 @@ export const catalogTopics = {
 /** A service instance. `node` is the folded name of its node. */
 export interface ServiceRow {
   readonly node: string;
-  readonly row: NodeService;
+  readonly row: EffectiveService;
 }
 
 export const nodes: Table<Node, "byId" | "byAddress"> = new Table({
@@ -186,7 +186,7 @@ export function getNodeById(scope: Scope, id: string): Node | undefined {
   return nodes.first(scope, ["byId", foldName(id)]);
 }
 
-export function getService(scope: Scope, node: string, id: string): NodeService | undefined {
+export function getService(scope: Scope, node: string, id: string): EffectiveService | undefined {
   return findRow(scope, services, [node, id])?.row;
 }
 
@@ -231,7 +231,7 @@ function* mergeChecks(shared: Iterable<HealthCheck>, own: Iterable<HealthCheck>)
   for (; next.done !== true; next = rest.next()) yield next.value;
 }
 
-export function servicesOfNode(scope: Scope, node: string): NodeService[] {
+export function servicesOfNode(scope: Scope, node: string): EffectiveService[] {
   return services.ownedBy(scope, foldName(node)).map(({ row }) => row);
 }
 

@@ -15,6 +15,7 @@ import {
 } from "./virtual-ips.ts";
 import { ensureService } from "../catalog/services.ts";
 import { getService, nodes } from "../catalog/tables.ts";
+import { registeredService } from "../overrides/table.ts";
 import { setSystemMetadata, systemMetadata } from "../cluster/system-metadata.ts";
 
 type Given = Partial<NodeService> & { readonly Service: string };
@@ -123,7 +124,7 @@ test("no virtual IP is assigned before the feature is enabled, or to an unchange
   put(proxyOf("a"));
   gone("a");
   expect(virtualIpOf(store, "a")).toBeUndefined();
-  const Service = getService(store, "a-proxy", "a-proxy")!;
+  const Service = registeredService(store, "a-proxy", "a-proxy")!;
   register(store, 90, RegisterRequest.make({ Node: "a-proxy", SkipNodeUpdate: true, Service }));
   expect(virtualIpOf(store, "a")).toBeUndefined();
   deleteService(store, 91, "a-proxy", "a-proxy");

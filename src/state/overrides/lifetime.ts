@@ -1,5 +1,6 @@
 /** Follows the arrival and departure of targets, and ends records by time and by number. */
 import { overrideLimits } from "../../domain/overrides/limits.ts";
+import { assert } from "../../lib/assert.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { StoredOverride, OverrideTarget } from "../../wire/overrides/structs.ts";
@@ -10,6 +11,7 @@ import {
   getOverride,
   nodeTarget,
   hasOverrides,
+  hasSettings,
   dueMsOf,
   endMsOf,
   type AbsentGroup,
@@ -45,6 +47,7 @@ function* evictOldest(scope: Scope, moment: Moment, group: AbsentGroup): SlicedW
   const evicted: StoredOverride[] = [];
   for (const record of overrides.scanIndex(scope, group).walk("")) {
     if (overrides.scanIndex(scope, group).size <= overrideLimits.absentRecords) break;
+    assert(record.IsAbsent, "only absent records are evicted (OV10)");
     endSettings(scope, record, { ...moment, throughMs: Infinity, note: "evicted" });
     evicted.push(record);
     yield;
@@ -86,5 +89,7 @@ function endSettings(
       note,
     });
   }
+  // The leader would otherwise propose `expire` in a loop.
+  assert(!hasSettings(after) || dueMsOf(after) > throughMs, "no setting outlasts its end (OV9)");
   storeOverride(scope, index, after);
 }

@@ -1,8 +1,14 @@
 /** Derives an instance's weights and its drain's check from its registration and the records. */
 import { drainCheckId, drainCheckType, isDrainCheck } from "../../domain/overrides/drain-check.ts";
+import { assert } from "../../lib/assert.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import type { NodeService, Weights } from "../../wire/definitions/service.ts";
+import type {
+  EffectiveService,
+  NodeService,
+  RegisteredService,
+  Weights,
+} from "../../wire/definitions/service.ts";
 import { HealthCheck } from "../../wire/structs/catalog.ts";
 import { StoredOverride, type OverrideTarget, type StoredSetting } from "../../wire/overrides/structs.ts";
 import type { Scope } from "../store/scope.ts";
@@ -24,9 +30,9 @@ import {
 } from "./table.ts";
 
 /** An instance and the name of its node. */
-interface Instance {
+interface Instance<Service = NodeService> {
   readonly node: string;
-  readonly service: NodeService;
+  readonly service: Service;
 }
 
 /** Writes a record if it changes, and deletes one that holds nothing. */
@@ -41,14 +47,24 @@ export function storeOverride(scope: Scope, index: number, row: StoredOverride):
 }
 
 /** Saves the owner's weights and marks the record present. Returns the weights for the catalog. */
-export function projectWeights(scope: Scope, index: number, { node, service }: Instance): Weights | null {
+export function projectWeights(
+  scope: Scope,
+  index: number,
+  { node, service }: Instance<RegisteredService>,
+): Weights | null {
   const { Weight } = settingsOf(scope, node, service);
   const target = instanceTarget(node, service);
   const record = service.ID === "" ? undefined : getOverride(scope, target);
   if (record === undefined && Weight === null) return service.Weights;
   const status = { OwnerWeights: Weight && service.Weights, IsAbsent: false, RetainedUntil: 0 };
-  storeOverride(scope, index, { ...(record ?? StoredOverride.zero), ...target, ...status });
+  assert(target.ServiceID !== "", "an instance never writes the record of its node (OV2)");
+  const stored = storeOverride(scope, index, { ...(record ?? StoredOverride.zero), ...target, ...status });
+  assert(!stored.IsAbsent, "the record of a registered instance is not absent (OV10)");
   if (Weight === null) return service.Weights;
+  assert(
+    stored.OwnerWeights !== null,
+    "the owner's weights are saved before an override replaces them (OV4)",
+  );
   return { Passing: Weight.Value, Warning: Math.min(service.Weights?.Warning ?? 1, Weight.Value) };
 }
 
@@ -67,6 +83,12 @@ export function projectDrain(scope: Scope, index: number, instance: Instance): v
     CreateIndex: kept?.CreateIndex ?? index,
     ModifyIndex: index,
   };
+  assert(after.ServiceID !== "", "a drain adds no node check (OV5)");
+  assert(after.Status === "critical" && isDrainCheck(after), "a drain has a critical drain check (OV5)");
+  assert(
+    kept !== undefined || getOwnCheck(scope, node, after.CheckID) === undefined,
+    "a drain replaces no other check (OV5)",
+  );
   if (kept === undefined || !isEqualIgnoring({}, kept, after)) checks.put(scope, index, after);
 }
 
@@ -101,7 +123,10 @@ function projectInstance(scope: Scope, index: number, stored: Instance): void {
 }
 
 /** Yields the stored instances that a target names: one, or those of a node in all namespaces. */
-export function* instancesAt(scope: Scope, target: OverrideTarget): Iterable<readonly [Scope, NodeService]> {
+export function* instancesAt(
+  scope: Scope,
+  target: OverrideTarget,
+): Iterable<readonly [Scope, EffectiveService]> {
   if (target.ServiceID !== "") {
     const service = targetInstance(scope, target);
     if (service !== undefined) yield [scope, service];

@@ -1,7 +1,8 @@
 /** The table of drains and weight overrides. See docs/internals/overrides.md. */
+import { destinationOf, findEffective } from "../../domain/overrides/effective.ts";
 import { features } from "../../wire/gossip/features.ts";
 import { StoredOverride, type OverrideTarget, type StoredSetting } from "../../wire/overrides/structs.ts";
-import type { NodeService } from "../../wire/definitions/service.ts";
+import type { EffectiveService, NodeService, RegisteredService } from "../../wire/definitions/service.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table, keySeparator } from "../store/table.ts";
 import { LastIndex } from "../store/last-index.ts";
@@ -57,13 +58,13 @@ export function nodeTarget(Node: string): OverrideTarget {
 }
 
 /** Returns the instance that a sidecar serves; `undefined` for any other service. */
-export function proxiedTarget(Node: string, { Kind, Proxy }: NodeService): OverrideTarget | undefined {
-  if (Kind !== "connect-proxy" || Proxy.DestinationServiceID === "") return undefined;
-  return { Node, ServiceID: Proxy.DestinationServiceID, ServiceName: Proxy.DestinationServiceName };
+export function proxiedTarget(Node: string, service: NodeService): OverrideTarget | undefined {
+  const destination = destinationOf(service);
+  return destination && { Node, ...destination };
 }
 
 /** Returns the target's instance, unless its ID now belongs to another service. */
-export function targetInstance(scope: Scope, target: OverrideTarget): NodeService | undefined {
+export function targetInstance(scope: Scope, target: OverrideTarget): EffectiveService | undefined {
   const service = getService(scope, target.Node, target.ServiceID);
   return service?.Service === target.ServiceName ? service : undefined;
 }
@@ -83,24 +84,20 @@ export type Settings = Pick<StoredOverride, "Drain" | "Weight">;
 
 const noSettings: Settings = { Drain: null, Weight: null };
 
-/** Returns the settings in effect: the instance's own, else those of the instance it proxies, else its node's. */
+/** Returns the settings in effect, including inherited ones. */
 export function settingsOf(scope: Scope, node: string, service: NodeService): Settings {
   // The catalog accepts a service without name and ID, which no check can refer to.
   if (!hasOverrides(scope) || service.ID === "") return noSettings;
-  const [own, proxied, host] = [
-    instanceTarget(node, service),
-    proxiedTarget(node, service),
-    nodeTarget(node),
-  ].map((target) => target && getOverride(scope, target));
-  return {
-    Drain: own?.Drain ?? proxied?.Drain ?? host?.Drain ?? null,
-    Weight: own?.Weight ?? proxied?.Weight ?? host?.Weight ?? null,
-  };
+  const { Drain, Weight } = findEffective<StoredSetting>(node, service, (target) =>
+    getOverride(scope, target),
+  );
+  return { Drain: Drain ?? null, Weight: Weight ?? null };
 }
 
-/** Returns an instance as its owner registered it. A write that starts from the stored row must use this. */
-export function registeredService(scope: Scope, node: string, id: string): NodeService | undefined {
-  const service = getService(scope, node, id);
+/** Returns an instance as its owner registered it, for a write that starts from the stored row. */
+export function registeredService(scope: Scope, node: string, id: string): RegisteredService | undefined {
+  // Without saved weights, the two views are the same.
+  const service: NodeService | undefined = getService(scope, node, id);
   if (service === undefined || overrides.scan(scope).size === 0) return service;
   const Weights = getOverride(scope, instanceTarget(node, service))?.OwnerWeights;
   return Weights ? { ...service, Weights } : service;

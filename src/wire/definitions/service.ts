@@ -116,3 +116,25 @@ export const NodeService = namespacedStruct(
   { snakeCase: true },
 );
 export type NodeService = Infer<typeof NodeService>;
+
+/** Exists only in types, where it keeps the two views of an instance apart. */
+declare const view: unique symbol;
+
+interface WeightsIn<View> extends Weights {
+  readonly [view]?: View;
+}
+
+/**
+ * An instance as reads see it, with the weights of any override. No write accepts it, since those weights would become
+ * the owner's (OV4). A plain `NodeService` converts to and from both views, so do not pass one on to a write as that.
+ */
+export interface EffectiveService extends NodeService {
+  readonly Weights: WeightsIn<"effective"> | null;
+}
+
+/** An instance as writes take it, with its owner's weights. `registeredService` returns a stored one. */
+export interface RegisteredService extends NodeService {
+  readonly Weights: WeightsIn<"registered"> | null;
+}
+/** @alias */
+export const RegisteredService: StructCodec<RegisteredService> = NodeService;

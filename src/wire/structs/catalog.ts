@@ -10,7 +10,7 @@ import { peerName, queryMeta, queryOptions, QuerySource, raftIndex } from "./com
 import { HealthFloor } from "./health-floor.ts";
 import { HealthCheckDefinition } from "../definitions/check.ts";
 import { newer } from "../definitions/presence.ts";
-import { Locality, NodeService, Weights } from "../definitions/service.ts";
+import { Locality, NodeService, Weights, RegisteredService } from "../definitions/service.ts";
 
 export const Node = struct("Node", {
   ID: field(str, { proto: 1 }),
@@ -70,7 +70,7 @@ export const registrationMembers = {
   Address: str,
   TaggedAddresses: map(str),
   NodeMeta: map(str),
-  Service: ptr(NodeService),
+  Service: ptr(RegisteredService),
   Check: ptr(HealthCheck),
   Checks: list(ptr(HealthCheck)),
   Locality: field(ptr(Locality), newer),

@@ -6,7 +6,7 @@ import { added, field, struct } from "../schema/struct.ts";
 import { HealthCheck, Node } from "../structs/catalog.ts";
 import { queryMeta, queryOptions } from "../structs/common.ts";
 import { DirEntry, stamped, idempotent, receiptHead } from "../kv/structs.ts";
-import { NodeService } from "../definitions/service.ts";
+import { NodeService, RegisteredService } from "../definitions/service.ts";
 import { IntentionRequest } from "../structs/intention.ts";
 import { Session } from "../sessions/structs.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
@@ -30,7 +30,7 @@ export const TxnKVOp = struct("TxnKVOp", {
 });
 export type TxnKVOp = Infer<typeof TxnKVOp>;
 export const TxnNodeOp = struct("TxnNodeOp", { Verb: str, Node });
-export const TxnServiceOp = struct("TxnServiceOp", { Verb: str, Node: str, Service: NodeService });
+export const TxnServiceOp = struct("TxnServiceOp", { Verb: str, Node: str, Service: RegisteredService });
 export const TxnCheckOp = struct("TxnCheckOp", { Verb: str, Check: HealthCheck });
 export const TxnSessionOp = struct("TxnSessionOp", { Verb: str, Session });
 
