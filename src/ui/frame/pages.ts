@@ -21,7 +21,7 @@ const intentions: PageEntry = { load: () => import("../pages/intentions/intentio
 const map: PageEntry = { load: () => import("../pages/map/map.tsx") };
 const config: PageEntry = { load: () => import("../pages/config/config.tsx") };
 const unknown: PageEntry = { load: () => import("../pages/unknown/unknown.tsx") };
-const keys: PageEntry = { load: () => import("../pages/kv/keys.tsx") };
+const keys: PageEntry = { load: () => import("../pages/kv/page/keys.tsx") };
 const sessions: PageEntry = { load: () => import("../pages/sessions/sessions.tsx") };
 const namespaces: PageEntry = { load: () => import("../pages/namespaces/namespaces.tsx") };
 const more: PageEntry = { load: () => import("../pages/tools/more.tsx") };

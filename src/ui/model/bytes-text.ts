@@ -1,5 +1,5 @@
 /** Displays short binary values, such as event payloads. */
-import { renderHex } from "./kv/bytes.ts";
+import { renderHex } from "./bytes.ts";
 
 /** Decodes `base64` as UTF-8, or as hex if it is not valid text. */
 export function renderBytes(base64: string): string {

@@ -6,10 +6,10 @@ import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { stableRows } from "../model/stable-rows.ts";
 import { messages, renderCount } from "../text/language.ts";
-import { useMemoizedElements } from "./hooks/use-memoized-elements.ts";
+import { useMemoizedElements } from "./virtual-rows/use-memoized-elements.ts";
 import { useText, useUi } from "./ui.ts";
-import { useVirtualRows } from "./hooks/use-virtual-rows.ts";
-import { useBriefRows } from "./hooks/use-brief-rows.ts";
+import { useVirtualRows } from "./virtual-rows/use-virtual-rows.ts";
+import { useBriefRows } from "./virtual-rows/use-brief-rows.ts";
 
 const text = messages({
   en: {

@@ -27,10 +27,10 @@ export function historyOf(scope: HistoryScope): Source<HealthHistory> {
   };
 }
 
-/** Polls a service's share, since setting it emits no change. Another `turn` forces a read. */
-export function floorOf(service: string, turn: string): Source<readonly HealthFloor[]> {
+/** Polls a service's share, since setting it emits no change. Another `revision` forces a read. */
+export function floorOf(service: string, revision: string): Source<readonly HealthFloor[]> {
   return {
-    key: `floor ${turn} ${service}`,
+    key: `floor ${revision} ${service}`,
     memory: `floor ${service}`,
     topics: [],
     read: async (agent, options) => {

@@ -1,4 +1,4 @@
-/** Sources for key history. Purging emits no change, so callers force a read by changing `turn`. */
+/** Sources for key history. Purging emits no change, so callers force a read by changing `revision`. */
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { ClientUseError, StatusError } from "../../../client/http/errors.ts";
@@ -33,9 +33,9 @@ async function orUnsupported<Row>(reading: Promise<KvHistoryReading<Row>>): Prom
 }
 
 /** Lists a key's versions without their values, newest first. */
-export function versionsOf(key: string, turn: number): Source<History<KvVersion>> {
+export function versionsOf(key: string, revision: number): Source<History<KvVersion>> {
   return {
-    key: `versions:${turn}:${key}`,
+    key: `versions:${revision}:${key}`,
     topics: [`key:${key}`],
     read: (agent, options) => orUnsupported(kvVersions(agent, key, options)),
   };
@@ -65,10 +65,10 @@ const deletedPageRows = 100;
 /** Lists one page of the restorable keys under a prefix, at any depth. */
 export function deletedBelow(
   prefix: string,
-  { after, turn }: { readonly after: string | undefined; readonly turn: number },
+  { after, revision }: { readonly after: string | undefined; readonly revision: number },
 ): Source<History<KvDeletedKey>> {
   return {
-    key: `deleted:${JSON.stringify([turn, prefix, after])}`,
+    key: `deleted:${JSON.stringify([revision, prefix, after])}`,
     topics: [`kv:${prefix}`],
     concerns: ({ op, key }, { found }) => op === "delete" || found.some(({ Key }) => Key === key),
     read: (agent, options) =>

@@ -26,11 +26,11 @@ export interface FolderPage {
 const blindBatch = 10;
 const blindBytesMax = 4 * 1024 * 1024;
 
-/** Reads the values on a page of a folder. Changing `turn` forces a read. */
-export function valuesOn(page: FolderPage, turn: number): Source<KeyValues> {
+/** Reads the values on a page of a folder. Changing `revision` forces a read. */
+export function valuesOn(page: FolderPage, revision: number): Source<KeyValues> {
   const { prefix, span, paths, valueBytesMax } = page;
   const keys = paths.filter((path) => path === prefix || !path.endsWith("/"));
-  return followed(keys, { prefix, id: `page ${turn}` }, async (agent, options) => {
+  return followed(keys, { prefix, id: `page ${revision}` }, async (agent, options) => {
     if (keys.length === 0) return { pairs: new Map(), skipped: new Map() };
     const sizes = await kvSizes(agent, prefix, { ...options, after: span.after, limit: span.count });
     if (sizes.size === 0) return readBlindly(agent, keys, options);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { latestChanges } from "../changes.ts";
-import { serviceRows } from "../service-rows.ts";
+import { latestChanges } from "./changes.ts";
+import { serviceRows } from "./service-rows.ts";
 import { healthIssuesOf, groupIssues, type Facts } from "./health-issues.ts";
 import { unreachableCheck, check, node, service } from "../testing/kit.ts";
 import { summaryOf, totalsOf } from "./totals.ts";

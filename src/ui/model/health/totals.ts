@@ -2,7 +2,7 @@
 import type { Facts, HealthIssue } from "./health-issues.ts";
 import { nodeHealthLookup } from "./node-health.ts";
 import { healthOfServices } from "./service-health.ts";
-import { instanceBlocks } from "../service-rows.ts";
+import { instanceBlocks } from "./service-rows.ts";
 import { statusFiltersOf, type StatusFilter } from "./status-filter.ts";
 
 /** Number of services, instances or nodes that each status filter selects. */

@@ -7,7 +7,7 @@
  */
 import { fromBase64, toBase64 } from "../../../lib/bytes/base64.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import { foldBase64, parseHex, renderHex, sameBytes } from "./bytes.ts";
+import { foldBase64, parseHex, renderHex, sameBytes } from "../bytes.ts";
 import { bytesOfText } from "./text-bytes.ts";
 import { formOf, type TextForm } from "./value.ts";
 

@@ -1,6 +1,6 @@
 /** Filters, sorts and compares the keys of folders. */
 import type { KvPair } from "../../../client/kv/kv.ts";
-import { sameBytes } from "./bytes.ts";
+import { sameBytes } from "../bytes.ts";
 
 /** Returns the children whose name contains every word of the filter, in ascending or descending order. */
 export function arrangeChildren(

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
-import { foldBase64, parseHex, renderHex, renderHexTable } from "./bytes.ts";
+import { foldBase64, parseHex, renderHex, renderHexTable } from "../bytes.ts";
 import { formatJson } from "./format-json.ts";
 import { markHits, searchWords } from "./marks.ts";
 import { foldersTo, labelOf, nameOf, parentOf, typedPath } from "./paths.ts";

@@ -1,7 +1,7 @@
 /** Plans bulk KV operations without executing them. */
 import type { KvPair, WithheldItem } from "../../../client/kv/kv.ts";
 import type { KvStep } from "../../../client/kv/changes.ts";
-import { sameBytes } from "./bytes.ts";
+import { sameBytes } from "../bytes.ts";
 import { isFolder, nameOf, parentOf } from "./paths.ts";
 import { parentOfSequenceKey } from "../../../domain/sequence-keys.ts";
 

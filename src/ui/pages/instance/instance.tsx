@@ -27,12 +27,12 @@ import { Metadata } from "./metadata.tsx";
 import { text } from "./text.ts";
 import { apiHref } from "../../../client/http/route.ts";
 
-const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const InstanceButtons = lazy(async () => (await import("../overrides/buttons.tsx")).InstanceButtons);
 const InstanceOverrides = lazy(
   async () => (await import("../overrides/override-list.tsx")).InstanceOverrides,
 );
-const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
+const FloorBanner = lazy(async () => (await import("../../parts/health/floor-banner.tsx")).FloorBanner);
 
 export function Page({ route }: { readonly route: Route }): JSX.Element {
   if (route.page !== "instance" && route.page !== "instanceTab") return <></>;

@@ -16,7 +16,7 @@ import { needsAgent, reregistrationOf, sidecarsOf, type Reregistration } from ".
 import { ConfirmDialog } from "../../parts/confirm.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
-import { LastInstanceWarning } from "../../parts/last-instance.tsx";
+import { LastInstanceWarning } from "../../parts/health/last-instance.tsx";
 import { text } from "./removal-text.ts";
 
 /** One registration to remove. */

@@ -6,7 +6,7 @@ import { markHits } from "../../model/kv/marks.ts";
 import { labelOf, parentOf } from "../../model/kv/paths.ts";
 import type { TreeRow } from "../../model/kv/tree.ts";
 import { renderCount } from "../../text/language.ts";
-import { useVirtualRows } from "../../parts/hooks/use-virtual-rows.ts";
+import { useVirtualRows } from "../../parts/virtual-rows/use-virtual-rows.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import type { Selection } from "./selection.ts";
 import { text } from "./text.ts";

@@ -27,7 +27,7 @@ import { text } from "./text.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
 import barsStyle from "../../style/bars.css" with { type: "text" };
 
-const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const NodeButton = lazy(async () => (await import("../overrides/buttons.tsx")).NodeButton);
 const NodeOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).NodeOverrides);
 
@@ -285,7 +285,9 @@ function Removal({
   );
 }
 
-const OnlyOnNodeWarning = lazy(async () => (await import("../../parts/last-instance.tsx")).OnlyOnNodeWarning);
+const OnlyOnNodeWarning = lazy(
+  async () => (await import("../../parts/health/last-instance.tsx")).OnlyOnNodeWarning,
+);
 
 const loadSessionTable = async (): Promise<typeof import("../sessions/session-table.tsx")> =>
   import("../sessions/session-table.tsx");

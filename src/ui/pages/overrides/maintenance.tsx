@@ -15,7 +15,7 @@ import { lazy } from "../../parts/lazy.ts";
 import { useProblemText } from "../../parts/loaded.tsx";
 
 const LastInstanceWarning = lazy(
-  async () => (await import("../../parts/last-instance.tsx")).LastInstanceWarning,
+  async () => (await import("../../parts/health/last-instance.tsx")).LastInstanceWarning,
 );
 
 /** Renders nothing for instances that have no agent. */

@@ -1,7 +1,7 @@
 /** Recent status changes of services and nodes. */
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { latestChanges } from "../../model/changes.ts";
+import { latestChanges } from "../../model/health/changes.ts";
 import type { HealthIssue, Facts } from "../../model/health/health-issues.ts";
 import { Age } from "../../parts/age.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";

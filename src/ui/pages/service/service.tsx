@@ -35,9 +35,9 @@ import { hasPrometheus } from "../../model/metrics-provider.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const TagList = lazy(async () => (await import("./group-list.tsx")).TagList);
-const HealthHistory = lazy(async () => (await import("../../parts/health-history.tsx")).HealthHistory);
+const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const ServiceOverrides = lazy(async () => (await import("../overrides/override-list.tsx")).ServiceOverrides);
-const FloorBanner = lazy(async () => (await import("../../parts/floor-banner.tsx")).FloorBanner);
+const FloorBanner = lazy(async () => (await import("../../parts/health/floor-banner.tsx")).FloorBanner);
 const Intentions = lazy(async () => (await import("../intentions/intentions.tsx")).ServiceIntentions);
 const Topology = lazy(async () => (await import("./mesh/topology.tsx")).Topology);
 const RedirectChain = lazy(async () => (await import("./mesh/routing.tsx")).RedirectChain);

@@ -14,7 +14,7 @@ import {
   serviceFields,
   serviceRows,
   type ServiceRow,
-} from "../../model/service-rows.ts";
+} from "../../model/health/service-rows.ts";
 import { statusFiltersOf, type StatusFilter } from "../../model/health/status-filter.ts";
 import { Age } from "../../parts/age.tsx";
 import { Changing } from "../../parts/changing.tsx";

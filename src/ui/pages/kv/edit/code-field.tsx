@@ -14,10 +14,8 @@ const editorTextMax = 1024 * 1024;
 
 interface CodeFieldProps {
   readonly text: string;
-  /**
-   * Revision counter. The editor reloads `text` only when it changes; otherwise the editor's content is authoritative.
-   */
-  readonly turn: number;
+  /** The editor reloads `text` only when this changes; otherwise the editor's content is authoritative. */
+  readonly revision: number;
   readonly syntax: Syntax;
   readonly label: string;
   readonly takesFocus: boolean;
@@ -25,7 +23,14 @@ interface CodeFieldProps {
 }
 
 /** Carries the text and the selection over from the textarea when the editor loads. */
-export function CodeField({ text, turn, syntax, label, takesFocus, onChange }: CodeFieldProps): JSX.Element {
+export function CodeField({
+  text,
+  revision,
+  syntax,
+  label,
+  takesFocus,
+  onChange,
+}: CodeFieldProps): JSX.Element {
   const { language } = useUi();
   const host = useRef<HTMLDivElement>(null);
   const plain = useRef<HTMLTextAreaElement>(null);
@@ -63,7 +68,7 @@ export function CodeField({ text, turn, syntax, label, takesFocus, onChange }: C
       opened?.close();
     };
   }, []);
-  useEffect(() => editor?.setText(latest.current.text), [editor, turn]);
+  useEffect(() => editor?.setText(latest.current.text), [editor, revision]);
   useEffect(() => editor?.setSyntax(syntax), [editor, syntax]);
   return (
     <>

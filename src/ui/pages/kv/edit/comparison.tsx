@@ -1,7 +1,7 @@
 /** Side-by-side diff of two values. */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import { renderHex } from "../../../model/kv/bytes.ts";
+import { renderHex } from "../../../model/bytes.ts";
 import { compareTexts, splitChange } from "../../../model/kv/merge.ts";
 import { formOf } from "../../../model/kv/value.ts";
 import { renderCount } from "../../../text/language.ts";

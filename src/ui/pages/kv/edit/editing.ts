@@ -41,7 +41,7 @@ const triesMax = 3;
 export class Editing {
   readonly #parts: EditingParts;
   readonly #writing;
-  readonly #turn = signal(0);
+  readonly #revision = signal(0);
   readonly #flags;
   readonly #now;
   /** Content when editing began, or when it was last reconciled with the agent. */
@@ -74,8 +74,8 @@ export class Editing {
   }
 
   /** Revision counter, incremented when anything but typing changes the content. */
-  get turn(): ReadonlySignal<number> {
-    return this.#turn;
+  get revision(): ReadonlySignal<number> {
+    return this.#revision;
   }
 
   get flags(): ReadonlySignal<string> {
@@ -114,7 +114,7 @@ export class Editing {
   readonly put = (writing: EditorContent): void => {
     this.#settle();
     this.#writing.value = writing;
-    this.#turn.value += 1;
+    this.#revision.value += 1;
   };
 
   /** Applies a live update. Never replaces the user's edits. */

@@ -56,7 +56,7 @@ export function Editor({
       {editing.isPersistent.value ? null : <p class="banner">{words.notPersisted}</p>}
       <CodeField
         text={writing.text}
-        turn={editing.turn.value}
+        revision={editing.revision.value}
         syntax={checked}
         label={words.value}
         takesFocus={takesFocus}

@@ -15,7 +15,7 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { useTarget } from "../../../parts/hooks/use-target.ts";
 import { renderCount } from "../../../text/language.ts";
-import { ActionButtons, ActionMenu, usePathActions } from "../path-actions.tsx";
+import { ActionButtons, ActionMenu, usePathActions } from "../bulk/path-actions.tsx";
 import type { Selection } from "../selection.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { FolderTable } from "./folder-table.tsx";

@@ -13,7 +13,7 @@ import { useLastKnown } from "../../../parts/hooks/use-last-known.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import style from "../../../style/keys-table.css" with { type: "text" };
 import { renderCount } from "../../../text/language.ts";
-import type { PathActions } from "../path-actions.tsx";
+import type { PathActions } from "../bulk/path-actions.tsx";
 import { useReadOnlyReasons } from "../../../parts/hooks/use-read-only-reason.ts";
 import { FolderRow, KeyRow } from "./rows.tsx";
 import { text } from "./text.ts";
@@ -39,9 +39,9 @@ export function FolderTable({
   const words = useText(text);
   const { total, from, paths, span } = useFolderPage(prefix);
   const editing = useInlineEdits(prefix);
-  const [turn, setTurn] = useState(0);
+  const [revision, setRevision] = useState(0);
   const [isReviewing, setReviewing] = useState(false);
-  const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, turn));
+  const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, revision));
   // Keeps the fields mounted while a new or deleted key reloads the page.
   const { value: values } = useLastKnown(prefix, live.value.value);
   const { problem } = live.freshness.value;
@@ -72,7 +72,7 @@ export function FolderTable({
         <InlineReview
           prefix={prefix}
           editing={editing}
-          onSaved={() => setTurn(turn + 1)}
+          onSaved={() => setRevision(revision + 1)}
           onClose={() => setReviewing(false)}
         />
       ) : null}

@@ -10,7 +10,7 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { renderSize } from "../../../text/size.ts";
 import { LastChange } from "../last-change.tsx";
 import { Masked } from "../masked.tsx";
-import { ActionButtons, ActionMenu, type PathActions } from "../path-actions.tsx";
+import { ActionButtons, ActionMenu, type PathActions } from "../bulk/path-actions.tsx";
 import { text } from "./text.ts";
 import type { InlineEditing } from "./use-inline-edits.ts";
 

@@ -17,11 +17,11 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
   usePageStyle(style);
   const words = useText(text);
   const { router } = useUi();
-  const [turn, setTurn] = useState(0);
+  const [revision, setRevision] = useState(0);
   const after = router.query.value.get("after") ?? undefined;
   const disabledReason = useReadOnlyReason(prefix);
   return (
-    <Loaded live={useLive(deletedBelow(prefix, { after, turn }))}>
+    <Loaded live={useLive(deletedBelow(prefix, { after, revision }))}>
       {({ found, recording, next }) => (
         <>
           {found.length === 0 ? (
@@ -46,7 +46,7 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
                 target={{ key: prefix, recurse: true }}
                 extent={words.purgeFolder}
                 disabledReason={disabledReason}
-                onPurged={() => setTurn(turn + 1)}
+                onPurged={() => setRevision(revision + 1)}
               />
             ) : null}
           </div>

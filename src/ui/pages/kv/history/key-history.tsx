@@ -34,9 +34,9 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
   const { name, pair, disabledReason } = props;
   const words = useText(text);
   const { value: query } = useUi().router.query;
-  const [turn, setTurn] = useState(0);
+  const [revision, setRevision] = useState(0);
   return (
-    <Loaded live={useLive(versionsOf(name, turn))}>
+    <Loaded live={useLive(versionsOf(name, revision))}>
       {({ found, recording }) => {
         const requested = (side: string): KvVersion | undefined =>
           found.find(({ Version }) => String(Version) === query.get(side));
@@ -56,7 +56,7 @@ export function KeyHistory(props: HistoryProps): JSX.Element {
                 target={{ key: name, recurse: false }}
                 extent={words.purgeKey(found.length - 1)}
                 disabledReason={disabledReason}
-                onPurged={() => setTurn(turn + 1)}
+                onPurged={() => setRevision(revision + 1)}
               />
             )}
           </>

@@ -23,7 +23,7 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useTarget } from "../../../parts/hooks/use-target.ts";
 import { renderAgo, renderSpan } from "../../../text/age.ts";
 import { renderSize } from "../../../text/size.ts";
-import { ActionButtons, usePathActions, type PathActions } from "../path-actions.tsx";
+import { ActionButtons, usePathActions, type PathActions } from "../bulk/path-actions.tsx";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { DeleteKey } from "./delete-key.tsx";
 import { text } from "./text.ts";

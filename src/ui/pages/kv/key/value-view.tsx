@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { toBase64 } from "../../../../lib/bytes/base64.ts";
-import { foldBase64, renderHexTable } from "../../../model/kv/bytes.ts";
+import { foldBase64, renderHexTable } from "../../../model/bytes.ts";
 import { formatJson } from "../../../model/kv/format-json.ts";
 import { formOf, syntaxOf } from "../../../model/kv/value.ts";
 import { CopyButton } from "../../../parts/copy.tsx";

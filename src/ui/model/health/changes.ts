@@ -1,7 +1,7 @@
 /** Recent status changes of services and nodes. */
-import { worstOf, type HealthStatus } from "./health/health.ts";
-import { compareNames } from "./names.ts";
-import type { HealthIssue, Facts } from "./health/health-issues.ts";
+import { worstOf, type HealthStatus } from "./health.ts";
+import { compareNames } from "../names.ts";
+import type { HealthIssue, Facts } from "./health-issues.ts";
 
 /** A status transition. */
 export interface StateChange {

@@ -1,26 +1,26 @@
 /** Key/Value page: tree on the left, details on the right. A phone shows one at a time. */
 import type { JSX } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
-import type { Route } from "../../model/address.ts";
-import { pathOf } from "../../model/kv/paths.ts";
-import { Loaded } from "../../parts/loaded.tsx";
-import { lazy } from "../../parts/lazy.ts";
-import { usePageStyle } from "../../parts/page-style.ts";
-import { useText, useUi } from "../../parts/ui.ts";
-import style from "../../style/keys.css" with { type: "text" };
+import type { Route } from "../../../model/address.ts";
+import { pathOf } from "../../../model/kv/paths.ts";
+import { Loaded } from "../../../parts/loaded.tsx";
+import { lazy } from "../../../parts/lazy.ts";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
+import style from "../../../style/keys.css" with { type: "text" };
 import { Crumbs } from "./crumbs.tsx";
 import { KeySearchField } from "./key-search.tsx";
 import { openFolders } from "./open-folders.ts";
-import { createSelection } from "./selection.ts";
-import { text } from "./text.ts";
-import { Tree } from "./tree.tsx";
+import { createSelection } from "../selection.ts";
+import { text } from "../text.ts";
+import { Tree } from "../tree.tsx";
 
-const FolderPane = lazy(async () => (await import("./folder/folder-pane.tsx")).FolderPane);
-const KeyPane = lazy(async () => (await import("./key/key-pane.tsx")).KeyPane);
-const SelectionPane = lazy(async () => (await import("./folder/folder-pane.tsx")).SelectionPane);
-const NewKeyPane = lazy(async () => (await import("./edit/new-key-pane.tsx")).NewKeyPane);
-const SearchPane = lazy(async () => (await import("./folder/search-results.tsx")).SearchPane);
-const SearchResults = lazy(async () => (await import("./folder/search-results.tsx")).SearchResults);
+const FolderPane = lazy(async () => (await import("../folder/folder-pane.tsx")).FolderPane);
+const KeyPane = lazy(async () => (await import("../key/key-pane.tsx")).KeyPane);
+const SelectionPane = lazy(async () => (await import("../folder/folder-pane.tsx")).SelectionPane);
+const NewKeyPane = lazy(async () => (await import("../edit/new-key-pane.tsx")).NewKeyPane);
+const SearchPane = lazy(async () => (await import("../folder/search-results.tsx")).SearchPane);
+const SearchResults = lazy(async () => (await import("../folder/search-results.tsx")).SearchResults);
 
 /** Handles the folder, key and new-key routes, so that the tree stays mounted between them. */
 export function Page({ route }: { readonly route: Route }): JSX.Element {

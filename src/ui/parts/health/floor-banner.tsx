@@ -1,11 +1,11 @@
 /** Explains why discovery returns failing instances of a service. */
 import type { JSX } from "preact";
-import type { HealthFloor } from "../../client/catalog/health-history.ts";
-import { floorOf } from "../data/sources/health-history.ts";
-import { messages } from "../text/language.ts";
-import { StatusBadge } from "./status-badge.tsx";
-import { useText } from "./ui.ts";
-import { useLive } from "./hooks/use-live.ts";
+import type { HealthFloor } from "../../../client/catalog/health-history.ts";
+import { floorOf } from "../../data/sources/health-history.ts";
+import { messages } from "../../text/language.ts";
+import { StatusBadge } from "../status-badge.tsx";
+import { useText } from "../ui.ts";
+import { useLive } from "../hooks/use-live.ts";
 
 const text = messages({
   en: {

@@ -1,7 +1,7 @@
 /** Search input of the Key/Value page. */
 import type { JSX } from "preact";
-import { useText, useUi } from "../../parts/ui.ts";
-import { text } from "./text.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { text } from "../text.ts";
 
 export function KeySearchField(): JSX.Element {
   const words = useText(text);

@@ -1,9 +1,9 @@
 /** Breadcrumbs of a key, with a field to go to a path. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { foldersTo, labelOf, routeOf, typedPath } from "../../model/kv/paths.ts";
-import { useText, useUi } from "../../parts/ui.ts";
-import { text } from "./text.ts";
+import { foldersTo, labelOf, routeOf, typedPath } from "../../../model/kv/paths.ts";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { text } from "../text.ts";
 
 /** Links to the ancestors of `path`. Its own name is the page title. */
 export function Crumbs({ path }: { readonly path: string }): JSX.Element {

@@ -1,11 +1,11 @@
 /** Expanded folders of the tree, each watched as its own paginated list. */
 import { computed, signal } from "@preact/signals";
-import type { Live, LiveData, LivePages } from "../../data/live.ts";
-import { childrenOf } from "../../data/sources/keys.ts";
-import { foldersTo, isFolder } from "../../model/kv/paths.ts";
-import { treeRows } from "../../model/kv/tree.ts";
-import type { TreeSource } from "./tree.tsx";
-import { openPages } from "../../data/live-pages.ts";
+import type { Live, LiveData, LivePages } from "../../../data/live.ts";
+import { childrenOf } from "../../../data/sources/keys.ts";
+import { foldersTo, isFolder } from "../../../model/kv/paths.ts";
+import { treeRows } from "../../../model/kv/tree.ts";
+import type { TreeSource } from "../tree.tsx";
+import { openPages } from "../../../data/live-pages.ts";
 
 export interface OpenFolders extends TreeSource {
   /** Children of the root, which is always expanded. */

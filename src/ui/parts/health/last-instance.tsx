@@ -1,11 +1,11 @@
 /** Warnings for actions that leave a service without instances. */
 import type { JSX } from "preact";
-import { instancesOf, services } from "../data/sources/health.ts";
-import { isFailing } from "../model/health/health.ts";
-import { toInstanceRow, type InstanceRow } from "../model/health/instances.ts";
-import { useLive } from "./hooks/use-live.ts";
-import { useText } from "./ui.ts";
-import { messages } from "../text/language.ts";
+import { instancesOf, services } from "../../data/sources/health.ts";
+import { isFailing } from "../../model/health/health.ts";
+import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts";
+import { useLive } from "../hooks/use-live.ts";
+import { useText } from "../ui.ts";
+import { messages } from "../../text/language.ts";
 
 const text = messages({
   en: {

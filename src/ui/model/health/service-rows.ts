@@ -1,11 +1,11 @@
 /** View model for the service list: status and reason per service, with sidecars folded into their service. */
-import type { Check, ServiceSummary } from "../../client/catalog/rows.ts";
-import { checkOutput } from "./health/faults.ts";
-import { compareStatuses, isFailing, statusTerms, type HealthStatus } from "./health/health.ts";
-import { compareNames } from "./names.ts";
-import { summarizeOutput } from "./health/reason.ts";
-import type { SearchFields } from "./search-words.ts";
-import { healthOfServices, type ServiceHealth } from "./health/service-health.ts";
+import type { Check, ServiceSummary } from "../../../client/catalog/rows.ts";
+import { checkOutput } from "./faults.ts";
+import { compareStatuses, isFailing, statusTerms, type HealthStatus } from "./health.ts";
+import { compareNames } from "../names.ts";
+import { summarizeOutput } from "./reason.ts";
+import type { SearchFields } from "../search-words.ts";
+import { healthOfServices, type ServiceHealth } from "./service-health.ts";
 
 export interface ServiceRow extends ServiceHealth {
   /** One-line failure reason; "" if healthy. */

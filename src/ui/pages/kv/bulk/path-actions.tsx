@@ -1,12 +1,12 @@
 /** Actions on keys and folders: rename, duplicate, copy, export and delete. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { Icon } from "../../parts/icon.tsx";
-import { lazy } from "../../parts/lazy.ts";
-import { useProblemText } from "../../parts/loaded.tsx";
-import { useText, useUi } from "../../parts/ui.ts";
-import { messages } from "../../text/language.ts";
-import type { BulkAction } from "./bulk/bulk-dialog.tsx";
+import { Icon } from "../../../parts/icon.tsx";
+import { lazy } from "../../../parts/lazy.ts";
+import { useProblemText } from "../../../parts/loaded.tsx";
+import { useText, useUi } from "../../../parts/ui.ts";
+import { messages } from "../../../text/language.ts";
+import type { BulkAction } from "./bulk-dialog.tsx";
 
 const text = messages({
   en: {
@@ -39,14 +39,14 @@ export interface PathActions {
   readonly dialog: JSX.Element | null;
 }
 
-const BulkDialog = lazy(async () => (await import("./bulk/bulk-dialog.tsx")).BulkDialog);
+const BulkDialog = lazy(async () => (await import("./bulk-dialog.tsx")).BulkDialog);
 
 export function usePathActions(): PathActions {
   const { live, notices } = useUi();
   const problemText = useProblemText();
   const [open, setOpen] = useState<{ readonly act: BulkAction; readonly paths: readonly string[] }>();
   const download = async (paths: readonly string[], format: "json" | "yaml"): Promise<void> => {
-    const { exportKeys } = await import("./bulk/export-keys.ts");
+    const { exportKeys } = await import("./export-keys.ts");
     await exportKeys(live.agent, { paths, format });
   };
   return {

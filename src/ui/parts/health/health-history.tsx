@@ -1,24 +1,24 @@
 /** The last status changes of checks: a timeline per check, and a list. */
 import type { JSX } from "preact";
-import type { HealthHistory as History, Transition } from "../../client/catalog/health-history.ts";
-import type { Check } from "../../client/catalog/rows.ts";
-import { splitHoldNotice } from "../../domain/hold-notice.ts";
-import { historyOf, type HistoryScope } from "../data/sources/health-history.ts";
-import type { HealthStatus } from "../model/health/health.ts";
-import { timelinesOf, type Period } from "../model/health/timeline.ts";
-import css from "../style/history.css" with { type: "text" };
-import { renderSpan } from "../text/age.ts";
-import { languageTags, messages } from "../text/language.ts";
-import { HoldTag } from "./check-list.tsx";
-import { Loaded } from "./loaded.tsx";
-import { usePageStyle } from "./page-style.ts";
-import { StatusBadge } from "./status-badge.tsx";
-import { useText, useUi } from "./ui.ts";
-import { useLive } from "./hooks/use-live.ts";
+import type { HealthHistory as History, Transition } from "../../../client/catalog/health-history.ts";
+import type { Check } from "../../../client/catalog/rows.ts";
+import { splitHoldNotice } from "../../../domain/hold-notice.ts";
+import { historyOf, type HistoryScope } from "../../data/sources/health-history.ts";
+import type { HealthStatus } from "../../model/health/health.ts";
+import { timelinesOf, type Period } from "../../model/health/timeline.ts";
+import css from "../../style/history.css" with { type: "text" };
+import { renderSpan } from "../../text/age.ts";
+import { languageTags, messages } from "../../text/language.ts";
+import { HoldTag } from "../check-list.tsx";
+import { Loaded } from "../loaded.tsx";
+import { usePageStyle } from "../page-style.ts";
+import { StatusBadge } from "../status-badge.tsx";
+import { useText, useUi } from "../ui.ts";
+import { useLive } from "../hooks/use-live.ts";
 import { useState } from "preact/hooks";
-import { clockFormat } from "../text/clock-time.ts";
-import { TimeAxis } from "./charts/time-axis.tsx";
-import "./charts/common-modules.ts";
+import { clockFormat } from "../../text/clock-time.ts";
+import { TimeAxis } from "../charts/time-axis.tsx";
+import "../charts/common-modules.ts";
 
 const text = messages({
   en: {
