@@ -233,3 +233,50 @@ test("rejects a cycle between folders of the web UI, also through a type", () =>
     "src/ui/pages/a:1: import cycle: src/ui/pages/a → src/ui/pages/b → src/ui/pages/a",
   ]);
 });
+
+test("rejects a cycle between a folder of the web UI and its subfolder", () => {
+  const oneWay = {
+    "src/ui/parts/hooks/one.ts": `import { x } from "../leaf.ts";`,
+    "src/ui/parts/leaf.ts": "",
+  };
+  expect(problemsOf(oneWay)).toEqual([]);
+  expect(problemsOf({ ...oneWay, "src/ui/parts/two.ts": `await import("./hooks/one.ts");` })).toEqual([
+    "src/ui/parts/hooks:1: import cycle: src/ui/parts/hooks → src/ui/parts/* → src/ui/parts/hooks",
+  ]);
+});
+
+describe("imports from the core into additions", () => {
+  test.each([
+    ["state/kv/a.ts", "state/queues/b.ts", false],
+    ["state/kv/a.ts", "state/kv/history.ts", false],
+    ["state/kv/a.ts", "domain/overrides/b.ts", false],
+    ["fsm/kv/a.ts", "state/locks/b.ts", false],
+    ["fsm/kv/a.ts", "fsm/activity/b.ts", false],
+    ["server/kv/a.ts", "server/mirrors/b.ts", false],
+    ["server/kv/a.ts", "state/catalog/health-history.ts", false],
+    ["state/kv/a.test.ts", "state/queues/b.ts", true],
+    ["state/queues/a.ts", "state/kv/b.ts", true],
+    ["state/queues/a.ts", "state/locks/b.ts", true],
+  ])("%s may import %s without an entry: %p", (from, target, isAllowed) => {
+    expect(oneImport(`src/${from}`, `import type { x } from "../../${target}";`, `src/${target}`)).toEqual(
+      isAllowed ? [] : [expect.stringContaining(`src/${from}:1: the core may not import src/${target}`)],
+    );
+  });
+
+  function withEntry(source: string): readonly string[] {
+    const files = { "src/state/a.ts": source, "src/state/locks/b.ts": "", "src/state/locks/c.ts": "" };
+    return checkArchitecture(new Map(Object.entries(files)), { "state/a.ts": ["state/locks/b.ts"] }).problems;
+  }
+
+  test("an entry allows just its own import", () => {
+    expect(withEntry(`import "./locks/b.ts";\nimport "./locks/c.ts";`)).toEqual([
+      expect.stringContaining("src/state/a.ts:2: the core may not import src/state/locks/c.ts"),
+    ]);
+  });
+
+  test("a stale entry fails", () => {
+    expect(withEntry("")).toEqual([
+      "tools/check/additions.table.ts:1: remove the stale entry src/state/a.ts → src/state/locks/b.ts",
+    ]);
+  });
+});

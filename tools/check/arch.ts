@@ -1,5 +1,5 @@
 /**
- * Architecture check: validates every import against the tables in `layers.ts`.
+ * Architecture check: validates every import against the tables in `layers.ts` and `additions.table.ts`.
  *
  * Reports imports that violate the layers, forbidden modules, files in unknown directories, and cycles. Fails if it
  * finds no files, since an empty check would always pass. `// arch-ignore: REASON` on the same or the previous line
@@ -8,6 +8,8 @@
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join, posix } from "node:path";
+import { additionProblems, type AdditionImports, type FileImport } from "./additions.ts";
+import { additionImports } from "./additions.table.ts";
 import { cyclesOf } from "./cycles.ts";
 import { type ImportSite, importsOf } from "./imports.ts";
 import {
@@ -33,10 +35,11 @@ export interface ArchReport {
 /** Source texts by path relative to the repository, `/`-separated. */
 export type Sources = ReadonlyMap<string, string>;
 
-/** Checks layers and cycles. Throws `SyntaxError` for a file that does not parse. */
-export function checkArchitecture(sources: Sources): ArchReport {
+/** Checks layers, cycles and imports of additions. Throws `SyntaxError` for a file that does not parse. */
+export function checkArchitecture(sources: Sources, listed: AdditionImports = {}): ArchReport {
   const problems: string[] = [];
   const graph = new Map<string, readonly string[]>();
+  const imports: FileImport[] = [];
   let importCount = 0;
   let excusedCount = 0;
   for (const [path, source] of sources) {
@@ -48,6 +51,8 @@ export function checkArchitecture(sources: Sources): ArchReport {
     if (areaOf(path) === undefined) problems.push(`${path}:1: this folder is not in tools/check/layers.ts`);
     const excuses = parseSuppressions(source);
     for (const site of sites) {
+      if (site.specifier?.startsWith("."))
+        imports.push({ path, line: site.line, target: resolved(path, site.specifier) });
       const problem = problemWith(path, site, sources);
       if (problem === undefined || isReaderImport(path, source, site)) continue;
       if (excuses.delete(site.line)) excusedCount += 1;
@@ -55,6 +60,7 @@ export function checkArchitecture(sources: Sources): ArchReport {
     }
     for (const line of excuses.keys()) problems.push(`${path}:${line}: this arch-ignore excuses nothing`);
   }
+  problems.push(...additionProblems(imports, listed));
   for (const cycle of [...cyclesOf(graph), ...cyclesOf(uiFolderGraph(graph))])
     problems.push(`${cycle[0] ?? ""}:1: import cycle: ${cycle.join(" → ")}`);
   if (sources.size === 0) problems.push("src:1: no file seen: the check looks in the wrong place");
@@ -76,22 +82,29 @@ function outerProblems(path: string, sites: readonly ImportSite[]): readonly str
   });
 }
 
-/** Lifts each import in the web UI to the two sibling folders that it connects, at any depth. */
+/**
+ * Lifts each import in the web UI to the two sibling folders that it connects, at any depth. A folder's own files count
+ * as its subfolder `*`.
+ */
 function uiFolderGraph(
   files: ReadonlyMap<string, readonly string[]>,
 ): ReadonlyMap<string, readonly string[]> {
   const graph = new Map<string, readonly string[]>();
   for (const [path, targets] of files) {
     if (!path.startsWith("src/ui/") || isTestFile(path)) continue;
-    const from = posix.dirname(path).split("/");
-    for (const to of targets.map((target) => posix.dirname(target).split("/"))) {
+    const from = foldersOf(path);
+    for (const to of targets.map(foldersOf)) {
       const depth = from.findIndex((name, at) => name !== to[at]) + 1;
-      if (depth === 0 || depth > to.length) continue;
+      if (depth === 0) continue;
       const folder = from.slice(0, depth).join("/");
       graph.set(folder, [...new Set(graph.get(folder)).add(to.slice(0, depth).join("/"))]);
     }
   }
   return graph;
+}
+
+function foldersOf(path: string): readonly string[] {
+  return [...posix.dirname(path).split("/"), "*"];
 }
 
 /** Reads all TypeScript files below `root`. */
@@ -178,6 +191,7 @@ function targetsOf(path: string, sites: readonly ImportSite[]): readonly string[
 function main(): void {
   const { fileCount, importCount, excusedCount, problems } = checkArchitecture(
     readSources(join(import.meta.dirname, "../..")),
+    additionImports,
   );
   for (const problem of problems) console.error(problem);
   console.log(
