@@ -1,20 +1,15 @@
 /** Endpoints that map gateways to services and back. Source: Consul's internal_endpoint.go. */
-import type { GatewayService } from "../../wire/structs/operator-state.ts";
-import { foldName } from "../../state/store/fold-name.ts";
-import { services } from "../../state/catalog/tables.ts";
-import { frozenMesh, isLargeMesh } from "./mesh-view.ts";
+import { freezingMeshRead, isLargeMesh } from "./mesh-view.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import {
   asSliced,
-  completeWork,
   forEachSliced,
-  isSliced,
   stepsPerYield,
   type MaybeSliced,
   type SlicedWork,
 } from "../../lib/async/sliced-work.ts";
 import { type QualifiedName, joinName, qualify, namespacePart } from "../../domain/qualified-name.ts";
-import { indexOfNames, locate } from "../../state/mesh/qualified-reads.ts";
+import { indexOfNames } from "../../state/mesh/qualified-reads.ts";
 import { internalGatewayServiceDump, internalServiceGateways } from "../../wire/rpc/mesh-methods.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServiceInfo } from "../../wire/structs/mesh.ts";
@@ -74,39 +69,25 @@ const gatewayServiceDump = endpoint({
 
 /** A service without instances has a row too. */
 function instancesBehind(scope: Scope, gateway: QualifiedName): MaybeSliced<Dump> {
-  return cachedWork<Dump>(scope, ["behind gateway", gateway], (recording) => {
-    const linking = servicesOfGateway(recording, gateway);
-    function* join(view: Scope): SlicedWork<Dump> {
-      const { index, value: rows } = yield* asSliced(linking);
+  return cachedWork<Dump>(scope, ["behind gateway", gateway], (recording) =>
+    freezingMeshRead(recording, function* (view): SlicedWork<Dump> {
+      const { index, value: rows } = yield* asSliced(servicesOfGateway(view(), gateway));
       const value: ServiceInfo[] = [];
       const byNamespace = new Map<string, QualifiedName>();
       for (const GatewayService of rows) {
         const name = joinName(GatewayService.Service);
         byNamespace.set(namespacePart(name), name);
-        const found = yield* asSliced(collectInstancesNamed(view, name));
+        const found = yield* asSliced(collectInstancesNamed(view(), name));
         if (found.length === 0) value.push({ Node: null, Service: null, Checks: null, GatewayService });
         yield* forEachSliced(found, (instance) => value.push({ ...instance, GatewayService }));
-        yield;
+        if (value.length >= stepsPerYield) yield;
       }
-      const indexes = view === recording ? scope : view;
+      const indexes = view() === recording ? scope : view();
       return { index: Math.max(index, indexOfNames(indexes, [gateway, ...byNamespace.values()])), value };
-    }
-    const isLong =
-      isLargeMesh(recording) &&
-      (isSliced(linking) || instanceCount(recording, linking.value) >= stepsPerYield);
-    return isLong ? join(frozenMesh(recording)) : completeWork(join(recording));
-  });
+    }),
+  );
 }
 
 type Dump = ReadResult<readonly ServiceInfo[]>;
-
-/** Counts a service without instances as one. */
-function instanceCount(scope: Scope, links: readonly GatewayService[]): number {
-  const unrecorded = scope.unwatched("the size changes no result");
-  return links.slice(0, stepsPerYield).reduce((sum, { Service }) => {
-    const [catalog, name] = locate(unrecorded, joinName(Service));
-    return sum + Math.max(1, services.groupSize(catalog, "byName", foldName(name)));
-  }, 0);
-}
 
 export const gatewayEndpoints: readonly AnyEndpoint[] = [serviceGateways, gatewayServiceDump];

@@ -2,9 +2,7 @@
 import type { RowFilter } from "../../../acl/visible.ts";
 import {
   asSliced,
-  completeWork,
   forEachSliced,
-  isSliced,
   stepsPerYield,
   type SlicedWork,
   filterSliced,
@@ -22,6 +20,7 @@ import {
   configEntries,
   legacyIntentions,
 } from "../../../state/mesh/config-entries.ts";
+import { freezingRead } from "../../../state/store/freezing-read.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { decide, intentionMatches } from "../../../mesh/intentions/decide.ts";
 import { anyService, destinationOf, sourceName } from "../../../mesh/intentions/of-entry.ts";
@@ -247,24 +246,23 @@ const aboutGateway = endpoint({
         tenantGatewayIndex(scope, gateway.Name),
         configEntriesIndex(scope),
       ];
-      const isLong = isSliced(linking) || linking.value.length >= stepsPerYield || hasLegacyIntentions(scope);
-      const view = isLong ? scope.coveredBy(configEntries.topic, legacyIntentions.topic).frozen() : scope;
-      function* collect(): SlicedWork<ReadResult<readonly Intention[]>> {
+      const collecting = freezingRead(scope, [configEntries.topic, legacyIntentions.topic], function* (view) {
         const { value: services, index } = yield* asSliced(linking);
         // Deduplicates wildcard intentions, which match every service.
         const byNames = new Map<string, Intention>();
-        for (const { Service } of services) {
+        for (const [at, { Service }] of services.entries()) {
           const about = yield* asSliced(
-            collectMatches(view, { side: "destination", name: joinName(Service) }),
+            collectMatches(view(), { side: "destination", name: joinName(Service) }),
           );
           yield* forEachSliced(about, (one) =>
             byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
           );
-          yield;
+          // Each match of legacy intentions scans them all.
+          if (at + 1 >= stepsPerYield || hasLegacyIntentions(view())) yield;
         }
         return { value: [...byNames.values()], index: tenantIndex ?? Math.max(index, entriesIndex) };
-      }
-      return isLong ? yield* collect() : completeWork(collect());
+      });
+      return yield* asSliced(collecting);
     }
     return { ...(await readVisible({ server, caller }, request, { read })), DataOrigin: "" };
   },
