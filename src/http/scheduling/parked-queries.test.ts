@@ -5,6 +5,7 @@ import { noMetrics, type Metrics } from "../../lib/metrics.ts";
 import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { MeteredService } from "../../server/telemetry/metered-service.ts";
+import type { Dependency } from "../../wire/rpc/dependency.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { createApp } from "../app.ts";
 import { releasingApp } from "../releasing-app.ts";
@@ -16,6 +17,14 @@ import type { HttpBody } from "../types.ts";
 async function textOf(body: HttpBody): Promise<string> {
   const parts = typeof body === "string" || body instanceof Uint8Array ? [body] : await Array.fromAsync(body);
   return parts.map((part) => Buffer.from(part).toString()).join("");
+}
+
+/** Confirms asynchronously, as on a client agent, which must ask a server. */
+function asRemote(dependency: Dependency): Dependency {
+  return {
+    confirm: () => Promise.resolve(dependency.confirm()),
+    [Symbol.dispose]: () => dependency[Symbol.dispose](),
+  };
 }
 
 async function open(given?: CoordinationWorld) {
@@ -31,6 +40,7 @@ async function open(given?: CoordinationWorld) {
     timesMs: [] as number[],
     texts: [] as string[],
     link: Promise.resolve(),
+    isRemote: false,
   };
   const metrics: Metrics = {
     ...noMetrics,
@@ -40,7 +50,10 @@ async function open(given?: CoordinationWorld) {
   const server = new Server(world.context, serverEndpoints());
   const service = new MeteredService(server, { clock, metrics, datacenter: "dc1", isLeader: () => true });
   const rpc: Rpc = {
-    retain: (method, request, signal) => service.retain(method, request, signal),
+    retain: async (method, request, signal) => {
+      const { reply, dependency } = await service.retain(method, request, signal);
+      return { reply, dependency: dependency && seen.isRemote ? asRemote(dependency) : dependency };
+    },
     call: async (method, request, signal) => {
       seen.calls += 1;
       const reply = await service.call(method, request, signal);
@@ -145,18 +158,22 @@ test("a first caller without room does not hold up the others", async () => {
   expect(seen).toMatchObject({ calls: 2, texts: times(6, "new") });
 });
 
-test("a query does not get a reply that was on its way before the last write", async () => {
-  const { clock, seen, park, write } = await open();
-  const link = Promise.withResolvers<void>();
-  seen.link = link.promise;
-  await park(5);
-  await write("first");
-  await write("second");
-  await park(2);
-  link.resolve();
-  await clock.pass(0);
-  expect(seen.texts.toSorted()).toEqual([...times(5, "first"), ...times(2, "second")]);
-});
+test.each(["server", "client agent"])(
+  "a query at a %s does not get a reply that was on its way before the last write",
+  async (kind) => {
+    const { clock, seen, park, write } = await open();
+    seen.isRemote = kind === "client agent";
+    const link = Promise.withResolvers<void>();
+    seen.link = link.promise;
+    await park(5);
+    await write("first");
+    await write("second");
+    await park(2);
+    link.resolve();
+    await clock.pass(0);
+    expect(seen.texts.toSorted()).toEqual([...times(5, "first"), ...times(2, "second")]);
+  },
+);
 
 test.each(["server", "agent"])("a stopping %s answers all", async (kind) => {
   const { clock, seen, park, server, releasing } = await open();
