@@ -322,7 +322,7 @@ export class RequestStream {
       return void this.#sendLong(header, job, prepareLongReply(retention, job, outline));
     }
     job.source = undefined;
-    if (job.hasRoom) job.hold(message.length);
+    if (job.holdsMemory) job.hold(message.length);
     if (!this.#admit(message.length)) return;
     this.#send(message);
     this.#done();
@@ -341,7 +341,7 @@ export class RequestStream {
     try {
       const reply = await preparing;
       if (this.#isClosed) return this.#done();
-      if (job.hasRoom || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
+      if (job.holdsMemory || reply.heldBytes > smallReplyBytesMax) job.hold(reply.heldBytes);
       if (!this.#admit(reply.heldBytes + (job.source?.bytes ?? 0))) return;
       for (;;) {
         const frame = await job.run(reply.nextFrame(), "renderings");
@@ -424,7 +424,7 @@ export class RequestStream {
     if (isTaken) this.#frameRead?.resolve();
     else if (this.#frameRead === undefined) this.#trace?.open("sending");
     else this.#trace?.during("sending", this.#frameRead.promise);
-    if (!isTaken && this.#job?.hasRoom === true)
+    if (!isTaken && this.#job?.holdsMemory === true)
       this.#unreadTimer ??= clock.after(unreadRoomMsMax, () => this.#endJob());
     if (this.#frameRead !== undefined) return;
     this.#isStalled = !isTaken;

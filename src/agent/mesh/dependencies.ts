@@ -32,8 +32,8 @@ export interface Outcome<T> {
   readonly seen: ReadonlyMap<string, unknown>;
 }
 
-/** Reports whether the error is definitive. Unreachable servers are not. */
-function isRefusal(error: unknown): boolean {
+/** Reports whether a retry would fail alike, which it need not after unreachable servers. */
+function isDefinitive(error: unknown): boolean {
   if (error instanceof UnknownProxyError || error instanceof PermissionDeniedError) return true;
   return error instanceof RpcError && !mayRetry(error, true);
 }
@@ -59,7 +59,7 @@ export class Dependencies implements Disposable {
       const { reply, error } = this.#hold(source);
       seen.set(source.key, reply);
       if (reply !== undefined) return reply;
-      if (isRefusal(error)) refusal ??= error;
+      if (isDefinitive(error)) refusal ??= error;
       else isWaiting = true;
       return undefined;
     };

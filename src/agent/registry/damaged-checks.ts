@@ -11,8 +11,11 @@ import type { PersistedFile } from "../files.ts";
 import { maintenanceCheck } from "./maintenance.ts";
 import type { RestoreDeps } from "./restore.ts";
 
-/** Most damaged checks of one service that are found by their number. */
-const numberedMax = 4;
+/**
+ * Bounds the search for default IDs of the form `service:ID:N`: N goes at most this far beyond the number of the
+ * service's intact checks.
+ */
+const extraCandidatesMax = 4;
 
 /** Runs after all intact definitions are loaded. */
 export function restoreDamaged(deps: RestoreDeps, files: readonly PersistedFile[]): void {
@@ -73,7 +76,7 @@ function defaultChecks({ state }: RestoreDeps, damagedCount: number): readonly H
   const ofServices = state.allServices().flatMap((service) => {
     const { ID: ServiceID, Namespace = "" } = service;
     const length =
-      state.checksOf(localServiceId(service), false).length + Math.min(damagedCount, numberedMax);
+      state.checksOf(localServiceId(service), false).length + Math.min(damagedCount, extraCandidatesMax);
     const ids = [
       `service:${ServiceID}`,
       ...Array.from({ length }, (_, at) => `service:${ServiceID}:${at + 1}`),

@@ -57,7 +57,7 @@ export class RequestJob {
 
   /** Returns a promise if large bytes that needed no rendering, such as a raw value, must wait for room and a turn. */
   admit({ body }: HttpResponse): Promise<void> | undefined {
-    if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.hasRoom)
+    if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.holdsMemory)
       return undefined;
     // A permit's time is running. A client that has only closed its sending side still gets the bytes.
     if (this.#request.repeat?.permit !== undefined) return undefined;
@@ -75,7 +75,7 @@ export class RequestJob {
       trace.hasFailed = response.status >= 400 && response.status !== 404;
       if (isWhole) trace.bytes += body.length;
     }
-    if ((isWhole && !job.hasRoom && body.length <= smallReplyBytesMax) || this.#request.signal.aborted) {
+    if ((isWhole && !job.holdsMemory && body.length <= smallReplyBytesMax) || this.#request.signal.aborted) {
       job[Symbol.dispose]();
       trace?.finish();
       return response;
@@ -124,7 +124,7 @@ async function* withEnd<T extends { readonly length: number }>(
     for await (const part of parts) {
       job.trace?.addPart(part.length);
       // The connection still buffers earlier parts.
-      if (job.hasRoom || part.length > smallReplyBytesMax) job.hold(smallReplyBytesMax + part.length);
+      if (job.holdsMemory || part.length > smallReplyBytesMax) job.hold(smallReplyBytesMax + part.length);
       yield part;
     }
   } finally {

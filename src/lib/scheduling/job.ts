@@ -97,7 +97,7 @@ export class ScheduledJob implements Job {
     return turn;
   }
 
-  get hasRoom(): boolean {
+  get holdsMemory(): boolean {
     return this.#claim !== undefined && this.#admission === undefined;
   }
 

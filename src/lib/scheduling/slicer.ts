@@ -26,21 +26,21 @@ export interface Job extends Slicer, Disposable {
   trace: RequestTrace | undefined;
   /** The HTTP client of a write. Its leaving cancels no RPC, and only ends a long wait for memory. */
   sender: { readonly signal: AbortSignal } | undefined;
-  /** Moves the job to the agent's own share, where it needs no room. */
+  /** Moves the job to the agent's own share, where it reserves no memory. */
   prioritize(): void;
-  /** From now on, long work first waits for room, and rejects with `AbandonedError` once the caller has gone. */
+  /** From now on, long work first waits for memory, and rejects with `AbandonedError` once the caller has gone. */
   startRead(caller: ReadCaller): void;
-  /** Takes room for an estimate, by default the largest. Only a read that has no room may get a promise. */
+  /** Takes memory for an estimate, by default the largest. Only a read that holds none may get a promise. */
   reserve(bytes?: number): Promise<void> | undefined;
   /** Replaces the estimate with what the reply holds: `bytes` and `source`. Never waits. */
   hold(bytes: number): void;
   source: SharedBytes | undefined;
   /** Charges a read for the bytes that have arrived from another agent. If they do not fit, it calls `reserve`. */
   receive(bytes: number): Promise<void> | undefined;
-  /** Gives the room back, before a wait of unknown length. Disposing does that for good. */
+  /** Gives the memory back, before a wait of unknown length. Disposing does that for good. */
   release(): void;
-  readonly hasRoom: boolean;
-  /** Lasts for an RPC to another process. The job waits for that without room, which rules out deadlocks. */
+  readonly holdsMemory: boolean;
+  /** Lasts for an RPC to another process. The job waits for that without memory, which rules out deadlocks. */
   callRemote(): Disposable;
   /** Opens a claim for a request body. Uploads never wait, so all of them together take one share from others. */
   claimUpload(): Claim;
@@ -55,7 +55,7 @@ export type SharedBytes = Readonly<{ bytes: number }>;
 
 export interface ReadCaller {
   readonly signal: AbortSignal | undefined;
-  /** The signal may mean only a half-closed connection. It then ends a wait for room, but no running work. */
+  /** The signal may mean only a half-closed connection. It then ends a wait for memory, but no running work. */
   readonly mayStillRead?: boolean;
 }
 

@@ -13,9 +13,10 @@ export function mismatchFindings({ responding }: ClusterFacts): readonly QuorumF
   if (pairs.size === 0) return [];
   const facts = [...pairs].map(([names, difference]) => `${names}: ${difference}.`);
   return [
-    finding("critical", "data-mismatch", [
-      `The servers hold different data, so reads depend on which one responds. ${facts.toSorted().join(" ")}`,
-      'Nothing is repaired automatically, because the minority may hold acknowledged writes. Wipe no server yet. Run "proconsul snapshot save -stale FILE" on each of them, and compare the files with "proconsul snapshot diff". Then follow "Servers with different data" on the outage page of the manual.',
-    ]),
+    finding("critical", "data-mismatch", {
+      fact: `The servers hold different data, so reads depend on which one responds. ${facts.toSorted().join(" ")}`,
+      remedy:
+        'Nothing is repaired automatically, because the minority may hold acknowledged writes. Wipe no server yet. Run "proconsul snapshot save -stale FILE" on each of them, and compare the files with "proconsul snapshot diff". Then follow "Servers with different data" on the outage page of the manual.',
+    }),
   ];
 }

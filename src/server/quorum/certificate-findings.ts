@@ -7,9 +7,9 @@ export function certificateFindings(
   problems: readonly ReportedCertificate[],
 ): readonly QuorumFinding[] {
   return problems.map(({ Kind, Stanzas, Fact, Remedy }) =>
-    finding("warning", `certificate-${Kind}`, [
-      `In ${(Stanzas ?? []).join(", ")} of ${node}, ${Fact}.`,
-      Remedy,
-    ]),
+    finding("warning", `certificate-${Kind}`, {
+      fact: `In ${(Stanzas ?? []).join(", ")} of ${node}, ${Fact}.`,
+      remedy: Remedy,
+    }),
   );
 }

@@ -34,9 +34,10 @@ export function clockSkewFindings({ servers }: Pick<ClusterFacts, "servers">): r
     const skewMs = offsetMs - median.offsetMs;
     if (Math.abs(skewMs) < skewMinMs) return [];
     const amount = renderGoDurationMs(Math.round(Math.abs(skewMs) / 1_000) * 1_000);
-    return finding("warning", "clock-skew", [
-      `The clock of ${name} is ${amount} ${skewMs > 0 ? "ahead of" : "behind"} that of ${median.name}.`,
-      "Synchronize the clocks, for example with NTP. Tokens and certificates expire by the wall clock, and so do keys after a restart of all servers.",
-    ]);
+    return finding("warning", "clock-skew", {
+      fact: `The clock of ${name} is ${amount} ${skewMs > 0 ? "ahead of" : "behind"} that of ${median.name}.`,
+      remedy:
+        "Synchronize the clocks, for example with NTP. Tokens and certificates expire by the wall clock, and so do keys after a restart of all servers.",
+    });
   });
 }

@@ -58,10 +58,10 @@ export function diagnose(
       .filter(([{ Report }]) => Report?.Disk === "" && !hasOtherLog(Report, leader))
       .filter(([, problem]) => problem !== otherVotersProblem)
       .map(([{ Name }, problem]) =>
-        finding("warning", "unhealthy-voter", [
-          `${Name} ${problem}.`,
-          "Wait for it before you stop another server.",
-        ]),
+        finding("warning", "unhealthy-voter", {
+          fact: `${Name} ${problem}.`,
+          remedy: "Wait for it before you stop another server.",
+        }),
       ),
   ].toSorted((a, b) => severities.indexOf(a.Severity) - severities.indexOf(b.Severity));
   const worst = findings[0]?.Severity ?? "info";

@@ -4,7 +4,7 @@ import type { QuorumFinding } from "../../wire/structs/quorum.ts";
 export function finding(
   Severity: "critical" | "warning" | "info",
   Kind: string,
-  [Fact, Remedy = ""]: readonly [fact: string, remedy?: string],
+  { fact, remedy = "" }: { readonly fact: string; readonly remedy?: string },
 ): QuorumFinding {
-  return { Kind, Severity, Fact, Remedy };
+  return { Kind, Severity, Fact: fact, Remedy: remedy };
 }

@@ -9,17 +9,18 @@ export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[
   const { servers, responding, voters } = facts;
   if (servers.length === 0)
     return [
-      finding("critical", "no-servers", [
-        "This agent knows no server of its datacenter.",
-        'Join one with "proconsul join ADDRESS". If that fails, compare the datacenter names and gossip keys.',
-      ]),
+      finding("critical", "no-servers", {
+        fact: "This agent knows no server of its datacenter.",
+        remedy:
+          'Join one with "proconsul join ADDRESS". If that fails, compare the datacenter names and gossip keys.',
+      }),
     ];
   if (responding.length === 0)
     return [
-      finding("critical", "no-response", [
-        "No server responds to this agent.",
-        "Start the servers. If they are running, repeat this command on one of them.",
-      ]),
+      finding("critical", "no-response", {
+        fact: "No server responds to this agent.",
+        remedy: "Start the servers. If they are running, repeat this command on one of them.",
+      }),
     ];
   return [voters.length === 0 ? bootstrapFinding(facts) : electionFinding(facts)];
 }
@@ -29,50 +30,54 @@ export function externalLogFindings({ responding }: ClusterFacts): readonly Quor
   const able = responding.filter(({ Report }) => Report.ExternalLogError === "");
   if (able.length === 0 || responding.some(({ Report }) => Report.ExternalLogLostEntries)) return [];
   return [
-    finding("critical", "election", [
-      `No leader responds, although ${namesOf(able)} can use ${able[0]?.Report.ExternalLog}.`,
-      able.every(({ ReadReplica }) => ReadReplica)
+    finding("critical", "election", {
+      fact: `No leader responds, although ${namesOf(able)} can use ${able[0]?.Report.ExternalLog}.`,
+      remedy: able.every(({ ReadReplica }) => ReadReplica)
         ? "Start a server that is not a read replica. Its data directory may be empty."
         : "Another server takes over when the leader's lease has expired. If this lasts, check the path to the leader's RPC port.",
-    ]),
+    }),
   ];
 }
 
 function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding {
   const damaged = responding.filter(({ Report }) => Report.Repairing && Report.Damage !== "");
   if (damaged.length > 0)
-    return finding("critical", "logs-lost", [
-      `No responding server has a log, and that of ${namesOf(damaged)} was damaged.`,
-      'Start a server that has its data. If there is none, stop all servers. Then run "proconsul operator recover salvage DATA-DIR" on each, ' +
+    return finding("critical", "logs-lost", {
+      fact: `No responding server has a log, and that of ${namesOf(damaged)} was damaged.`,
+      remedy:
+        'Start a server that has its data. If there is none, stop all servers. Then run "proconsul operator recover salvage DATA-DIR" on each, ' +
         'or move their raft directories away, start them and run "proconsul snapshot restore FILE".',
-    ]);
+    });
   const candidates = servers.filter(({ ReadReplica }) => !ReadReplica);
   const expecting = candidates.filter(({ BootstrapExpect }) => BootstrapExpect > 0);
   const [expect, ...others] = new Set(expecting.map(({ BootstrapExpect }) => BootstrapExpect));
   if (others.length > 0)
-    return finding("critical", "bootstrap-expect-differs", [
-      `The servers disagree on bootstrap_expect: ${expecting.map((one) => `${one.Name} has ${one.BootstrapExpect}`).join(", ")}.`,
-      "Set the same value on all servers and restart those that you changed.",
-    ]);
+    return finding("critical", "bootstrap-expect-differs", {
+      fact: `The servers disagree on bootstrap_expect: ${expecting.map((one) => `${one.Name} has ${one.BootstrapExpect}`).join(", ")}.`,
+      remedy: "Set the same value on all servers and restart those that you changed.",
+    });
   if (expect === undefined)
-    return finding("critical", "not-bootstrapped", [
-      `No responding server has data or sets bootstrap_expect: ${namesOf(responding)}.`,
-      'Join an existing cluster with "proconsul join ADDRESS". For a new cluster, restart the servers with -bootstrap-expect.',
-    ]);
+    return finding("critical", "not-bootstrapped", {
+      fact: `No responding server has data or sets bootstrap_expect: ${namesOf(responding)}.`,
+      remedy:
+        'Join an existing cluster with "proconsul join ADDRESS". For a new cluster, restart the servers with -bootstrap-expect.',
+    });
   if (candidates.length < expect)
-    return finding("critical", "bootstrap-expect-not-reached", [
-      `${candidates.length} of ${expect} expected servers have joined: ${namesOf(candidates)}.`,
-      'Start the others. If they are running, "proconsul join ADDRESS" joins them or shows why not, such as a cloned node ID.',
-    ]);
+    return finding("critical", "bootstrap-expect-not-reached", {
+      fact: `${candidates.length} of ${expect} expected servers have joined: ${namesOf(candidates)}.`,
+      remedy:
+        'Start the others. If they are running, "proconsul join ADDRESS" joins them or shows why not, such as a cloned node ID.',
+    });
   if (expect === 1 && expecting.every(({ Report }) => Report !== null))
-    return finding("critical", "bootstrap-skipped", [
-      `${namesOf(expecting)} did not bootstrap, because its former cluster may have data.`,
-      skippedBootstrapRemedy,
-    ]);
-  return finding("critical", "bootstrap-pending", [
-    `All ${expect} expected servers have joined, but none has written a Raft configuration.`,
-    "Each server first queries the others on their RPC port. Check that they can, and repeat this command.",
-  ]);
+    return finding("critical", "bootstrap-skipped", {
+      fact: `${namesOf(expecting)} did not bootstrap, because its former cluster may have data.`,
+      remedy: skippedBootstrapRemedy,
+    });
+  return finding("critical", "bootstrap-pending", {
+    fact: `All ${expect} expected servers have joined, but none has written a Raft configuration.`,
+    remedy:
+      "Each server first queries the others on their RPC port. Check that they can, and repeat this command.",
+  });
 }
 
 function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumFinding {
@@ -82,10 +87,11 @@ function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumF
   const quorum = quorumOf(voters.length);
   const present = responding.filter((one) => voters.includes(one));
   if (followed !== undefined)
-    return finding("critical", "leader-unreachable", [
-      `Some servers follow ${followed.Name}, which does not respond to this agent.`,
-      "If it has just failed, repeat this command in a few seconds. Otherwise check the path to its RPC port. Do not recover.",
-    ]);
+    return finding("critical", "leader-unreachable", {
+      fact: `Some servers follow ${followed.Name}, which does not respond to this agent.`,
+      remedy:
+        "If it has just failed, repeat this command in a few seconds. Otherwise check the path to its RPC port. Do not recover.",
+    });
   if (present.length < quorum) {
     const missing = voters.filter(({ Report }) => Report === null);
     const [newest] = responding.toSorted(newestLogFirst);
@@ -93,40 +99,43 @@ function electionFinding({ servers, responding, voters }: ClusterFacts): QuorumF
       ? "write raft/peers.json by hand, since not all run a current Proconsul"
       : 'run "proconsul operator recover inspect" on each';
     const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
-    return finding("critical", "quorum-lost", [
-      `Only ${present.length} of ${voters.length} voters ${present.length === 1 ? "responds" : "respond"}, and an election needs ${quorum}. Missing: ${namesOf(missing)}.`,
-      mayRun.length > 0
-        ? `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`
-        : `Start ${quorum - present.length} of them with their data directories: that loses nothing. If they are lost for good, ` +
-          `stop the remaining servers and ${procedure}. The newest log is on ${newest?.Name}.`,
-    ]);
+    return finding("critical", "quorum-lost", {
+      fact: `Only ${present.length} of ${voters.length} voters ${present.length === 1 ? "responds" : "respond"}, and an election needs ${quorum}. Missing: ${namesOf(missing)}.`,
+      remedy:
+        mayRun.length > 0
+          ? `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`
+          : `Start ${quorum - present.length} of them with their data directories: that loses nothing. If they are lost for good, ` +
+            `stop the remaining servers and ${procedure}. The newest log is on ${newest?.Name}.`,
+    });
   }
   const emptied = present.filter(({ Report }) => Report.Repairing);
   if (voters.length - (present.length - emptied.length) >= quorum) {
     const missing = servers.filter(({ Report }) => Report === null);
-    return finding("critical", "logs-lost", [
-      `The log of ${namesOf(emptied)} is lost, and the other responding voters are no quorum.`,
-      missing.length > 0
-        ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, stop the servers and run "proconsul operator recover inspect" on those that have a log.`
-        : 'An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, stop the servers and run "proconsul operator recover inspect" on those that have a log.',
-    ]);
+    return finding("critical", "logs-lost", {
+      fact: `The log of ${namesOf(emptied)} is lost, and the other responding voters are no quorum.`,
+      remedy:
+        missing.length > 0
+          ? `Start ${namesOf(missing)}, which may have the last copy of some writes. If that is impossible, stop the servers and run "proconsul operator recover inspect" on those that have a log.`
+          : 'An election needs all servers, and a log as new as the lost ones. If none succeeds within a minute, stop the servers and run "proconsul operator recover inspect" on those that have a log.',
+    });
   }
   const writable = present.filter(({ Report }) => Report.Disk === "");
   if (writable.length < quorum)
-    return finding("critical", "disks", [
-      `Only ${writable.length} of ${voters.length} voters can write to their disks, and an election needs ${quorum}.`,
-      "Repair the disks. The servers then elect a leader without a restart.",
-    ]);
+    return finding("critical", "disks", {
+      fact: `Only ${writable.length} of ${voters.length} voters can write to their disks, and an election needs ${quorum}.`,
+      remedy: "Repair the disks. The servers then elect a leader without a restart.",
+    });
   const links = writable.map(({ Report }) =>
     writable.filter(({ ID }) => !(Report.Unreachable ?? []).some((one) => one.ID === ID)),
   );
   if (links.every((reached) => reached.length < quorum))
-    return finding("critical", "partitioned", [
-      `${present.length} of ${voters.length} voters are running, but none can reach a quorum of ${quorum}.`,
-      "Restore the connections between the servers' RPC ports. Do not recover: no data is lost.",
-    ]);
-  return finding("critical", "election", [
-    `A quorum of voters responds, but none is the leader: ${present.map(({ Name, Report }) => `${Name} is ${Report.Role || "without a leader"}${Report.Term === 0 ? "" : ` in term ${Report.Term}`}`).join(", ")}.`,
-    "An election takes up to 15 seconds. If this lasts, resolve the other findings and check the servers' load.",
-  ]);
+    return finding("critical", "partitioned", {
+      fact: `${present.length} of ${voters.length} voters are running, but none can reach a quorum of ${quorum}.`,
+      remedy: "Restore the connections between the servers' RPC ports. Do not recover: no data is lost.",
+    });
+  return finding("critical", "election", {
+    fact: `A quorum of voters responds, but none is the leader: ${present.map(({ Name, Report }) => `${Name} is ${Report.Role || "without a leader"}${Report.Term === 0 ? "" : ` in term ${Report.Term}`}`).join(", ")}.`,
+    remedy:
+      "An election takes up to 15 seconds. If this lasts, resolve the other findings and check the servers' load.",
+  });
 }

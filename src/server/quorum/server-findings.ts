@@ -37,10 +37,10 @@ function lostEntriesFindings({ responding }: ClusterFacts): readonly QuorumFindi
   const [newest] = holders;
   if (newest === undefined) return [];
   return [
-    finding("critical", "external-log-lost-entries", [
-      `${newest.Report.ExternalLog} has lost entries. They exist only in the memory of ${namesOf(holders)}, and the newest state is on ${newest.Name}, at index ${newest.Report.LastIndex}.`,
-      `Stop no server yet. Run "proconsul snapshot save -stale FILE" on ${newest.Name}, restart ${namesOf(holders)}, then run "proconsul snapshot restore FILE".`,
-    ]),
+    finding("critical", "external-log-lost-entries", {
+      fact: `${newest.Report.ExternalLog} has lost entries. They exist only in the memory of ${namesOf(holders)}, and the newest state is on ${newest.Name}, at index ${newest.Report.LastIndex}.`,
+      remedy: `Stop no server yet. Run "proconsul snapshot save -stale FILE" on ${newest.Name}, restart ${namesOf(holders)}, then run "proconsul snapshot restore FILE".`,
+    }),
   ];
 }
 
@@ -67,10 +67,11 @@ function membershipFindings({
       configured.some((a) => configured.some((b) => !votersOf(a).some((id) => votersOf(b).includes(id)))));
   if (isSplit)
     return [
-      finding("critical", "two-clusters", [
-        `The servers form separate clusters. The voters are ${text}.`,
-        "Choose the cluster to keep, and save a snapshot of the other. Stop the other's servers, remove their raft directories, and start them without -bootstrap or -bootstrap-expect.",
-      ]),
+      finding("critical", "two-clusters", {
+        fact: `The servers form separate clusters. The voters are ${text}.`,
+        remedy:
+          "Choose the cluster to keep, and save a snapshot of the other. Stop the other's servers, remove their raft directories, and start them without -bootstrap or -bootstrap-expect.",
+      }),
     ];
   // A leader sends nothing to a server that it has removed.
   const peers = configured.filter(
@@ -78,12 +79,13 @@ function membershipFindings({
   );
   if (!peers.some((a) => peers.some((b) => countsOtherVoters(a, b)))) return [];
   return [
-    finding("warning", "configurations-differ", [
-      `The servers have different Raft configurations. The voters are ${text}.`,
-      leader !== undefined
-        ? 'A server that is catching up adopts the configuration of the leader. If this lasts, stop no server: run "proconsul operator raft transfer-leader -id=ID" for a server that got the right peers.json, or add a server.'
-        : "The newest log wins once a quorum of its voters is running. Do not write peers.json on only some servers.",
-    ]),
+    finding("warning", "configurations-differ", {
+      fact: `The servers have different Raft configurations. The voters are ${text}.`,
+      remedy:
+        leader !== undefined
+          ? 'A server that is catching up adopts the configuration of the leader. If this lasts, stop no server: run "proconsul operator raft transfer-leader -id=ID" for a server that got the right peers.json, or add a server.'
+          : "The newest log wins once a quorum of its voters is running. Do not write peers.json on only some servers.",
+    }),
   ];
 }
 
@@ -93,34 +95,40 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   // A lost server that has rejoined with an empty log is a member again.
   const isMember = configuration.some((one) => one.ID === ID);
   if (successor !== undefined && !isMember && Gossip !== "unknown")
-    return finding("info", "replaced", [
-      `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
-      `Run "proconsul force-leave ${Name}" to remove it from the members and the catalog.`,
-    ]);
+    return finding("info", "replaced", {
+      fact: `${Name} (${ID}) was replaced by ${successor.Name} at ${Address}, and is no longer a Raft peer.`,
+      remedy: `Run "proconsul force-leave ${Name}" to remove it from the members and the catalog.`,
+    });
   if (successor !== undefined)
-    return finding("warning", "replaced", [
-      `The server ${ID} at ${Address} was replaced by ${successor.Name}, which has the new ID ${successor.ID} and does not inherit its vote.`,
-      "A leader replaces the entry by itself. Without one, restore the old data directory, or treat the old server as lost.",
-    ]);
+    return finding("warning", "replaced", {
+      fact: `The server ${ID} at ${Address} was replaced by ${successor.Name}, which has the new ID ${successor.ID} and does not inherit its vote.`,
+      remedy:
+        "A leader replaces the entry by itself. Without one, restore the old data directory, or treat the old server as lost.",
+    });
   const who = Name === Address ? `The server ${ID} at ${Address}` : `${Name} (${Address})`;
   if (!isMember && responding.some(({ Report }) => Report.Recovery?.Lost?.includes(ID) === true))
-    return finding("warning", "lost", [
-      `${who} was declared lost in the recovery, and does not respond: ${error}.`,
-      `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${Name}".`,
-    ]);
+    return finding("warning", "lost", {
+      fact: `${who} was declared lost in the recovery, and does not respond: ${error}.`,
+      remedy: `If it still has its old raft directory, move that away before it runs again. If it is gone for good, run "proconsul force-leave ${Name}".`,
+    });
   if (isTlsFailure(error))
-    return finding("warning", "tls", [`${who} fails the TLS handshake: ${error}.`, tlsRemedy]);
+    return finding("warning", "tls", {
+      fact: `${who} fails the TLS handshake: ${error}.`,
+      remedy: tlsRemedy,
+    });
   if (Gossip === "alive")
-    return finding("warning", "rpc", [
-      `${who} is alive in gossip, but its RPC port does not respond: ${error}.`,
-      "Unless it has just stopped, check the firewall, its load, and that all agents agree on tls.internal_rpc.",
-    ]);
-  return finding("warning", "down", [
-    `${who} is down: ${error}.`,
-    Gossip === "failed"
-      ? `Start it. If it is gone for good, run "proconsul force-leave ${Name}" once there is a leader.`
-      : "Start it.",
-  ]);
+    return finding("warning", "rpc", {
+      fact: `${who} is alive in gossip, but its RPC port does not respond: ${error}.`,
+      remedy:
+        "Unless it has just stopped, check the firewall, its load, and that all agents agree on tls.internal_rpc.",
+    });
+  return finding("warning", "down", {
+    fact: `${who} is down: ${error}.`,
+    remedy:
+      Gossip === "failed"
+        ? `Start it. If it is gone for good, run "proconsul force-leave ${Name}" once there is a leader.`
+        : "Start it.",
+  });
 }
 
 const tlsRemedy = "Check the expiry, CA and names of the certificates in tls.internal_rpc on both sides.";
@@ -132,18 +140,18 @@ function linkFindings({ responding }: ClusterFacts, from: RespondingServer): rea
     if (to === undefined) return [];
     const isOneWay = !to.Partial && !(to.Report.Unreachable ?? []).some((one) => one.ID === from.ID);
     const fact = `${from.Name} cannot reach ${to.Name}${isOneWay ? ", although the reverse works" : ""}: ${error}.`;
-    if (isTlsFailure(error)) return [finding("warning", "tls", [fact, tlsRemedy])];
+    if (isTlsFailure(error)) return [finding("warning", "tls", { fact, remedy: tlsRemedy })];
     const remedy = `Allow TCP from ${from.Name} to ${to.Address}.`;
-    return [finding("warning", isOneWay ? "one-way" : "unreachable", [fact, remedy])];
+    return [finding("warning", isOneWay ? "one-way" : "unreachable", { fact, remedy })];
   });
 }
 
 function lostWritesFindings({ Name, Report }: RespondingServer): readonly QuorumFinding[] {
   return (Report.LostWrites ?? []).map((path) =>
-    finding("warning", "lost-writes", [
-      `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
-      `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
-    ]),
+    finding("warning", "lost-writes", {
+      fact: `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
+      remedy: `On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
+    }),
   );
 }
 
@@ -153,13 +161,19 @@ function damageFindings({ Name, Report }: RespondingServer): readonly QuorumFind
     "Check its disk and the kernel log. The damaged files are in raft/damaged, and may be deleted once all is well.";
   if (Report.DamageRepaired)
     return [
-      finding("info", "damage-repaired", [`${Name} has repaired damaged data: ${Report.Damage}.`, remedy]),
+      finding("info", "damage-repaired", {
+        fact: `${Name} has repaired damaged data: ${Report.Damage}.`,
+        remedy,
+      }),
     ];
   const how = Report.Repairing
     ? "It does not vote until a leader has sent the data again"
     : "It is repairing it from memory";
   return [
-    finding("warning", "damage", [`${Name} has found damaged data: ${Report.Damage}. ${how}.`, remedy]),
+    finding("warning", "damage", {
+      fact: `${Name} has found damaged data: ${Report.Damage}. ${how}.`,
+      remedy,
+    }),
   ];
 }
 
@@ -169,7 +183,7 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
   const entry = configuration.find((one) => one.ID === ID);
   const found: QuorumFinding[] = [];
   const warn = (kind: string, fact: string, remedy: string): void =>
-    void found.push(finding("warning", kind, [fact, remedy]));
+    void found.push(finding("warning", kind, { fact, remedy }));
   if (Report.Disk === "full")
     warn(
       "disk-full",
@@ -190,10 +204,11 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
     );
   if (Report.ExternalLogError !== "")
     found.push(
-      finding(server === leader ? "critical" : "warning", "external-log", [
-        `${Name} cannot use ${Report.ExternalLog}: ${Report.ExternalLogError}.`,
-        "Repair that store or the connection to it. If it has lost data, follow the advice above before any restart.",
-      ]),
+      finding(server === leader ? "critical" : "warning", "external-log", {
+        fact: `${Name} cannot use ${Report.ExternalLog}: ${Report.ExternalLogError}.`,
+        remedy:
+          "Repair that store or the connection to it. If it has lost data, follow the advice above before any restart.",
+      }),
     );
   if (Report.ExternalLog !== "" || voters.length === 0) return found;
   const refusal = leader?.Report.Refused?.find((one) => one.ID === ID);
@@ -228,21 +243,22 @@ function ownFindings(facts: ClusterFacts, server: RespondingServer): readonly Qu
 /** A standby is normal, but below three voters autopilot promotes every server, and the cluster needs that. */
 function nonVoterFinding({ voters, leader }: ClusterFacts, { Name }: RespondingServer): QuorumFinding {
   if (leader === undefined || voters.length >= tolerantVotersMin)
-    return finding("info", "non-voter", [`${Name} is not a voter.`]);
-  return finding("warning", "non-voter", [
-    `${Name} is not a voter yet.`,
-    "Autopilot promotes it once it is stable, unless an upgrade migration has replaced it. Until then, stop no other server.",
-  ]);
+    return finding("info", "non-voter", { fact: `${Name} is not a voter.` });
+  return finding("warning", "non-voter", {
+    fact: `${Name} is not a voter yet.`,
+    remedy:
+      "Autopilot promotes it once it is stable, unless an upgrade migration has replaced it. Until then, stop no other server.",
+  });
 }
 
 function replicationFindings({ leader }: ClusterFacts): readonly QuorumFinding[] {
   const count = leader?.Report.PausedObjects ?? 0;
   if (count === 0) return [];
   return [
-    finding("warning", replicationPausedKind, [
-      `Replication is paused for ${count} ${count === 1 ? "object" : "objects"} that did not come from the current cluster in the primary datacenter.`,
-      `With a management token, "proconsul operator resume-replication -dry-run" lists them. If the primary was rebuilt, restore its snapshot. Otherwise create there what you still need. Then "proconsul operator resume-replication FILE" saves a snapshot and deletes or overwrites the rest.`,
-    ]),
+    finding("warning", replicationPausedKind, {
+      fact: `Replication is paused for ${count} ${count === 1 ? "object" : "objects"} that did not come from the current cluster in the primary datacenter.`,
+      remedy: `With a management token, "proconsul operator resume-replication -dry-run" lists them. If the primary was rebuilt, restore its snapshot. Otherwise create there what you still need. Then "proconsul operator resume-replication FILE" saves a snapshot and deletes or overwrites the rest.`,
+    }),
   ];
 }
 
@@ -255,14 +271,14 @@ function recoveryFindings({ responding }: ClusterFacts): readonly QuorumFinding[
     ...responding
       .filter(({ ID, Report }) => predatesRecovery(marker, ID, Report.LastIndex))
       .map(({ Name }) =>
-        finding("warning", "lost-server-returned", [
-          `${Name} was declared lost in the recovery and has returned with its old log, so it is kept out.`,
-          "Stop it, move its raft directory away and start it again.",
-        ]),
+        finding("warning", "lost-server-returned", {
+          fact: `${Name} was declared lost in the recovery and has returned with its old log, so it is kept out.`,
+          remedy: "Stop it, move its raft directory away and start it again.",
+        }),
       ),
-    finding("info", "recovered", [
-      `The cluster was recovered at ${marker.Time} from the log of ${source}, which ended at index ${marker.KeptIndex} (plan ${marker.Plan}).`,
-    ]),
+    finding("info", "recovered", {
+      fact: `The cluster was recovered at ${marker.Time} from the log of ${source}, which ended at index ${marker.KeptIndex} (plan ${marker.Plan}).`,
+    }),
   ];
 }
 
@@ -270,8 +286,8 @@ function partialFindings({ responding }: ClusterFacts): readonly QuorumFinding[]
   const partial = responding.filter(({ Partial }) => Partial);
   if (partial.length === 0) return [];
   return [
-    finding("info", "partial", [
-      `Term, vote, suffrage, disk, connectivity and pending stops are unknown for the servers that run Consul or an older Proconsul: ${namesOf(partial)}.`,
-    ]),
+    finding("info", "partial", {
+      fact: `Term, vote, suffrage, disk, connectivity and pending stops are unknown for the servers that run Consul or an older Proconsul: ${namesOf(partial)}.`,
+    }),
   ];
 }
