@@ -45,6 +45,7 @@ export const additionImports: AdditionImports = {
     "server/queues/delays.ts",
   ],
   "server/leases/catalog-ops.ts": ["domain/overrides/drain-check.ts", "state/overrides/table.ts"],
+  "server/mesh/virtual-ip-release.ts": ["state/overrides/table.ts"],
   "server/request-state.ts": [
     "server/locks/acquisition-gate.ts",
     "server/mirrors/status.ts",

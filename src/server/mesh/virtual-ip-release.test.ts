@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { deregisterCommand, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { silentLog } from "../../lib/log.ts";
@@ -7,11 +7,14 @@ import { virtualIpOf, virtualIpsKey } from "../../state/mesh/virtual-ips.ts";
 import { DeregisterRequest, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { InstantConsensus, stoppedClock } from "../testing/kit.ts";
 import { virtualIpRelease } from "./virtual-ip-release.ts";
-import { services } from "../../state/catalog/tables.ts";
+import { getService, services } from "../../state/catalog/tables.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
+import { overrideCommand } from "../../fsm/overrides/command.ts";
+import { nodeTarget } from "../../state/overrides/table.ts";
+import { OverrideCommand, type OverrideOp } from "../../wire/overrides/structs.ts";
 
-test("an address is released with its last proxy, and given out again", async () => {
+function open() {
   const store = new StateStore();
   setSystemMetadata(store, 0, { Key: virtualIpsKey, Value: "true" });
   const consensus = new InstantConsensus(stateMachine(store));
@@ -24,6 +27,11 @@ test("an address is released with its last proxy, and given out again", async ()
     await Bun.sleep(0);
   };
   const release = virtualIpRelease({ store, consensus, clock: stoppedClock }, silentLog);
+  return { store, consensus, add, remove, release };
+}
+
+test("an address is released with its last proxy, and given out again", async () => {
+  const { store, add, remove, release } = open();
   release.start();
   await Promise.all([add("p1", "shop"), add("p2", "shop"), add("p3", "db")]);
   await remove("p1");
@@ -39,4 +47,24 @@ test("an address is released with its last proxy, and given out again", async ()
   await add("p4", "new");
   expect(virtualIpOf(store, "new")).toBe("240.0.0.1");
   release.stop();
+});
+
+test("a proxy that registers during the release gets an address, and keeps its owner's weights", async () => {
+  const { store, consensus, add, remove, release } = open();
+  const override = (Op: OverrideOp): Promise<unknown> =>
+    propose(consensus, overrideCommand, OverrideCommand.make({ Op, Weight: 9, Targets: [nodeTarget("n")] }));
+  await add("p1", "shop");
+  await remove("p1");
+  await override("weight");
+  spyOn(consensus, "propose").mockImplementationOnce(async (...args) => {
+    await add("p2", "shop");
+    return consensus.propose(...args);
+  });
+  release.start();
+  await Bun.sleep(0);
+  release.stop();
+  expect(virtualIpOf(store, "shop")).toBe("240.0.0.1");
+  expect(getService(store, "n", "p2")?.Weights?.Passing).toBe(9);
+  await override("unweight");
+  expect(getService(store, "n", "p2")?.Weights?.Passing).toBe(1);
 });

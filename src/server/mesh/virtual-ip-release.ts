@@ -11,6 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { connectRows, getService, nodes } from "../../state/catalog/tables.ts";
 import { unusedVirtualIps, virtualIpOf } from "../../state/mesh/virtual-ips.ts";
+import { registeredService } from "../../state/overrides/table.ts";
 import { NodeService, ServiceConnect } from "../../wire/definitions/service.ts";
 import { TxnOp } from "../../wire/txn/structs.ts";
 import type { RootContext } from "../context.ts";
@@ -59,8 +60,9 @@ function releasing(scope: Scope, names: readonly string[]): readonly TxnOp[] {
 /** Gives an address back to proxies whose registration was in the log ahead of the release. */
 function reassigning(scope: Scope, name: QualifiedName): readonly TxnOp[] {
   if (virtualIpOf(scope, name) !== undefined) return [];
-  return connectRows(scope, localName(name)).map(({ node, row }) => {
+  return connectRows(scope, localName(name)).flatMap(({ node, row }) => {
     const Node = nodes.get(scope, node)?.Node ?? "";
-    return TxnOp.make({ Service: { Verb: "cas", Node, Service: row } });
+    const Service = registeredService(scope, node, row.ID);
+    return Service === undefined ? [] : [TxnOp.make({ Service: { Verb: "cas", Node, Service } })];
   });
 }
