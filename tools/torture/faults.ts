@@ -99,8 +99,17 @@ export async function injectFaults(deps: FaultDeps, isOver: (count: number) => b
   }
 }
 
+type SingleFaultDeps = Omit<FaultDeps, "recorder" | "names">;
+
+/** Injects one of `defaultFaultNames` at once, and undoes it. */
+export async function injectFault(deps: SingleFaultDeps, name: FaultName): Promise<void> {
+  const victims = (await chooseVictims(deps)).slice(0, victimsMax(name, deps.servers.count));
+  deps.say(`${name} of ${victims.join(" and ")}`);
+  await doFault(deps, name, victims);
+}
+
 /** Often picks the leader, which hurts most. Occasionally picks enough servers to lose quorum, or all. */
-async function chooseVictims({ servers, rng }: FaultDeps): Promise<readonly number[]> {
+async function chooseVictims({ servers, rng }: SingleFaultDeps): Promise<readonly number[]> {
   const wantsLeader = rng.chance(1, 2);
   const wantsMany = rng.chance(1, 5);
   const start = rng.below(servers.count);
@@ -117,7 +126,7 @@ function victimsMax(name: FaultName, serverCount: number): number {
   return name === "partition" ? serverCount - 1 : serverCount;
 }
 
-async function doFault(deps: FaultDeps, name: FaultName, victims: readonly number[]): Promise<void> {
+async function doFault(deps: SingleFaultDeps, name: FaultName, victims: readonly number[]): Promise<void> {
   const { servers, rng } = deps;
   switch (name) {
     case "kill": {

@@ -18,6 +18,8 @@
  * `--federation on` instead freezes the servers of two datacenters, and checks that reads stay available.
  * `--mirrors on` instead checks a mirror between two clusters, under their faults and restores of the source.
  * `--workers on` instead runs `--jobs N` (20,000) through real queue workers, under restarts and token rotations.
+ * `--porcupine on` instead has Porcupine judge `--histories N` (200) of transactions and trees, each with one fault,
+ * and checks their change streams. It needs Go. `--stale-reads on` plants a bug that must fail it.
  * `--rounds N` ends the run early, after N faults.
  *
  * Exits 0 if the history is valid, 1 if it is not or a server crashed or did not recover, and 2 on a usage error. The
@@ -32,6 +34,8 @@ import { etcdFaultNames } from "./etcd-faults.ts";
 import { defaultFaultNames, faultNames, slowFaultNames, type FaultName } from "./faults.ts";
 import { parseHistory } from "../../sim/histories/history.ts";
 import { checkHistory, type Verdict } from "../../sim/histories/check-history.ts";
+import { buildJudge, judgeFile, type Verdict as PorcupineVerdict } from "./porcupine/judge.ts";
+import { torturePorcupine } from "./porcupine/run.ts";
 import { tortureWorkers } from "./queues/run.ts";
 import { torture } from "./run.ts";
 import { storageFaultNames } from "./storage-faults.ts";
@@ -51,6 +55,9 @@ interface Options {
   readonly hasMirrors: boolean;
   readonly hasWorkers: boolean;
   readonly jobs: number;
+  readonly hasPorcupine: boolean;
+  readonly histories: number;
+  readonly hasStaleReads: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
   readonly faults: readonly FaultName[];
@@ -75,6 +82,9 @@ const flags = [
   "mirrors",
   "workers",
   "jobs",
+  "porcupine",
+  "histories",
+  "stale-reads",
   "consensus",
   "backups",
   "storage",
@@ -89,6 +99,7 @@ const separateRuns: Readonly<Record<string, readonly string[]>> = {
   federation: timeFlags,
   mirrors: timeFlags,
   workers: ["jobs"],
+  porcupine: ["histories", "faults", "stale-reads", "judge"],
 };
 const runFlags = ["seed", "program", "folder"];
 const shownMax = 20;
@@ -96,11 +107,21 @@ const shownMax = 20;
 function checkSeparateRun(name: string | undefined, given: readonly string[]): void {
   if (name === undefined) {
     if (given.includes("jobs")) throw new Error("--jobs needs --workers on");
+    for (const flag of ["histories", "stale-reads"])
+      if (given.includes(flag)) throw new Error(`--${flag} needs --porcupine on`);
     return;
   }
   const allowed = new Set([name, ...runFlags, ...(separateRuns[name] ?? [])]);
   const other = given.find((flag) => !allowed.has(flag));
   if (other !== undefined) throw new Error(`--${other} does not apply to --${name}`);
+}
+
+function parsePorcupineFaults(text = "kill,pause,partition"): readonly FaultName[] {
+  return text.split(",").map((name) => {
+    const known = defaultFaultNames.find((one) => one === name);
+    if (known === undefined) throw new Error(`--porcupine takes the faults ${defaultFaultNames.join(",")}`);
+    return known;
+  });
 }
 
 /** Throws on a usage error. */
@@ -138,6 +159,8 @@ function parseOptions(argv: readonly string[]): Options {
     if (!fits(name)) throw new Error(`the fault ${name} does not apply to --consensus ${consensus}`);
     return known;
   });
+  const histories = number("histories", 200);
+  if (!Number.isInteger(histories) || histories < 1) throw new Error("--histories is a positive integer");
   return {
     seconds: given.has("seconds") ? number("seconds", 0) : number("minutes", 1) * 60,
     rounds: number("rounds", Infinity),
@@ -153,9 +176,12 @@ function parseOptions(argv: readonly string[]): Options {
     hasMirrors: isOn("mirrors"),
     hasWorkers: isOn("workers"),
     jobs: number("jobs", 20_000),
+    hasPorcupine: isOn("porcupine"),
+    histories,
+    hasStaleReads: isOn("stale-reads"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
-    faults,
+    faults: isOn("porcupine") ? parsePorcupineFaults(given.get("faults")) : faults,
     program: given.get("program"),
     folder: given.get("folder"),
     judge: given.get("judge"),
@@ -181,14 +207,29 @@ function print(verdict: Verdict): boolean {
   return violations.length === 0 && undecided.length === 0;
 }
 
+function printPorcupine({ failures, counts }: PorcupineVerdict, path: string): boolean {
+  for (const text of failures.slice(0, shownMax)) console.log(text);
+  console.log(renderCounts(Object.entries(counts)));
+  const isGood = failures.length === 0;
+  console.log(`${isGood ? "good" : "BAD"}; judge again: npm run torture -- --porcupine on --judge ${path}`);
+  return isGood;
+}
+
+async function judgeAgain(path: string, { hasPorcupine }: Options): Promise<boolean> {
+  if (!hasPorcupine) return print(checkHistory(parseHistory(readFileSync(path, "utf8"))));
+  using judge = buildJudge();
+  return printPorcupine(await judgeFile(judge.program, path), path);
+}
+
+function describeSize(options: Options): string {
+  if (options.hasPorcupine) return `${options.histories} histories`;
+  return options.hasWorkers ? `${options.jobs} jobs` : `${options.servers} servers, ${options.seconds} s`;
+}
+
 async function main(options: Options): Promise<boolean> {
-  if (options.judge !== undefined)
-    return print(checkHistory(parseHistory(readFileSync(options.judge, "utf8"))));
+  if (options.judge !== undefined) return judgeAgain(options.judge, options);
   const folder = options.folder ?? mkdtempSync(join(tmpdir(), "proconsul-torture-"));
-  const size = options.hasWorkers
-    ? `${options.jobs} jobs`
-    : `${options.servers} servers, ${options.seconds} s`;
-  console.log(`seed ${options.seed}, ${size}`);
+  console.log(`seed ${options.seed}, ${describeSize(options)}`);
   const startMs = performance.now();
   const say = (line: string): void =>
     console.log(`${((performance.now() - startMs) / 1_000).toFixed(1).padStart(7)} s  ${line}`);
@@ -198,6 +239,10 @@ async function main(options: Options): Promise<boolean> {
       say(`${name}: ending early, with the servers and networks of this run`);
       ending.abort();
     });
+  }
+  if (options.hasPorcupine) {
+    const verdict = await torturePorcupine({ ...options, folder, say, signal: ending.signal });
+    return printPorcupine(verdict, join(folder, "history-N.json"));
   }
   if (options.hasWorkers) return tortureWorkers({ ...options, folder, say, signal: ending.signal });
   if (options.hasMirrors) return tortureMirrors({ ...options, folder, say, signal: ending.signal });

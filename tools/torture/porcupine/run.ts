@@ -1,0 +1,100 @@
+/** The run of `--porcupine on`: three servers and a client agent, with one fault in each of many short histories. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { must } from "../../../src/lib/assert.ts";
+import { messageOf } from "../../../src/lib/errors.ts";
+import { seededRng } from "../../../src/lib/rng.ts";
+import { loopbackNetwork, namespaceNetwork } from "../../harness/test-network.ts";
+import { findDisagreement } from "../agreement.ts";
+import { faultMissing, injectFault, type FaultName } from "../faults.ts";
+import { Servers } from "../servers.ts";
+import { StorageFaults } from "../storage-faults.ts";
+import { keepVersions } from "./commits.ts";
+import { buildJudge, judgeFile, sumCounts, type Verdict } from "./judge.ts";
+import { recordHistory } from "./record.ts";
+
+const serverCount = 3;
+const clientAgentHost = serverCount + 1;
+
+export interface PorcupineOptions {
+  readonly seed: number;
+  readonly histories: number;
+  readonly faults: readonly FaultName[];
+  /** Sends `?stale` instead of `?consistent`, which must fail the run. */
+  readonly hasStaleReads: boolean;
+  readonly program: string | undefined;
+  /** Receives the histories and the servers' logs. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  readonly say: (line: string) => void;
+}
+
+/** A run that ends early fails. So does one that cannot inject all its faults. */
+export async function torturePorcupine(options: PorcupineOptions): Promise<Verdict> {
+  const { faults, folder, program, signal } = options;
+  const missing = faults.flatMap((name) => faultMissing(name, serverCount) ?? []);
+  if (missing.length > 0)
+    return { failures: missing.map((why) => `${why}; choose other --faults`), counts: {} };
+  using judge = buildJudge();
+  mkdirSync(folder, { recursive: true });
+  await using servers = new Servers({
+    count: serverCount,
+    network: (faults.includes("partition") ? namespaceNetwork : loopbackNetwork)(clientAgentHost),
+    program,
+    hasAcls: false,
+    hasZones: false,
+    settings: [],
+    smallDisks: faults.includes("disk"),
+    ownClocks: faults.includes("clock"),
+  });
+  const verdicts: Verdict[] = [];
+  const failures: string[] = [];
+  try {
+    for await (const verdict of judgeHistories(servers, judge.program, options)) verdicts.push(verdict);
+    signal.throwIfAborted();
+    await servers.ready();
+    const disagreement = await findDisagreement(servers);
+    if (disagreement !== undefined) failures.push(`NOT RECOVERED ${disagreement}`);
+  } catch (error) {
+    failures.push(`INCOMPLETE after ${verdicts.length} histories: ${messageOf(error)}`);
+    await servers.keepState(folder);
+  }
+  servers.keepOutput(folder);
+  if (!signal.aborted) failures.push(...servers.crashes().map((text) => `CRASH ${text}`));
+  const counts = sumCounts(verdicts.map((one) => one.counts));
+  // Endless resets or errors violate nothing, but test nothing either.
+  for (const name of ["resumptions", "transactions", "tree deletions", "operations at the client agent"])
+    if (counts[name] === 0) failures.push(`INCOMPLETE without ${name}`);
+  return { failures: [...failures, ...verdicts.flatMap((one) => one.failures)], counts };
+}
+
+async function* judgeHistories(
+  servers: Servers,
+  judge: string,
+  options: PorcupineOptions,
+): AsyncGenerator<Verdict> {
+  const { faults, folder, signal, say } = options;
+  for (const number of servers.numbers()) servers.start(number);
+  const { address } = servers.startClientAgent(clientAgentHost)();
+  await servers.ready();
+  await keepVersions(address);
+  const addresses = [...servers.numbers().map((one) => servers.network.address(one)), address];
+  const rng = seededRng(options.seed);
+  const storage = new StorageFaults(servers, rng.fork("storage"), say);
+  const faultDeps = { servers, storage, rng: rng.fork("faults"), say };
+  const readMode = options.hasStaleReads ? "stale" : "consistent";
+  for (let number = 1; number <= options.histories && !signal.aborted; number += 1) {
+    const fault = must(faults[(number - 1) % faults.length], "there are faults");
+    const prefix = `history-${number}/`;
+    const deps = { addresses, prefix, readMode, rng: rng.fork(prefix) } as const;
+    const history = await recordHistory(deps, () => injectFault(faultDeps, fault));
+    const path = join(folder, `history-${number}.json`);
+    writeFileSync(path, JSON.stringify(history));
+    const { failures, counts } = await judgeFile(judge, path);
+    say(`history ${number}, ${counts["operations"]} operations: ${failures[0] ?? "ok"}`);
+    const forwarded = history.operations.filter(
+      (one) => one.agent === clientAgentHost && one.outcome !== "unknown",
+    );
+    yield { failures, counts: { ...counts, "operations at the client agent": forwarded.length, faults: 1 } };
+  }
+}
