@@ -6,19 +6,19 @@
  * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
- * - `bun sim/main.ts registry …` runs one agent's registry (registry/main.ts).
+ * - `bun sim/main.ts agents …`, `registry …` and `load …` run applications on whole agents (agents/main.ts).
  * - `bun sim/main.ts rollouts …` runs roll-outs to many sites (rollouts/main.ts).
  *
  * A failing seed is rerun with its event log printed, and the exit code is 1.
  */
 import { parseArgs } from "node:util";
+import { runAgents } from "./agents/main.ts";
 import { runFederation } from "./cluster/federation/main.ts";
 import { runCluster } from "./cluster/main.ts";
 import { runMirrors } from "./cluster/mirrors/main.ts";
 import { runGossip } from "./gossip/main.ts";
 import { runQuorum } from "./quorum/main.ts";
 import { runRaftSeed, type Verdict } from "./raft/run.ts";
-import { runRegistry } from "./registry/main.ts";
 import { runRollouts } from "./rollouts/main.ts";
 
 const logLinesMax = 400;
@@ -31,7 +31,7 @@ function main(): number | Promise<number> {
   if (area === "mirrors") return runMirrors(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);
-  if (area === "registry") return runRegistry(rest);
+  if (area === "agents" || area === "registry" || area === "load") return runAgents(area, rest);
   const { values } = parseArgs({
     options: { seed: { type: "string", default: "1" }, count: { type: "string", default: "1000" } },
   });

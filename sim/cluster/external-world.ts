@@ -172,7 +172,7 @@ export class ExternalWorld {
       return this.#down.has(address) ? Promise.reject(new Error("i/o timeout")) : Promise.resolve();
     };
     const deps = {
-      config: simConfig(host, plan).externalChecks,
+      config: simConfig(host, plan).config.externalChecks,
       nodeName: host.name,
       datacenter: "dc1",
       token: () => secret,

@@ -1,8 +1,10 @@
 /** Builds a simulated agent's configuration through the real loader, without a data directory. */
 import type { Config } from "../../src/config/config.ts";
+import type { LoadedConfig } from "../../src/config/load.ts";
 import { testLoad } from "../../src/config/testing/kit.ts";
+import { getOrCreate } from "../../src/lib/collections/get-or-create.ts";
 import type { ClusterPlan } from "./plan.ts";
-import { serverFlags } from "./zone-layout.ts";
+import { nodeMeta, serverFlags } from "./zone-layout.ts";
 
 /** Secret of the initial management token, which every simulated agent uses too. */
 export const managementSecret = "5ec2e700-0000-4000-8000-000000000001";
@@ -12,20 +14,29 @@ interface HostIdentity {
   readonly name: string;
   readonly address: string;
   readonly isServer: boolean;
+  readonly setup: { readonly config?: object | undefined };
 }
 
 const accessConfig = {
   acl: {
     enabled: true,
     default_policy: "deny",
+    tokens: { initial_management: managementSecret, agent: managementSecret },
   },
 };
 
-/** Cache: loading takes milliseconds, and the same hosts restart often. */
-const loaded = new Map<string, Config>();
+/** Turns off the parts that need real sockets or threads. */
+const hostConfig = { http_config: { threads: 0 }, ports: { https: -1, grpc: -1, grpc_tls: -1 } };
 
-export function simConfig(host: HostIdentity, plan: ClusterPlan): Config {
-  const base = baseConfig(host, plan);
+/** Cache: loading takes milliseconds, and the same hosts restart often. */
+const loaded = new Map<string, LoadedConfig>();
+
+export function simConfig(host: HostIdentity, plan: ClusterPlan): LoadedConfig {
+  const base = load(host, plan);
+  return { ...base, config: withPlan(base.config, plan) };
+}
+
+function withPlan(base: Config, plan: ClusterPlan): Config {
   const { raftMultiplier, snapshotThreshold, trailingLogs } = plan;
   return {
     ...base,
@@ -56,13 +67,17 @@ function placementFlags(index: number, plan: ClusterPlan): string {
   return `-datacenter=${datacenter} -bootstrap-expect=${datacenters.filter((one) => one === datacenter).length}`;
 }
 
-function baseConfig({ index, name, address, isServer }: HostIdentity, plan: ClusterPlan): Config {
+function load({ index, name, address, isServer, setup }: HostIdentity, plan: ClusterPlan): LoadedConfig {
   const role = isServer ? `-server ${placementFlags(index, plan)}` : "";
-  const access = plan.hasAcls ? "-config-file=/access.json" : "";
-  const line = `-node=${name} -bind=${address} -client=127.0.0.1 ${role} ${access}`;
-  const known = loaded.get(line);
-  if (known !== undefined) return known;
-  const { config } = testLoad(line, { "/access.json": accessConfig });
-  loaded.set(line, config);
-  return config;
+  const line = `-node=${name} -bind=${address} -client=${address} ${role} -config-dir=/config`;
+  const files = {
+    "/config/1-plan.json": {
+      retry_interval: "5s",
+      ...(plan.hasAcls && accessConfig),
+      ...(plan.zones !== undefined && isServer && { node_meta: nodeMeta(index, plan) }),
+    },
+    "/config/2-scenario.json": setup.config ?? {},
+    "/config/3-host.json": hostConfig,
+  };
+  return getOrCreate(loaded, line + JSON.stringify(files), () => testLoad(line, files));
 }

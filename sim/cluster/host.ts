@@ -3,9 +3,7 @@ import { AgentTokens } from "../../src/agent/access/tokens.ts";
 import type { StateMachine } from "../../src/ports/consensus.ts";
 import type { Clock } from "../../src/lib/clock.ts";
 import type { OpenMirrorSource } from "../../src/ports/mirror-source.ts";
-import type { Log, LogFields, LogLevel } from "../../src/lib/log.ts";
 import type { MemberPool } from "../../src/ports/members.ts";
-import { noMetrics } from "../../src/lib/metrics.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { AgentCore } from "../../src/main/agent-core.ts";
 import { RepeatedReads } from "./repeated-reads.ts";
@@ -13,17 +11,41 @@ import { startClientCore } from "../../src/main/client/client-core.ts";
 import { startServerCore } from "../../src/main/server/server-core.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
+import type { Config } from "../../src/config/config.ts";
+import { debugConfig } from "../../src/config/debug-config.ts";
+import type { LoadedConfig } from "../../src/config/load.ts";
+import { must } from "../../src/lib/assert.ts";
+import { every } from "../../src/lib/async/pause.ts";
+import { startAgentProcess, type AgentProcess } from "../../src/main/agent-process.ts";
+import type { ProcessHost } from "../../src/main/process-host.ts";
+import type { ServerHost } from "../../src/main/server/server-deps.ts";
+import { buildInfo } from "../../src/runtime/build-info.ts";
+import { readTlsMaterial } from "../../src/runtime/checks/tls.ts";
+import { LogHub, type LogRecord } from "../../src/runtime/logging/text-log.ts";
+import { simCheckIo } from "./process/checks.ts";
+import { SimFiles } from "./process/files.ts";
+import { SimProcess } from "./process/process.ts";
+import { chargeWork, type WaitCounts } from "./process/work.ts";
 import { Violation } from "../raft/checkers.ts";
 import { SimDisk } from "./disk.ts";
-import { managementSecret, simConfig } from "./host-config.ts";
+import { simConfig } from "./host-config.ts";
 import type { SimNetwork } from "./network.ts";
 import type { ClusterPlan } from "./plan.ts";
 import type { ProcessLifetime, Scheduler } from "./scheduler.ts";
 import { WallClock } from "./wall-clock.ts";
 import { checkPauses, pauseMs } from "./pauses/check.ts";
 
-const version = "1.16.4";
-const joinRetryMs = 1_000;
+/** A scenario's changes to one host. They take effect at its next start or reload. */
+export interface HostSetup {
+  /** The contents of a JSON configuration file. */
+  readonly config?: object | undefined;
+  /** Changes the loaded configuration, also where no file can. */
+  readonly adjust?: (config: Config) => Config;
+  /** Puts faults between the agent and its core. */
+  readonly wrapCore?: (core: AgentCore, clock: Clock) => AgentCore;
+  /** Receives the log from level info up. */
+  readonly onLog?: (record: LogRecord) => void;
+}
 
 /** The simulation's services and hooks for a host. */
 export interface HostWorld {
@@ -45,20 +67,6 @@ export interface HostWorld {
   mirrorSources?(host: SimHost, clock: Clock): OpenMirrorSource;
 }
 
-/** One process lifetime. */
-class Process implements ProcessLifetime {
-  readonly address: string;
-  isOver = false;
-  stalledUntilMs = 0;
-  core: AgentCore | undefined;
-  store: StateStore | undefined;
-  reads: RepeatedReads | undefined;
-
-  constructor(address: string) {
-    this.address = address;
-  }
-}
-
 export class SimHost {
   readonly index: number;
   readonly name: string;
@@ -66,10 +74,15 @@ export class SimHost {
   readonly address: string;
   readonly isServer: boolean;
   readonly disk: SimDisk;
+  readonly files: SimFiles;
   readonly wallClock: WallClock;
+  /** Ports at which TCP and HTTP checks of this host succeed. */
+  readonly healthyPorts = new Set<number>();
+  readonly waits: WaitCounts = { pausedWork: 0, waitingReplies: 0, waitingWrites: 0 };
+  setup: HostSetup = {};
   readonly #world: HostWorld;
   readonly #rng: Rng;
-  #process: Process | undefined;
+  #process: SimProcess | undefined;
   #incarnation = 0;
   /** Left gracefully, and stays down until restarted. */
   hasLeft = false;
@@ -92,6 +105,7 @@ export class SimHost {
       rng: this.#rng.fork("wall clock"),
       log: (line) => world.log(`FAULT the clock of ${this.name} ${line}`),
     });
+    this.files = new SimFiles(this.#rng.fork("files"));
     const never: ProcessLifetime = { isOver: false, stalledUntilMs: 0 };
     this.disk = new SimDisk({
       scheduler: world.scheduler,
@@ -114,8 +128,11 @@ export class SimHost {
     return this.#process?.stalledUntilMs ?? 0;
   }
   /** The agent, once it has started. */
+  get agent(): AgentProcess | undefined {
+    return this.#process?.agent;
+  }
   get core(): AgentCore | undefined {
-    return this.#process?.core;
+    return this.agent && this.#process?.core;
   }
   get store(): StateStore | undefined {
     return this.#process?.store;
@@ -125,7 +142,7 @@ export class SimHost {
     return this.#process?.reads;
   }
   /** The current process lifetime, for events that are cancelled by a crash. */
-  get life(): ProcessLifetime | undefined {
+  get life(): SimProcess | undefined {
     return this.#process;
   }
 
@@ -135,42 +152,48 @@ export class SimHost {
     this.hasLeft = false;
     this.hasLed = false;
     network.light(this.address);
-    const process = new Process(this.address);
-    this.#process = process;
     const rng = this.#rng.fork(`life ${this.#incarnation}`);
-    const rate = 1_000 - plan.skew + rng.below(2 * plan.skew + 1);
-    const clock = scheduler.clockOf(process, { rate, offsetMs: rng.below(1_000_000), wall: this.wallClock });
-    const deps = {
-      config: simConfig(this, plan),
-      tokens: new AgentTokens({ initial_management: managementSecret }),
-      nodeId: this.id,
-      version,
-      net: network.netOf(process),
-      clock,
-      rng: rng.fork("agent"),
-      log: this.#world.isLogged ? this.#log("") : this.#quietLog(),
-      metrics: noMetrics,
-    };
+    const process = new SimProcess(scheduler, this.address, {
+      rate: 1_000 - plan.skew + rng.below(2 * plan.skew + 1),
+      offsetMs: rng.below(1_000_000),
+      wall: this.wallClock,
+      memoryLimitBytes: plan.memoryLimitBytes,
+    });
+    this.#process = process;
+    chargeWork(process.slicer, { step: () => process.spend(plan.stepMs), counts: this.waits });
     const failed = (error: unknown): void => {
       if (!process.isOver) this.#world.failed(this, error);
     };
-    const starting = this.isServer
-      ? startServerCore({ ...deps, failed, host: this.#serverHost(process, rng.fork("ids"), clock) })
-      : startClientCore(deps, (run) => scheduler.after(0, process, run));
-    starting.then(
-      (core) => {
-        process.reads = new RepeatedReads(clock, core.rpc);
-        this.#started(process, core);
-      },
-      (error: unknown) => failed(error),
-    );
+    const { config, tokens } = this.#load();
+    startAgentProcess({
+      host: this.#processHost(process, rng),
+      config,
+      tokens: new AgentTokens(tokens),
+      nodeId: this.id,
+      build: buildInfo(),
+      debugConfig: () => debugConfig(config, { nodeId: this.id }),
+      logs: this.#openLogs(process.clock),
+      secretFiles: () => Promise.resolve([]),
+      leave: () => Promise.resolve(this.leave()),
+      reload: () => this.reload(),
+      joined: () => undefined,
+      failed,
+    }).then((agent) => (process.agent = agent), failed);
+    // Only an event runs microtasks.
+    scheduler.after(0, process, () => undefined);
+  }
+
+  /** Applies `setup` to the running agent. */
+  reload(): Promise<void> {
+    const loaded = { ...this.#load(), readTls: readTlsMaterial };
+    return must(this.agent, "only a running agent reloads").reload(loaded, () => undefined);
   }
 
   /** Kills the process. With `dark`, the host loses power too. */
   crash(dark: boolean): void {
     const process = this.#process;
     if (process === undefined) return;
-    process.isOver = true;
+    process.end();
     this.#process = undefined;
     this.disk.crash();
     if (dark) this.#world.network.powerOff(this.address);
@@ -179,53 +202,72 @@ export class SimHost {
 
   stall(ms: number): void {
     const process = this.#process;
-    if (process !== undefined) process.stalledUntilMs = this.#world.scheduler.nowMs + ms;
+    if (process !== undefined) this.#world.scheduler.stall(process, ms);
   }
 
   /** Leaves the cluster gracefully, then shuts down. */
   leave(): void {
     const process = this.#process;
-    const core = process?.core;
-    if (process === undefined || core === undefined) return;
+    const agent = process?.agent;
+    if (process === undefined || agent === undefined) return;
     this.hasLeft = true;
-    core
+    agent
       .leave()
-      .then(() => core.close())
+      .then(() => agent.stop())
       .then(
         () => {
-          process.isOver = true;
+          process.end();
           if (this.#process === process) this.#process = undefined;
         },
         (error: unknown) => this.#world.failed(this, error),
       );
   }
 
-  #started(process: Process, core: AgentCore): void {
-    process.core = core;
-    if (process.isOver) return;
-    core.consensus?.onLeadership((leading, term) => {
-      if (!process.isOver) this.#world.leadership(this, leading, term);
-    });
-    this.#join(process, core);
+  #load(): LoadedConfig {
+    const loaded = simConfig(this, this.plan);
+    const retryLan = this.#world.joinAddresses.filter((address) => !address.startsWith(`${this.address}:`));
+    const config = { ...loaded.config, join: { ...loaded.config.join, retryLan } };
+    return { ...loaded, config: this.setup.adjust?.(config) ?? config };
   }
 
-  /** Retries until the first success, like `retry_join`. */
-  #join(process: Process, core: AgentCore): void {
-    const others = this.#world.joinAddresses.filter((address) => !address.startsWith(`${this.address}:`));
-    core.pools.lan.join(others, true).catch(() => {
-      this.#world.scheduler.after(joinRetryMs, process, () => this.#join(process, core));
-    });
+  #processHost(process: SimProcess, rng: Rng): ProcessHost {
+    const { scheduler, network, plan } = this.#world;
+    const { clock } = process;
+    const ids = rng.fork("ids");
+    const uuid = (): string =>
+      Buffer.from(ids.bytes(16))
+        .toString("hex")
+        .replace(/^(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-");
+    const opened = (core: AgentCore): AgentCore => {
+      process.core = core;
+      process.reads = new RepeatedReads(clock, core.rpc);
+      core.consensus?.onLeadership((leading, term) => {
+        if (!process.isOver) this.#world.leadership(this, leading, term);
+      });
+      return this.setup.wrapCore?.(core, clock) ?? core;
+    };
+    return {
+      clock,
+      net: network.netOf(process),
+      rng: rng.fork("agent"),
+      uuid,
+      memoryLimitBytes: plan.memoryLimitBytes,
+      checkIo: () => simCheckIo(clock, this.healthyPorts),
+      listenHttp: (app) => Promise.resolve(process.listen(app)),
+      reportProcess: ({ metrics }) => every(clock, 10_000, () => metrics.collect()),
+      openFiles: () => this.files.open(clock),
+      openPrivateFile: (name) => this.files.privateFile(name),
+      startServerCore: (deps) =>
+        startServerCore({ ...deps, host: this.#serverHost(process, uuid) }).then(opened),
+      startClientCore: (deps) =>
+        startClientCore(deps, (run) => scheduler.after(0, process, run)).then(opened),
+    };
   }
 
-  #serverHost(
-    process: Process,
-    ids: Rng,
-    clock: Clock,
-  ): NonNullable<Parameters<typeof startServerCore>[0]["host"]> {
+  #serverHost(process: SimProcess, uuid: () => string): ServerHost {
     const { scheduler, raftRules } = this.#world;
-    const mirrorSources = this.#world.mirrorSources?.(this, clock);
+    const mirrorSources = this.#world.mirrorSources?.(this, process.clock);
     let isPaused = false;
-    const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
     return {
       stores: this.disk.storesOf(process),
       raftOptions: this.plan.raftOptions,
@@ -234,7 +276,7 @@ export class SimHost {
       defer: (run) => scheduler.after(isPaused ? pauseMs : 0, process, run),
       // The other servers show what the same log gives without pauses.
       pausesAtEachYield: this.plan.pausesCommands === true && this.index % 3 !== 2,
-      uuid: () => hex(ids.bytes(16)).replace(/^(.{8})(.{4})(.{4})(.{4})/u, "$1-$2-$3-$4-"),
+      uuid,
       watch: (machine, store) => {
         process.store = store;
         const watched = this.#world.watch(this, machine, store);
@@ -250,45 +292,28 @@ export class SimHost {
     };
   }
 
-  #log(component: string): Log {
-    const line = (level: LogLevel, message: string, fields: LogFields = {}): void => {
-      const words = Object.entries(fields).map(([name, value]) => `${name}=${String(value)}`);
-      const text = [component === "" ? "" : `${component}:`, message, ...words].join(" ");
-      this.#world.log(`${this.name} [${level}]${text}`);
-      if (level === "error") this.#detectBug(message, fields);
-    };
-    return {
-      trace: (message, fields) => line("trace", message, fields),
-      debug: (message, fields) => line("debug", message, fields),
-      info: (message, fields) => line("info", message, fields),
-      warn: (message, fields) => line("warn", message, fields),
-      error: (message, fields) => line("error", message, fields),
-      wants: () => true,
-      named: (name) => this.#log(component === "" ? ` ${name}` : `${component}.${name}`),
-    };
-  }
-
-  /** Returns a logger that scans errors for bugs and discards all output. */
-  #quietLog(): Log {
-    const nothing = (): void => undefined;
-    const log: Log = {
-      trace: nothing,
-      debug: nothing,
-      info: nothing,
-      warn: nothing,
-      error: (message, fields) => this.#detectBug(message, fields ?? {}),
-      wants: (level) => level === "error",
-      named: () => log,
-    };
-    return log;
+  #openLogs(clock: Clock): LogHub {
+    const logs = new LogHub(clock);
+    // A stack trace would name the caller of the run, so a replay would differ.
+    if (this.#world.isLogged)
+      logs.subscribe("trace", (record) =>
+        this.#world.log(`${this.name} [${record.level}] ${textOf(record).split("\n    at ", 1)[0]}`),
+      );
+    logs.subscribe("error", (record) => this.#detectBug(textOf(record)));
+    if (this.setup.onLog !== undefined) logs.subscribe("info", this.setup.onLog);
+    return logs;
   }
 
   /** Failed assertions and JavaScript runtime errors are bugs, even if they are caught and logged. */
-  #detectBug(message: string, fields: LogFields): void {
-    const text = [message, ...Object.values(fields).map(String)].join(" ");
+  #detectBug(text: string): void {
     const isRefusal = this.#world.peersAreCorrect && refusalText.test(text);
     if (bugText.test(text) || isRefusal) this.#world.failed(this, new Violation(`it logs a bug: ${text}`));
   }
+}
+
+function textOf({ component, message, fields }: LogRecord): string {
+  const words = Object.entries(fields).map(([name, value]) => `${name}=${String(value)}`);
+  return [`${component}:`, message, ...words].join(" ");
 }
 
 const refusalText = /rejected an invalid message from a peer/u;

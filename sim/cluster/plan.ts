@@ -52,6 +52,10 @@ export interface ClusterPlan {
   readonly raftOptions?: Partial<RaftOptions>;
   /** Maximum client think time between operations. */
   readonly thinkMs: number;
+  /** Simulated time that long work takes from one yield to the next. */
+  readonly stepMs: number;
+  /** The scheduler's budget is a sixteenth of it. */
+  readonly memoryLimitBytes: number;
 }
 
 /** One in this many seeds enables ACLs. */
@@ -93,6 +97,8 @@ export function drawClusterPlan(seed: number, rng: Rng): ClusterPlan {
     thinkMs: of([40, 150, 400]),
     diskFullRate: some(1, 3, 100),
     diskFullMs: of([500, 5_000, 30_000]),
+    stepMs: of([1, 2, 5]),
+    memoryLimitBytes: of([32, 64]) * 1024 * 1024,
   };
 }
 

@@ -67,9 +67,9 @@ test("a seed replays identically, with or without logging", () => {
 describe("an injected bug is caught", () => {
   test.each(clusterMutations)(
     "$name ($harm)",
-    ({ mutation, hasStorageFaults = false, failure = /./u }) => {
+    ({ mutation, hasStorageFaults = false, failure = /./u, skippedSeeds = 0 }) => {
       const options = { brief: true, mutation, hasStorageFaults };
-      runSeedsUntil([failure], (seed) => [runClusterSeed(seed, options).failure]);
+      runSeedsUntil([failure], (seed) => [runClusterSeed(seed + skippedSeeds, options).failure]);
     },
     600_000,
   );

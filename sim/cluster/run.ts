@@ -296,10 +296,8 @@ class World {
     this.#wait(watchMsMax, () => this.#notWatched());
     this.#settleExternal();
     if (this.#seed % 2 === 0) this.#loseOne();
-    if (this.#external !== undefined) {
-      this.#settleExternal();
-      this.#wait(healMsMax, () => convergenceProblem(this.#hosts, false));
-    }
+    this.#settleExternal();
+    this.#wait(healMsMax, () => convergenceProblem(this.#hosts, false));
     this.#backups?.check(this.#checkers.commands);
     this.#compareStates();
     this.#verify();
@@ -472,7 +470,7 @@ class World {
       this.#servers[0]!,
       this.#plan.hasAcls ? managementSecret : "",
     );
-    this.#wait(healMsMax, () => check.problem());
+    this.#wait(this.#options.mutation?.healMsMax ?? healMsMax, () => check.problem());
   }
 
   #checkHistories(): void {

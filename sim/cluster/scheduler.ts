@@ -5,7 +5,7 @@
  * after each event, so the same seed always gives the same run.
  */
 import { drainMicrotasks } from "bun:jsc";
-import { monotonicMs, wallMs, type Clock } from "../../src/lib/clock.ts";
+import { monotonicMs, wallMs, type BaseClock, type Clock } from "../../src/lib/clock.ts";
 import { Violation } from "../raft/checkers.ts";
 import { EventQueue } from "../event-queue.ts";
 import { withSlicer } from "../../src/lib/scheduling/scheduler.ts";
@@ -21,6 +21,8 @@ export interface ProcessLifetime {
   readonly isOver: boolean;
   /** The process is paused until then; its events are deferred. */
   readonly stalledUntilMs: number;
+  /** The process computes until then: its clock shows that time already, and its events are deferred. */
+  readonly busyUntilMs?: number;
 }
 
 export interface ClockOptions {
@@ -30,15 +32,18 @@ export interface ClockOptions {
   readonly offsetMs: number;
   /** Read at each use, so that the wall clock can step. */
   readonly wall?: { readonly errorMs: number };
+  readonly memoryLimitBytes?: number;
 }
 
 interface ScheduledEvent {
   readonly life: ProcessLifetime | undefined;
-  readonly run: () => void;
+  /** Unset once the event has run or is cancelled. */
+  run: (() => void) | undefined;
 }
 
 export class Scheduler {
   readonly #queue = new EventQueue<ScheduledEvent>();
+  readonly #stalled = new WeakMap<ProcessLifetime, ScheduledEvent[]>();
   #nowMs = 0;
   #eventCount = 0;
 
@@ -62,30 +67,45 @@ export class Scheduler {
       if (sameMsCount > sameMsMax) throw new Violation(`livelock: ${sameMsMax} events within a millisecond`);
       this.#nowMs = next.atMs;
       const { life, run } = next.event;
-      if (life?.isOver === true) continue;
-      if (life !== undefined && life.stalledUntilMs > this.#nowMs) {
-        this.#queue.add(life.stalledUntilMs, next.event);
+      if (run === undefined || life?.isOver === true) continue;
+      const freeMs = life === undefined ? 0 : Math.max(life.stalledUntilMs, life.busyUntilMs ?? 0);
+      if (freeMs > this.#nowMs) {
+        this.#queue.add(freeMs, next.event);
+        if (life?.stalledUntilMs === freeMs) this.#stalled.get(life)?.push(next.event);
         continue;
       }
       this.#eventCount += 1;
-      run();
-      drainMicrotasks();
+      next.event.run = undefined;
+      this.runNow(run);
     }
     this.#nowMs = untilMs;
   }
 
+  /** Pauses a process for `ms` from now. That may shorten a pause, so its deferred events are due again. */
+  stall(life: ProcessLifetime & { stalledUntilMs: number }, ms: number): void {
+    life.stalledUntilMs = this.#nowMs + ms;
+    for (const event of this.#stalled.get(life) ?? []) this.#queue.add(this.#nowMs, event);
+    this.#stalled.set(life, []);
+  }
+
+  /** Runs a callback and its microtasks, within the current event. */
+  runNow(run: () => void): void {
+    run();
+    drainMicrotasks();
+  }
+
   clockOf(life: ProcessLifetime, o: ClockOptions): Clock {
-    const elapsedMs = (): number => (this.#nowMs * o.rate) / 1_000;
-    return withSlicer({
+    const ownMs = (): number => Math.max(this.#nowMs, life.busyUntilMs ?? 0);
+    const elapsedMs = (): number => (ownMs() * o.rate) / 1_000;
+    const time: BaseClock = {
       monotonicMs: () => monotonicMs(o.offsetMs + elapsedMs()),
       wallMs: () => wallMs(Math.floor(epochMs + elapsedMs() + (o.wall?.errorMs ?? 0))),
       after: (delayMs, fn) => {
-        let isCancelled = false;
-        this.after(Math.max(0, Math.ceil((delayMs * 1_000) / o.rate)), life, () => {
-          if (!isCancelled) fn();
-        });
-        return { [Symbol.dispose]: () => void (isCancelled = true) };
+        const event: ScheduledEvent = { life, run: fn };
+        this.#queue.add(ownMs() + Math.max(0, Math.ceil((delayMs * 1_000) / o.rate)), event);
+        return { [Symbol.dispose]: () => void (event.run = undefined) };
       },
-    });
+    };
+    return withSlicer(time, o);
   }
 }

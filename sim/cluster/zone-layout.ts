@@ -16,9 +16,9 @@ export function withZones(plan: ClusterPlan, seed: number): ClusterPlan {
   };
 }
 
-/** Returns a server's flags: its role and `bootstrap_expect`. */
+/** Returns a server's flags: its role and `bootstrap_expect`. A server beyond `serverCount` is a read replica. */
 export function serverFlags(index: number, { zones, serverCount }: ClusterPlan): string {
-  if (zones === undefined) return `-bootstrap-expect=${serverCount}`;
+  if (zones === undefined) return index < serverCount ? `-bootstrap-expect=${serverCount}` : "-read-replica";
   return index === replicaIndex ? "-read-replica" : `-bootstrap-expect=${replicaIndex}`;
 }
 

@@ -3,14 +3,12 @@ import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import type { ConsensusServer } from "../../src/ports/consensus.ts";
 import { secondNs } from "../../src/lib/duration.ts";
 import { quorumOf } from "../../src/server/leader/autopilot/autopilot-core.ts";
-import { catalogRegister, kvsList } from "../../src/wire/rpc/methods.ts";
-import { RegisterRequest } from "../../src/wire/structs/catalog.ts";
+import { kvsList } from "../../src/wire/rpc/methods.ts";
 import { KeyRequest } from "../../src/wire/kv/structs.ts";
 import { Violation } from "../raft/checkers.ts";
 import type { SimHost } from "./host.ts";
 import type { Scheduler } from "./scheduler.ts";
-import { nodeMeta, replicaIndex, zoneCount } from "./zone-layout.ts";
-import { getNode } from "../../src/state/catalog/tables.ts";
+import { replicaIndex, zoneCount } from "./zone-layout.ts";
 
 const tickMs = 500;
 /** A server that has been down for this long cannot have answered autopilot's last poll. */
@@ -26,7 +24,7 @@ export function rolesProblem(
   const voters = servers.filter((host) => configuration.some(({ id, voter }) => voter && id === host.id));
   const zones = servers[0]?.plan.zones;
   if (zones === undefined)
-    return voters.length === servers.length
+    return voters.length === Math.min(servers.length, servers[0]?.plan.serverCount ?? 0)
       ? undefined
       : `${voters.length} of ${servers.length} servers have a vote`;
   const first = zones === "upgrading" ? zoneCount : 0;
@@ -46,7 +44,7 @@ export interface ZoneDeps {
   failed(error: Error): void;
 }
 
-/** Syncs node metadata, which simulated hosts lack the anti-entropy for, and checks roles and stale reads. */
+/** Checks roles and stale reads. */
 export class ZoneScenario {
   readonly #deps: ZoneDeps;
   /** Last time at which each host was running. */
@@ -91,25 +89,10 @@ export class ZoneScenario {
   #tick(): void {
     const { scheduler, hosts } = this.#deps;
     for (const host of hosts) {
-      if (host.life === undefined) continue;
-      scheduler.after(1, host.life, () => (host.isServer ? this.#syncMeta(host) : this.#startReader(host)));
+      if (host.life === undefined || host.isServer) continue;
+      scheduler.after(1, host.life, () => this.#startReader(host));
     }
     scheduler.after(tickMs, undefined, () => this.#tick());
-  }
-
-  #syncMeta({ core, store, name, id, address, index, plan }: SimHost): void {
-    const node = store === undefined ? undefined : getNode(store, name);
-    if (node === undefined || node.Meta?.["zone"] !== undefined) return;
-    const request = RegisterRequest.make({
-      Datacenter: "dc1",
-      Token: this.#deps.secret,
-      Node: name,
-      ID: id,
-      Address: address,
-      NodeMeta: nodeMeta(index, plan),
-    });
-    // The next tick retries.
-    core?.rpc.call(catalogRegister, request).catch(() => undefined);
   }
 
   #startReader(agent: SimHost): void {

@@ -21,8 +21,8 @@ export function playRestarts(world: QuorumWorld, isUnguarded = false): void {
   world.converge();
   const stopping = new Set<SimHost>();
   const restart = async (host: SimHost): Promise<void> => {
-    const core = must(host.core, "a signalled server is running");
-    const verdict = await core.quorum.requestStop({
+    const agent = must(host.agent, "a signalled server is running");
+    const verdict = await agent.quorum.requestStop({
       kind: "signal",
       leaves: false,
       waitMs: isUnguarded ? 0 : healMsMax,
@@ -30,7 +30,7 @@ export function playRestarts(world: QuorumWorld, isUnguarded = false): void {
     stopping.add(host);
     const problem = verdict.MayStop ? quorumProblem(world, stopping) : "timed out";
     if (problem !== undefined) world.fail(`the stop of ${host.name} ${problem}; verdict: ${verdict.Reason}`);
-    await core.close();
+    await agent.stop();
     host.crash(world.rng.chance(1, 2));
     await new Promise<void>((resolve) => {
       world.scheduler.after(downtimesMs[world.rng.below(downtimesMs.length)] ?? 0, undefined, resolve);

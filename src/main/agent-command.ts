@@ -54,6 +54,7 @@ import { agentBanner } from "./agent-banner.ts";
 import { levelOf, startAgentProcess, type AgentProcess } from "./agent-process.ts";
 import { AutoReload, secretFilesOf, tlsStanzasOf } from "./auto-reload.ts";
 import { configHost, preloadConfig } from "./config-host.ts";
+import { systemHost } from "./process-host.ts";
 import { requireServerSupport } from "../runtime/windows/system.ts";
 
 export { agentHelp } from "../config/agent-flags.ts";
@@ -116,6 +117,14 @@ function checkProtocol({ rpcProtocol, server }: Config): void {
   throw new ProtocolError(
     `Failed to start Consul ${server ? "server" : "client"}: Protocol version '${rpcProtocol}' too ${way}. Must be in range: [${min}, ${max}]`,
   );
+}
+
+/** Returns the configured or stored node ID, or else creates one. */
+function nodeIdOf(config: Config): string {
+  const makeId = (): string => (config.hostNodeId ? hostNodeId() : undefined) ?? systemUuid();
+  return config.dataDir === undefined
+    ? (config.nodeId ?? makeId())
+    : loadOrCreateNodeId(config.dataDir, config.nodeId, makeId);
 }
 
 class StillStartingError extends ProconsulError {
@@ -195,12 +204,8 @@ class Session implements Disposable {
     const configured = await this.#runAutoConfig(given, ended);
     if (typeof configured === "number") return configured;
     const { config, tokens, warnings } = this.#loaded;
-    const makeId = (): string => (config.hostNodeId ? hostNodeId() : undefined) ?? systemUuid();
     const previousId = config.dataDir === undefined ? undefined : previousNodeId(config.dataDir);
-    const nodeId =
-      config.dataDir === undefined
-        ? (config.nodeId ?? makeId())
-        : loadOrCreateNodeId(config.dataDir, config.nodeId, makeId);
+    const nodeId = nodeIdOf(config);
     const takeOverPidFile = this.#writePidFile(config);
     this.#stdoutLines?.flush();
     // No banner with JSON logs: the output must stay parseable.
@@ -212,6 +217,7 @@ class Session implements Disposable {
     if (previousId !== undefined && previousId !== nodeId)
       this.#log.warn(changedIdWarning, { previous: previousId });
     this.#process = await startAgentProcess({
+      host: systemHost(config),
       config,
       tokens: await openTokens(config, tokens, this.#log),
       nodeId,
@@ -234,7 +240,9 @@ class Session implements Disposable {
     });
     takeOverPidFile?.();
     if (this.#isReloadPending) this.#reloadNow();
-    this.#undo.add(releaseMemoryWhenIdle(systemClock, () => this.#process?.consensus?.status().appliedIndex ?? 0));
+    this.#undo.add(
+      releaseMemoryWhenIdle(systemClock, () => this.#process?.consensus?.status().appliedIndex ?? 0),
+    );
     this.#undo.add(startWatchdog(systemClock));
     await this.#autoReload?.start(() => {
       this.#log.info("auto-reload: configuration files have changed");

@@ -4,7 +4,6 @@ import { createAgent, type Agent } from "../agent/agent.ts";
 import { AgentAccess } from "../agent/access/agent-access.ts";
 import type { AgentTokens } from "../agent/access/tokens.ts";
 import { noFiles } from "../agent/files.ts";
-import type { CheckIo } from "../agent/checks/io.ts";
 import type { Config } from "../config/config.ts";
 import { exposureOf } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
@@ -19,22 +18,16 @@ import { createSecurityRoutes } from "../http/acl/security-routes.ts";
 import { millisecondNs } from "../lib/duration.ts";
 import { retainedBytesDefault, Retention } from "../lib/retention/retention.ts";
 import { Gzip } from "../runtime/http/gzip.ts";
-import { memoryLimitBytes } from "../runtime/host/memory-limit.ts";
 import { RepeatPermits } from "../lib/retention/repeat-permits.ts";
 import type { Log } from "../lib/log.ts";
 import type { Rng } from "../lib/rng.ts";
 import { parseServer } from "../wire/gossip/agent-tags.ts";
 import type { JsonObject } from "../wire/schema/codec.ts";
 import type { AutoConfigResponse } from "../wire/structs/auto-config.ts";
-import { openAgentFiles } from "../runtime/data/agent-files.ts";
 import { programRunner } from "../runtime/run-program.ts";
 import type { TlsReader } from "../runtime/checks/tls.ts";
 import { hostExposure } from "../runtime/host/exposure.ts";
 import type { BuildInfo } from "../runtime/build-info.ts";
-import { systemCheckIo } from "../runtime/checks/io.ts";
-import { systemClock } from "../runtime/clock.ts";
-import { systemNet } from "../runtime/net/system-net.ts";
-import { systemRng, systemUuid } from "../runtime/random.ts";
 import { AgentTls } from "../runtime/tls/agent-tls.ts";
 import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text-log.ts";
 import { createAgentHost, type AgentHostDeps } from "./agent-host.ts";
@@ -53,7 +46,7 @@ import { joinPools } from "./gossip/join-pools.ts";
 import { startsUnsynced, syncAnnouncers } from "./gossip/unsynced.ts";
 import { openUpdateSequencer } from "./update-sequencer.ts";
 import { ProcessProfiles } from "./process-profiles.ts";
-import { reportProcess } from "./process-metrics.ts";
+import type { ProcessHost } from "./process-host.ts";
 import { sendCoordinates } from "./gossip/send-coordinates.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
@@ -61,6 +54,7 @@ import { features } from "../wire/gossip/features.ts";
 import { sharedQueryTimes } from "./rpc-settings.ts";
 
 export interface AgentProcessDeps {
+  readonly host: ProcessHost;
   readonly config: Config;
   readonly tokens: AgentTokens;
   readonly nodeId: string;
@@ -98,9 +92,9 @@ export interface AgentProcess extends Pick<AgentCore, "quorum"> {
 
 /** Starts everything. Rejects, with nothing left running, when a part cannot start. */
 export async function startAgentProcess(deps: AgentProcessDeps): Promise<AgentProcess> {
-  const { config, logs } = deps;
+  const { config, logs, host } = deps;
   const log = logs.logger("agent");
-  const telemetry = await openTelemetry({ net: systemNet, clock: systemClock, log }, config);
+  const telemetry = await openTelemetry({ net: host.net, clock: host.clock, log }, config);
   try {
     return await startCore(deps, { log, telemetry });
   } catch (error) {
@@ -113,23 +107,23 @@ async function startCore(
   deps: AgentProcessDeps,
   { log, telemetry }: { readonly log: Log; readonly telemetry: Telemetry },
 ): Promise<AgentProcess> {
-  const { config, logs } = deps;
+  const { config, logs, host } = deps;
   const { registry } = telemetry;
-  const rng = systemRng();
+  const { rng } = host;
   const tls = new AgentTls(config, log.named("tlsutil"));
   const { configured, tokens } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
-  const files = openFiles(config, log);
+  const files = host.openFiles(log);
   // Before the core opens the Raft journal, whose padding may hold registrations of data format 6.
   await files?.replayJournal();
-  const retention = new Retention(Math.min(retainedBytesDefault, memoryLimitBytes() / 8));
+  const retention = new Retention(Math.min(retainedBytesDefault, host.memoryLimitBytes / 8));
   const isUnsynced = await startsUnsynced(config, files);
   const shared = { log, rng, tls, retention, ownCertificates: new OwnCertificates(config, tls) };
   const core = await openCore(deps, { ...shared, registry, isUnsynced });
   try {
     const { access } = core;
     const current = { config };
-    const permits = config.server ? new RepeatPermits(systemClock) : undefined;
+    const permits = config.server ? new RepeatPermits(host.clock) : undefined;
     tokens.onUpdate(() => permits?.revokeAll());
     const certificates = new CheckCertificates(config);
     const servers = new VersionGate(core.pools.lan, config.datacenter);
@@ -137,12 +131,12 @@ async function startCore(
       settings: agentSettings(config, deps.nodeId, deps.build),
       rpc: core.rpc,
       outages: core.outages,
-      updates: await openUpdateSequencer(config, { rpc: core.rpc, servers, log }),
+      updates: await openUpdateSequencer(host, { rpc: core.rpc, servers, log }),
       tokens,
       ...(access === undefined ? {} : { access: new AgentAccess(access, tokens) }),
-      clock: systemClock,
+      clock: host.clock,
       random: (limit) => rng.below(limit),
-      uuid: systemUuid,
+      uuid: host.uuid,
       log,
       metrics: registry,
       registry,
@@ -152,7 +146,7 @@ async function startCore(
       ignoresUnsynced: () => !servers.has(features.unsyncedTag),
       leafTools: async () => (await import("../runtime/certificates/leaf-tools.ts")).leafTools,
       files: files ?? noFiles,
-      io: checkIo(certificates),
+      io: host.checkIo({ dockerHost: process.env["DOCKER_HOST"] ?? "", tls: () => certificates.material }),
       ...(config.remoteExec ? { runProgram: programRunner(deps.ended) } : {}),
       host: createAgentHost(hostDeps(deps, core, current)),
       logs: {
@@ -172,13 +166,9 @@ async function startCore(
   }
 }
 
-function openFiles({ dataDir }: Config, log: Log): ReturnType<typeof openAgentFiles> | undefined {
-  return dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log });
-}
-
 /** Starts the server or client core. */
-async function openCore(
-  { config, tokens, configured, nodeId, build, failed, ended }: AgentProcessDeps,
+function openCore(
+  { host, config, tokens, configured, nodeId, build, failed, ended }: AgentProcessDeps,
   base: Pick<Assembly, "log" | "rng" | "tls" | "retention" | "ownCertificates"> & {
     readonly registry: Telemetry["registry"];
     readonly isUnsynced: boolean;
@@ -190,21 +180,16 @@ async function openCore(
     tokens,
     nodeId,
     version: build.compatibleVersion,
-    net: systemNet,
-    clock: systemClock,
+    net: host.net,
+    clock: host.clock,
     rng: base.rng.fork("core"),
     metrics: base.registry,
     failed: (error: unknown) => failed(error),
     ended,
   };
-  // Import lazily: a client does not need Raft and the state store, which are most of the code.
-  if (config.server) {
-    const { startServerCore } = await import("./server/server-core.ts");
-    // A new leader's first writes would delay the listeners. Requests wait for the election.
-    return startServerCore({ ...coreDeps, defersElection: !config.devMode });
-  }
-  const { startClientCore } = await import("./client/client-core.ts");
-  return startClientCore({ ...coreDeps, ...(configured === undefined ? {} : { configured }) });
+  // A new leader's first writes would delay the listeners. Requests wait for the election.
+  if (config.server) return host.startServerCore({ ...coreDeps, defersElection: !config.devMode });
+  return host.startClientCore({ ...coreDeps, ...(configured === undefined ? {} : { configured }) });
 }
 
 function hostDeps(deps: AgentProcessDeps, core: AgentCore, current: Assembly["current"]): AgentHostDeps {
@@ -250,20 +235,20 @@ interface Assembly extends Pick<Reloadable, "current"> {
 
 async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const { deps, log, core, agent, telemetry, rng } = assembly;
-  const { config } = deps;
-  const profiles = new ProcessProfiles(config, systemClock);
+  const { config, host } = deps;
+  const profiles = new ProcessProfiles(config, host.clock);
   const app = openApp(assembly, profiles);
   const ending = new AbortController();
   const election = core.firstElection;
   const serving = election?.over ?? Promise.resolve();
-  const watches = createAgentWatches({ app: heldApp(app, election?.over), config, log, agent });
+  const watches = createAgentWatches({ app: heldApp(app, election?.over), config, log, agent, host });
   const watching = watchServers(core, () => {
     agent.serverUp();
     watches.serverUp();
   });
   const reporting = startReporting(assembly);
-  const external = new ExternalChecks({ core, agent, log, rng, metrics: telemetry.registry });
-  const sweeping = assembly.retention.sweepWith(systemClock);
+  const external = new ExternalChecks({ host, core, agent, log, rng, metrics: telemetry.registry });
+  const sweeping = assembly.retention.sweepWith(host.clock);
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
@@ -276,6 +261,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
     await agent.start();
     clientListeners = await openClientListeners({
       ...assembly,
+      host,
       app,
       config,
       metrics: telemetry.registry,
@@ -290,7 +276,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   }
   const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
-  joinPools({ config, core, log, clock: systemClock, joined, random, signal: ending.signal }).catch(
+  joinPools({ config, core, log, clock: host.clock, joined, random, signal: ending.signal }).catch(
     (error: unknown) => deps.failed(error),
   );
   const running: Reloadable = {
@@ -369,7 +355,7 @@ async function applyReload(loaded: ReloadInput, running: Reloadable, applied: ()
 /** Builds the HTTP handler, without listeners. */
 function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
   const { deps, core, agent, current } = assembly;
-  const { config } = deps;
+  const { config, host } = deps;
   const log = assembly.log.named("http");
   const ui = openUi(() => current.config, deps.build, { log, retention: assembly.retention });
   return createApp({
@@ -399,7 +385,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
     bodyBytesMax: config.http.bodyBytesMax,
     responseHeaders: config.http.responseHeaders,
     unprintableCharFilter: config.http.unprintableCharFilter,
-    clock: systemClock,
+    clock: host.clock,
     allowWriteFrom: config.http.allowWriteFrom,
     apiHeaders: {
       "X-Consul-Default-Acl-Policy": config.acl.defaultPolicy,
@@ -420,25 +406,25 @@ interface Reporting extends Disposable {
 
 /** Starts periodic reporting: coordinates to the servers, process metrics and certificate expiry. */
 function startReporting({ deps, log, core, agent, telemetry, ownCertificates, rng }: Assembly): Reporting {
-  const { config, build } = deps;
+  const { config, build, host } = deps;
   const random = (limit: number): number => rng.below(limit);
   const sending = sendCoordinates({
     config,
     core,
-    clock: systemClock,
+    clock: host.clock,
     log,
     token: () => agent.tokens.agent,
     random,
   });
-  const reporting = reportProcess({
+  const reporting = host.reportProcess({
     config,
-    clock: systemClock,
+    clock: host.clock,
     metrics: telemetry.registry,
     version: build.compatibleVersion,
   });
   const metrics = telemetry.registry;
   const expiry = new CertificateExpiry(
-    { ownCertificates, leaves: agent.leaves, clock: systemClock, metrics, log },
+    { ownCertificates, leaves: agent.leaves, clock: host.clock, metrics, log },
     config,
   );
   return {
@@ -490,11 +476,4 @@ function watchServers({ consensus, pools }: AgentCore, up: () => void): Disposab
       for (const one of watching) one[Symbol.dispose]();
     },
   };
-}
-
-function checkIo(certificates: CheckCertificates): CheckIo {
-  return systemCheckIo({
-    dockerHost: process.env["DOCKER_HOST"] ?? "",
-    tls: () => certificates.material,
-  });
 }

@@ -15,11 +15,12 @@ import type { HttpBody, HttpResponse } from "../http/types.ts";
 import type { Log } from "../lib/log.ts";
 import type { Watch } from "../domain/watches/watch-spec.ts";
 import { orAborted } from "../lib/async/or-aborted.ts";
-import { systemCheckIo } from "../runtime/checks/io.ts";
 import { userShell } from "../lib/shell.ts";
 import { defaultShell } from "../runtime/windows/system.ts";
+import type { ProcessHost } from "./process-host.ts";
 
 export interface AgentWatchOptions {
+  readonly host: Pick<ProcessHost, "checkIo">;
   readonly app: App;
   readonly config: Config;
   readonly log: Log;
@@ -27,13 +28,13 @@ export interface AgentWatchOptions {
 }
 
 /** Creates the watches without starting them. */
-export function createAgentWatches({ app, config, log, agent }: AgentWatchOptions): AgentWatches {
+export function createAgentWatches({ app, config, log, agent, host }: AgentWatchOptions): AgentWatches {
   const transport = localTransport(app);
   return new AgentWatches({
     clock: agent.clock,
     tokens: agent.tokens,
     log,
-    io: systemCheckIo(),
+    io: host.checkIo(),
     shell: userShell(process.env, defaultShell),
     hasHttp: config.addresses.http.length + config.addresses.https.length > 0,
     open: (watch) => watchSource(new HttpClient(transport, localSettings(watch)), watch.spec),

@@ -5,12 +5,13 @@ import { messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
 import type { Rng } from "../lib/rng.ts";
-import { systemCheckIo } from "../runtime/checks/io.ts";
 import { readTlsMaterial, type TlsMaterial, type TlsReader } from "../runtime/checks/tls.ts";
 import { hostAddresses } from "../runtime/net/addresses.ts";
 import type { AgentCore } from "./agent-core.ts";
+import type { ProcessHost } from "./process-host.ts";
 
 interface AgentDeps {
+  readonly host: Pick<ProcessHost, "checkIo">;
   readonly core: Pick<AgentCore, "rpc">;
   readonly agent: Pick<Agent, "tokens" | "clock">;
   readonly log: Log;
@@ -69,10 +70,10 @@ export class ExternalChecks implements Disposable {
     const { runMonitor } = await import("../agent/external/monitor.ts");
     const { icmpWithFallback } = await import("../agent/external/icmp.ts");
     const { icmpEcho } = await import("../runtime/checks/icmp.ts");
-    const { core, agent, rng, metrics } = this.#deps;
+    const { host, core, agent, rng, metrics } = this.#deps;
     const log = this.#deps.log.named("external_checks");
     // A proxy would resolve names itself, and so bypass `allowed_networks`.
-    const io = systemCheckIo({ env: {}, tls: () => this.#tls });
+    const io = host.checkIo({ env: {}, tls: () => this.#tls });
     const deps = {
       rpc: core.rpc,
       clock: agent.clock,

@@ -7,15 +7,15 @@ import type { Retention } from "../../lib/retention/retention.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import { CallerLimits, type CallerRates } from "../../http/caller-limits.ts";
-import { systemClock } from "../../runtime/clock.ts";
 import type { HttpRefusal } from "../../runtime/http/refusals.ts";
-import { listenHttp, type Listener, type ListenSettings } from "../../runtime/http/listener.ts";
+import type { Listener, ListenSettings } from "../../runtime/http/listener.ts";
 import type { ListenTarget } from "../../runtime/net/listen-target.ts";
 import {
   ListenerCertificate,
   type ListenerCertificateDeps,
   type ListenerTlsRules,
 } from "../certificates/listener-certificate.ts";
+import type { ProcessHost } from "../process-host.ts";
 import { openHttpThreads } from "./http-threads.ts";
 
 /** The open listeners of an agent. */
@@ -40,16 +40,17 @@ const httpsRules: ListenerTlsRules = {
 export async function openListeners(
   app: App,
   deps: ListenerCertificateDeps & {
+    readonly host: Pick<ProcessHost, "clock" | "listenHttp">;
     readonly log: Log;
     readonly metrics: Metrics;
     readonly permits: RepeatPermits | undefined;
     readonly retention: Retention;
   },
 ): Promise<HttpListeners> {
-  const { config, log, metrics, permits } = deps;
+  const { host, config, log, metrics, permits } = deps;
   const certificate = new ListenerCertificate(deps, httpsRules);
   const listeners: Listener[] = [];
-  const callers = new CallerLimits({ clock: systemClock, metrics }, callerRates(config));
+  const callers = new CallerLimits({ clock: host.clock, metrics }, callerRates(config));
   const guarded = callers.guard(app);
   const { headerBytesMax, timeouts, offersHttp2 } = config.http;
   const limits = { readTimeouts: timeouts, unreadMs: timeouts.writeMs, headerBytesMax, offersHttp2 };
@@ -75,11 +76,11 @@ export async function openListeners(
   };
   try {
     for (const address of config.addresses.http) {
-      listeners.push(await listenHttp(guarded, listenTarget(address, config), options));
+      listeners.push(await host.listenHttp(guarded, listenTarget(address, config), options));
       log.info("Started HTTP server", { address: formatListenAddress(address), network: address.kind });
     }
     for (const address of config.addresses.https) {
-      listeners.push(await listenHttp(guarded, listenTarget(address, config), { ...options, tls }));
+      listeners.push(await host.listenHttp(guarded, listenTarget(address, config), { ...options, tls }));
       log.info("Started HTTPS server", { address: formatListenAddress(address), network: address.kind });
     }
   } catch (error) {

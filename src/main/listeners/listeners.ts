@@ -12,8 +12,6 @@ import type { RepeatPermits } from "../../lib/retention/repeat-permits.ts";
 import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { ProxyStates } from "../../mesh/proxy-state.ts";
-import { systemClock } from "../../runtime/clock.ts";
-import { systemNet } from "../../runtime/net/system-net.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { openAudit, type AuditDeps } from "../audit.ts";
@@ -21,8 +19,10 @@ import { dnsDomains, openDns, type DnsService } from "./dns.ts";
 import type { ListenerCertificateDeps } from "../certificates/listener-certificate.ts";
 import type { GrpcListeners } from "./grpc.ts";
 import { openListeners, type HttpListeners } from "./http.ts";
+import type { ProcessHost } from "../process-host.ts";
 
 export interface ClientListenerDeps {
+  readonly host: ProcessHost;
   readonly app: App;
   readonly config: Config;
   readonly core: AgentCore;
@@ -44,7 +44,7 @@ export interface ClientListeners {
 
 /** Opens all listeners or none. Rejects if an address cannot be bound or a certificate is invalid. */
 export async function openClientListeners(deps: ClientListenerDeps): Promise<ClientListeners> {
-  const { app, config, core, agent, log } = deps;
+  const { host, app, config, core, agent, log } = deps;
   const opened: { close(): Promise<void> }[] = [];
   const close = async (): Promise<void> => {
     for (const one of opened.splice(0).reverse()) await one.close();
@@ -57,8 +57,8 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
       rpc: core.rpc,
       cache: agent.cache,
       retention: deps.retention,
-      net: systemNet,
-      clock: systemClock,
+      net: host.net,
+      clock: host.clock,
       log,
       metrics: deps.metrics,
       token: () => agent.tokens.dns,
@@ -68,11 +68,12 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
     const grpc = await openGrpc(deps, { dns, audit });
     opened.push(grpc);
     // Open HTTP last, because clients treat an HTTP response as a sign that the agent is up.
-    const releasing = releasingApp(app, systemClock);
+    const releasing = releasingApp(app, host.clock);
     const audited = audit === undefined ? releasing.app : auditedApp(releasing.app, audit);
     const handler = heldApp(audited, core.firstElection?.over);
     const http = await openListeners(handler, {
       ...certificateDeps(deps),
+      host,
       log,
       metrics: deps.metrics,
       permits: deps.permits,

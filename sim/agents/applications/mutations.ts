@@ -1,0 +1,75 @@
+/** Injected bugs that prove that the applications' checks detect failures. */
+import { sharedAddress } from "../../../src/lib/scheduling/callers.ts";
+import { ClientRpc } from "../../../src/rpc/client-rpc.ts";
+import { AntiEntropy } from "../../../src/agent/anti-entropy.ts";
+import { must } from "../../../src/lib/assert.ts";
+import { overrideEndpoints } from "../../../src/server/overrides/endpoints.ts";
+import { overrideApply } from "../../../src/wire/overrides/methods.ts";
+import type { Dependency } from "../../../src/wire/rpc/dependency.ts";
+import type { RpcMethod } from "../../../src/wire/rpc/method.ts";
+import { WriteOrder } from "../../../src/wire/rpc/writes/write-order.ts";
+import { patched, type Mutation } from "../scenario.ts";
+
+export const applicationMutations: readonly Mutation[] = [
+  {
+    name: "a write overtakes its caller's earlier one, which waits for memory",
+    harm: /write order/u,
+    seed: 1,
+    patch: () => patched(WriteOrder.prototype, "findEarlier", () => () => []),
+  },
+  {
+    name: "a waiter joins a shared query although the server has not confirmed it",
+    harm: /freshness: a blocking read/u,
+    seed: 9,
+    patch: () =>
+      patched(
+        ClientRpc.prototype,
+        "retain",
+        (retain) =>
+          async function <Q, R>(this: ClientRpc, method: RpcMethod<Q, R>, ...rest: [Q, AbortSignal?]) {
+            const retained = await (retain<Q, R>).call(this, method, ...rest);
+            if (method.job?.address === sharedAddress && retained.dependency)
+              ignoreRefusals(retained.dependency);
+            return retained;
+          },
+      ),
+  },
+  {
+    name: "a deposed leader answers that there is no drain to end",
+    harm: /overrides: the drain .* acknowledged as ended/u,
+    seed: 7,
+    patch: () => {
+      const endpoint = overrideEndpoints.find(({ method }) => method.name === overrideApply.name);
+      return patched(
+        must(endpoint, "the endpoint exists"),
+        "handle",
+        (handle) => (server, request, caller) => {
+          const consensus = { ...server.consensus, verifyLeader: () => Promise.resolve() };
+          return handle({ ...server, consensus }, request, caller);
+        },
+      );
+    },
+  },
+  {
+    name: "anti-entropy stops at a change of servers",
+    harm: /instead of/u,
+    seed: 1,
+    patch: () =>
+      patched(
+        AntiEntropy.prototype,
+        "serverUp",
+        () =>
+          function (this: AntiEntropy) {
+            this.stop();
+          },
+      ),
+  },
+];
+
+function ignoreRefusals(dependency: Dependency): void {
+  const confirm = dependency.confirm.bind(dependency);
+  dependency.confirm = () => {
+    const confirmation = confirm();
+    return confirmation instanceof Promise ? confirmation.then((found) => found ?? 0) : confirmation;
+  };
+}
