@@ -1,5 +1,5 @@
 import { test } from "bun:test";
-import { testSeed } from "../test/support/seed.ts";
+import { testSeed, testSeeds } from "../test/support/seed.ts";
 import { overrideMutations } from "./agents/overrides/mutations.ts";
 import { runOverrideSeed } from "./agents/overrides/run.ts";
 import { expectEvents, testMutations, testReplay, timeoutMs } from "./agents/testing/suites.ts";
@@ -9,7 +9,7 @@ const events = [...changes, "reverts", "crashes", "snapshots", "comparisons"];
 
 test(
   "the catalog equals the registrations plus the overrides, through every kind of event",
-  () => expectEvents(runOverrideSeed, testSeed, events),
+  () => expectEvents(runOverrideSeed, testSeeds(4), events),
   timeoutMs,
 );
 testReplay(runOverrideSeed, testSeed);

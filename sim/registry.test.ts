@@ -1,5 +1,5 @@
 import { test } from "bun:test";
-import { testSeed } from "../test/support/seed.ts";
+import { testSeed, testSeeds } from "../test/support/seed.ts";
 import { registryMutations } from "./agents/registry/mutations.ts";
 import { runRegistrySeed } from "./agents/registry/run.ts";
 import { expectEvents, testMutations, testReplay, timeoutMs } from "./agents/testing/suites.ts";
@@ -7,8 +7,8 @@ import { expectEvents, testMutations, testReplay, timeoutMs } from "./agents/tes
 const events = ["acknowledged", "hungUp", "reloads", "restarts", "diskErrors", "staleReads", "lateUpdates"];
 
 test(
-  "seeds pass, and meet every kind of fault",
-  () => expectEvents(runRegistrySeed, testSeed, events),
+  "15 seeds pass, and meet every kind of fault",
+  () => expectEvents(runRegistrySeed, testSeeds(15), events),
   timeoutMs,
 );
 testReplay(runRegistrySeed, testSeed);

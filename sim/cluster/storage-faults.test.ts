@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { runSeedsUntil } from "../../test/support/seed.ts";
+import { runSeedsUntil, testSeed } from "../../test/support/seed.ts";
 import { runClusterSeed, type ClusterMutation } from "./run.ts";
 
 const faults = ["in the log", "in a snapshot", "wipe", "loss of a majority", "failed sync", "exit"];
@@ -10,8 +10,12 @@ const mutation: ClusterMutation = {
   plan: (plan) => ({ ...plan, serverCount: 3, agentCount: 0, snapshotThreshold: 20 }),
 };
 
+/** Reads a damaged snapshot, which only about one seed in fifty does. It runs first. */
+const rareSeed = 58;
+
 test("seeds lose nothing to storage faults, and repair them", () => {
-  runSeedsUntil([...faults, ...repairs], (seed) => {
+  runSeedsUntil([...faults, ...repairs], (next) => {
+    const seed = next === testSeed ? rareSeed : next;
     const verdict = runClusterSeed(seed, { brief: true, hasStorageFaults: true, mutation });
     expect(verdict).toMatchObject({ seed, failure: undefined });
     return Object.keys({ ...verdict.faults, ...verdict.damage });

@@ -1,15 +1,24 @@
 import { test } from "bun:test";
-import { testSeed } from "../../../test/support/seed.ts";
+import { testSeed, testSeeds } from "../../../test/support/seed.ts";
 import { expectEvents, testMutations, testReplay, timeoutMs } from "../testing/suites.ts";
 import { applicationMutations } from "./mutations.ts";
 import { runApplicationSeed } from "./run.ts";
 
 const views = ["defaultReads", "consistentReads", "blockingReads", "streamEvents", "dnsAnswers", "overrides"];
-const events = [...views, "crash", "pause", "delayedReplies", "pausedWork", "waitingWrites"];
+const events = [
+  ...views,
+  "crash",
+  "pause",
+  "delayedReplies",
+  "deposedLeaders",
+  "pausedWork",
+  "waitingReplies",
+  "waitingWrites",
+];
 
 test(
   "applications see what is guaranteed, under faults and with little memory",
-  () => expectEvents(runApplicationSeed, testSeed, events),
+  () => expectEvents(runApplicationSeed, testSeeds(7), events),
   timeoutMs,
 );
 testReplay(runApplicationSeed, testSeed);

@@ -5,10 +5,11 @@ import type { Mutation, RunSeed } from "../scenario.ts";
 export const timeoutMs = 600_000;
 const seedsMax = 300;
 
-/** Runs seeds from `first` on until they have met every event. Each must pass. */
-export function expectEvents(run: RunSeed, first: number, events: readonly string[]): void {
+/** Runs these consecutive seeds, and further ones until they have met every event. Each must pass. */
+export function expectEvents(run: RunSeed, seeds: readonly number[], events: readonly string[]): void {
+  const first = Math.min(...seeds);
   let missing = events;
-  for (let seed = first; missing.length > 0 && seed < first + seedsMax; seed += 1) {
+  for (let seed = first; seed < first + (missing.length > 0 ? seedsMax : seeds.length); seed += 1) {
     const { failure, counts } = run(seed);
     expect(failure, `seed ${seed}`).toBeUndefined();
     missing = missing.filter((event) => (counts[event] ?? 0) === 0);
