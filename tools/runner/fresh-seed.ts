@@ -21,6 +21,7 @@ const outputLinesMax = 40;
 /** Arguments of `npm run sim`. Each takes a few seconds. */
 const simulations = [
   "--count 20",
+  "agents --count 3",
   "registry --count 10",
   "quorum --count 1",
   "federation --count 1",

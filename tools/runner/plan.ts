@@ -7,6 +7,7 @@ import type { TestGroup } from "./process.ts";
 
 /** `npm test` runs these beside the quick tests. None needs Go. */
 export const coreFiles: readonly string[] = [
+  "sim/agents/cluster.test.ts",
   "sim/cluster/run.test.ts",
   "test/cluster/join.test.ts",
   "test/cluster/operator-session.test.ts",
@@ -50,13 +51,28 @@ export function isSlow(path: string, starters: ReadonlySet<string>): boolean {
   return !isQuick(path, starters) && !coreFiles.includes(path);
 }
 
+/** Further paths under which a word finds a test. */
+const aliases: Readonly<Record<string, string>> = {
+  "sim/load.test.ts": "sim/load/run.test.ts",
+  "sim/registry.test.ts": "sim/registry/run.test.ts",
+  "sim/registry-damping.test.ts": "sim/registry/damping.test.ts",
+  "sim/registry-overrides.test.ts": "sim/registry/overrides/run.test.ts",
+  "src/cli/commands/debug.test.ts": "src/cli/commands/tools.test.ts",
+  "src/cli/commands/exec.test.ts": "src/cli/commands/tools.test.ts",
+  "src/cli/commands/troubleshoot/ports.test.ts": "src/cli/commands/tools.test.ts",
+};
+
 /** Returns the tests whose path contains one of `words`, or all tests if there are none. */
 export function testFiles(root: string, words: readonly string[] = []): readonly string[] {
   const wanted = words.map((word) => word.replace(/^\.\//u, ""));
   return codeFolders
     .flatMap((folder) => filesBelow(root, folder))
     .filter((path) => /\.test\.tsx?$/u.test(path))
-    .filter((path) => wanted.length === 0 || wanted.some((word) => path.includes(word)));
+    .filter(
+      (path) =>
+        wanted.length === 0 ||
+        wanted.some((word) => path.includes(word) || aliases[path]?.includes(word) === true),
+    );
 }
 
 /** Selects the changed tests, the tests named after a changed file, and the quick ones that import one. */
