@@ -11,6 +11,7 @@ import { prettySliced } from "./respond.ts";
 import type { HttpContext, HttpResponse, RoutedRequest } from "./types.ts";
 import { admitLarge, buildBody, collect, streamBody, wholeBodyBytesMax } from "./scheduling/large-body.ts";
 import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
+import { assert } from "../lib/assert.ts";
 
 /** Lists of this length are rendered in pieces even if they are small, since each row takes time. */
 export const piecedRowsMin = 256;
@@ -73,6 +74,7 @@ export function wholeResponse<T>(
   const headers = { "Content-Type": "application/json", ...list.headers };
   const variant = request.isPretty ? `${list.variant} pretty` : list.variant;
   const isArray = Array.isArray(shared);
+  assert(isArray || list.writeList !== undefined, "only an array may be cut short and rendered in pieces");
   const shown = (): readonly T[] => renderings.retention.derive(shared, `${list.variant} rows`, rows);
   const inPieces = (): Promise<HttpResponse> =>
     piecedResponse(request, context, { ...list, variant, headers, rows: shown });

@@ -62,7 +62,7 @@ export function projectWeights(
   assert(!stored.IsAbsent, "the record of a registered instance is not absent (OV10)");
   if (Weight === null) return service.Weights;
   assert(
-    stored.OwnerWeights !== null,
+    stored.OwnerWeights !== null || service.Weights === null,
     "the owner's weights are saved before an override replaces them (OV4)",
   );
   return { Passing: Weight.Value, Warning: Math.min(service.Weights?.Warning ?? 1, Weight.Value) };

@@ -26,10 +26,10 @@ export class RecentEntries {
     return this.#entries[index - this.firstIndex];
   }
 
-  /** Returns `undefined` if the first of these entries is no longer held. */
+  /** Returns `undefined` unless all of these entries are held. */
   range(first: number, last: number): readonly Entry[] | undefined {
     const { firstIndex } = this;
-    return first < firstIndex
+    return first < firstIndex || this.at(last)?.index !== last
       ? undefined
       : this.#entries.slice(first - firstIndex, Math.max(first, last + 1) - firstIndex);
   }

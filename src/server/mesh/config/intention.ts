@@ -250,15 +250,17 @@ const aboutGateway = endpoint({
         const { value: services, index } = yield* asSliced(linking);
         // Deduplicates wildcard intentions, which match every service.
         const byNames = new Map<string, Intention>();
-        for (const [at, { Service }] of services.entries()) {
+        let stepCount = 0;
+        for (const { Service } of services) {
           const about = yield* asSliced(
             collectMatches(view(), { side: "destination", name: joinName(Service) }),
           );
           yield* forEachSliced(about, (one) =>
             byNames.set(JSON.stringify([one.SourcePeer, sourceName(one), destinationOf(one)]), one),
           );
+          stepCount += 1 + about.length;
           // Each match of legacy intentions scans them all.
-          if (at + 1 >= stepsPerYield || hasLegacyIntentions(view())) yield;
+          if (stepCount >= stepsPerYield || hasLegacyIntentions(view())) yield;
         }
         return { value: [...byNames.values()], index: tenantIndex ?? Math.max(index, entriesIndex) };
       });
