@@ -41,10 +41,26 @@ test.each<[string, Events]>([
   expect(check(events).violation).toBeUndefined();
 });
 
+test("a reset may go back, but the stream must then catch up again", () => {
+  const writes = [first20, last20, write30, write40];
+  const back = [...writes, reset, row10, end(10)];
+  expect(check(back).violation).toStartWith("completeness: the stream stalled at 10");
+  const { violation, counts } = check([...back, ...writes]);
+  expect(violation).toBeUndefined();
+  expect(counts["resets to an earlier index"]).toBe(1);
+});
+
 test("expects only the keys of the topic", () => {
   expect(check([connect, { ...first20, id: 20 }, write40], "a/")).toEqual({
     violation: undefined,
-    counts: { "streamed writes": 2, snapshots: 1, resets: 0, resumptions: 1 },
+    counts: {
+      "streamed writes": 2,
+      snapshots: 1,
+      resets: 0,
+      resumptions: 1,
+      "streamed writes at agent 1": 2,
+      "resumptions at agent 1": 1,
+    },
   });
   expect(check([first20, last20], "a/").violation).toContain("expected [a/1=@20]");
 });

@@ -6,7 +6,7 @@ import type { Commit, History, Row, StreamEvent, Subscription } from "./history.
 export interface StreamVerdict {
   /** The first violation, which begins with the name of its guarantee. */
   readonly violation: string | undefined;
-  readonly counts: Readonly<Record<"streamed writes" | "snapshots" | "resets" | "resumptions", number>>;
+  readonly counts: Readonly<Record<string, number>>;
 }
 
 export function checkStream(
@@ -19,8 +19,8 @@ export function checkStream(
     const violation = replay.apply(event);
     if (violation !== undefined) return { violation: `${violation} (event ${at})`, counts };
   }
-  const stalled = `completeness: the stream stalled at ${replay.highestPosition}, before ${fenceIndex}`;
-  return { violation: replay.highestPosition < fenceIndex ? stalled : undefined, counts };
+  const stalled = `completeness: the stream stalled at ${replay.appliedIndex}, before ${fenceIndex}`;
+  return { violation: replay.appliedIndex < fenceIndex ? stalled : undefined, counts };
 }
 
 function rowsOf({ index, changes }: Commit): readonly Row[] {
@@ -36,8 +36,10 @@ function describeDifference(received: readonly Row[], expected: readonly Row[]):
 
 /** Methods return a violation, or `undefined`. */
 class Replay {
-  readonly counts = { "streamed writes": 0, snapshots: 0, resets: 0, resumptions: 0 };
-  highestPosition = 0;
+  readonly counts: Record<string, number> = { "streamed writes": 0, snapshots: 0, resets: 0, resumptions: 0 };
+  /** Index of the subscriber's last complete state. A reset at a lagging server may lower it. */
+  appliedIndex = 0;
+  #agent = 0;
   /** All changes of the topic, in log order. */
   readonly #changes: readonly Row[];
   /** 0 while the subscriber needs a snapshot. */
@@ -55,21 +57,26 @@ class Replay {
   apply(event: StreamEvent): string | undefined {
     const violation = this.#check(event);
     this.#position = event.id ?? this.#position;
-    this.highestPosition = Math.max(this.highestPosition, this.#position);
+    if (this.#position > 0) this.appliedIndex = this.#position;
     return violation;
+  }
+
+  #count(...names: readonly string[]): void {
+    for (const name of names) this.counts[name] = (this.counts[name] ?? 0) + 1;
   }
 
   #check(event: StreamEvent): string | undefined {
     switch (event.kind) {
       case "connect":
+        this.#agent = event.agent;
         this.#pending = [];
         this.#isInSnapshot = false;
         this.#isResuming = this.#position > 0;
         return undefined;
       case "snapshot-begin":
-        if (!event.isReset && (this.highestPosition > 0 || this.#isInSnapshot))
+        if (!event.isReset && (this.appliedIndex > 0 || this.#isInSnapshot))
           return "resumption: a further snapshot is not marked as a reset";
-        if (event.isReset) this.counts.resets += 1;
+        if (event.isReset) this.#count("resets");
         this.#pending = [];
         this.#isInSnapshot = true;
         this.#isResuming = false;
@@ -92,7 +99,8 @@ class Replay {
   #endSnapshot(index: number, id: number | undefined): string | undefined {
     if (!this.#isInSnapshot || id !== index) return `snapshot: ${index} lacks its beginning or its ID`;
     this.#isInSnapshot = false;
-    this.counts.snapshots += 1;
+    this.#count("snapshots");
+    if (index < this.appliedIndex) this.#count("resets to an earlier index");
     const latest = new Map(this.#changes.filter((row) => row.index <= index).map((row) => [row.key, row]));
     const expected = [...latest.values()].filter(({ value }) => value !== "");
     const difference = describeDifference(this.#pending.splice(0), expected);
@@ -107,8 +115,8 @@ class Replay {
     this.#pending.push(row);
     if (gap !== undefined || id === undefined) return gap;
     if (id !== index) return `atomicity: write ${index} has the ID ${id}`;
-    this.counts["streamed writes"] += 1;
-    if (this.#isResuming) this.counts.resumptions += 1;
+    this.#count("streamed writes", `streamed writes at agent ${this.#agent}`);
+    if (this.#isResuming) this.#count("resumptions", `resumptions at agent ${this.#agent}`);
     this.#isResuming = false;
     const expected = this.#changes.filter((one) => one.index === index);
     const difference = describeDifference(this.#pending.splice(0), expected);

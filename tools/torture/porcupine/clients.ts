@@ -13,12 +13,16 @@ const clientsPerAgent = 3;
 const tickMs = 50;
 const backoffMs = 200;
 const timeoutMs = 2_000;
+const fenceTimeoutMs = 120_000;
 /** Keeps each key within the versions that the key history holds, however long a fault takes. */
-const answersMax = 2_000;
+const defaultAnswersMax = 2_000;
 
 export interface ClientDeps extends KeySpace {
   /** Addresses of the agents. */
   readonly addresses: readonly string[];
+  readonly port?: number;
+  /** Clients pause at this number of answers, until `awaitAnswers` asks for more. */
+  readonly answersMax?: number;
   readonly rng: Rng;
 }
 
@@ -26,11 +30,13 @@ export class Clients {
   readonly operations: Operation[] = [];
   readonly #deps: ClientDeps;
   readonly #indexes = new Map<string, number>();
+  #answersMax: number;
   #answerCount = 0;
   #valueCount = 0;
 
   constructor(deps: ClientDeps) {
     this.#deps = deps;
+    this.#answersMax = deps.answersMax ?? defaultAnswersMax;
   }
 
   /** Number of operations with a known outcome. */
@@ -45,27 +51,33 @@ export class Clients {
   }
 
   async awaitAnswers(count: number, signal: AbortSignal): Promise<void> {
-    await until(
-      `${count} responses`,
-      () => signal.aborted || this.#answerCount >= Math.min(count, answersMax),
-    );
+    this.#answersMax = Math.max(this.#answersMax, count);
+    await until(`${count} responses`, () => signal.aborted || this.#answerCount >= count);
   }
 
-  /** Writes the fence and reads all keys in one transaction, with retries. Returns its index. */
-  fence(): Promise<number> {
-    let client = 0;
-    return until("a write after the fault", async () => {
+  /** Writes the fence and reads all keys in one transaction. Retries only unknown outcomes. Returns its index. */
+  async fence(): Promise<number> {
+    const deadlineMs = performance.now() + fenceTimeoutMs;
+    for (let attempt = 1; ; attempt += 1) {
       const set = { verb: "set", key: fenceKey, value: this.#nextValue() } as const;
-      client = (client + 1) % this.#deps.addresses.length;
-      const { rows } = await this.#send(client, { isTxn: true, steps: [set, { verb: "get-tree", key: "" }] });
-      return rows[0]?.index;
-    });
+      const action: Action = { isTxn: true, steps: [set, { verb: "get-tree", key: "" }] };
+      const { outcome, rows, error } = await this.#send(attempt % this.#deps.addresses.length, action);
+      if (rows[0] !== undefined) return rows[0].index;
+      if (outcome !== "unknown")
+        throw new Error(`unexpected response to the fence: ${outcome}, without rows`);
+      if (performance.now() > deadlineMs) throw new Error(`no write succeeds after the fault: ${error}`);
+      await Bun.sleep(backoffMs);
+    }
   }
 
   async #runClient(client: number, signal: AbortSignal): Promise<void> {
     const rng = this.#deps.rng.fork(`client ${client}`);
     const mayWrite = client >= this.#deps.addresses.length;
-    while (!signal.aborted && this.#answerCount < answersMax) {
+    while (!signal.aborted) {
+      if (this.#answerCount >= this.#answersMax) {
+        await Bun.sleep(tickMs);
+        continue;
+      }
       const isWrite = mayWrite && rng.chance(3, 4);
       const action = isWrite ? drawWrite(rng, this.#nextValue(), this.#indexes) : drawRead(rng);
       const { outcome } = await this.#send(client, action);
@@ -81,9 +93,9 @@ export class Clients {
   }
 
   async #send(client: number, action: Action): Promise<Operation> {
-    const { addresses, prefix } = this.#deps;
+    const { addresses, port = httpPort, prefix } = this.#deps;
     const agent = 1 + (client % addresses.length);
-    const host = { address: must(addresses[agent - 1], "an agent has an address"), port: httpPort };
+    const host = { address: must(addresses[agent - 1], "an agent has an address"), port };
     const startUs = Math.floor(performance.now() * 1_000);
     const reply = await exchange(host, toRequest(action, this.#deps), timeoutMs);
     const endUs = Math.ceil(performance.now() * 1_000);

@@ -34,19 +34,33 @@ export function toRequest(action: Action, { prefix, readMode }: KeySpace): Reque
 }
 
 export function toRow({ Key, Value, ModifyIndex }: KvEntry, prefix: string): Row {
-  const key = Key.startsWith(prefix) ? Key.slice(prefix.length) : Key;
-  return { key, value: atob(Value ?? ""), index: ModifyIndex };
+  if (!Key.startsWith(prefix)) throw new Error(`unexpected key ${Key} outside ${prefix}`);
+  return { key: Key.slice(prefix.length), value: atob(Value ?? ""), index: ModifyIndex };
+}
+
+export function isTransient(status: number): boolean {
+  return status >= 500 || status === 429;
+}
+
+/** Drops the empty entry with which `get-or-empty` reports a missing key. Such steps must lead their transaction. */
+function withoutPlaceholders({ isTxn, steps }: Action, rows: readonly Row[]): readonly Row[] {
+  const gets = isTxn ? steps.filter(({ verb }) => verb === "get-or-empty") : [];
+  if (gets.some(({ key }, at) => rows[at]?.key !== key))
+    throw new Error(`unexpected results of ${JSON.stringify(steps)}: ${JSON.stringify(rows)}`);
+  return rows.filter(({ value, index }, at) => at >= gets.length || index !== 0 || value !== "");
 }
 
 /** Throws on a response that no fault explains, so that a malformed request cannot pass as unknown. */
 export function toResult(action: Action, reply: Exchange, prefix: string): Result {
   if (reply.kind !== "answer") return { outcome: "unknown", rows: [], error: reply.why };
   const { status, body } = reply;
-  if (status >= 500 || status === 429) return { outcome: "unknown", rows: [], error: `${status} ${body}` };
-  // `get-or-empty` reports a missing key as an entry without an index.
+  if (isTransient(status)) return { outcome: "unknown", rows: [], error: `${status} ${body}` };
   const ok = (entries: readonly KvEntry[]): Result => ({
     outcome: "ok",
-    rows: entries.map((entry) => toRow(entry, prefix)).filter(({ index }) => index !== 0),
+    rows: withoutPlaceholders(
+      action,
+      entries.map((entry) => toRow(entry, prefix)),
+    ),
   });
   if (action.isTxn) {
     if (status === 409) return { outcome: "refused", rows: [] };

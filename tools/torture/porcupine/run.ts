@@ -10,6 +10,7 @@ import { faultMissing, injectFault, type FaultName } from "../faults.ts";
 import { Servers } from "../servers.ts";
 import { StorageFaults } from "../storage-faults.ts";
 import { keepVersions } from "./commits.ts";
+import { findCoverageGaps } from "./coverage.ts";
 import { buildJudge, judgeFile, sumCounts, type Verdict } from "./judge.ts";
 import { recordHistory } from "./record.ts";
 
@@ -62,9 +63,7 @@ export async function torturePorcupine(options: PorcupineOptions): Promise<Verdi
   servers.keepOutput(folder);
   if (!signal.aborted) failures.push(...servers.crashes().map((text) => `CRASH ${text}`));
   const counts = sumCounts(verdicts.map((one) => one.counts));
-  // Endless resets or errors violate nothing, but test nothing either.
-  for (const name of ["resumptions", "transactions", "tree deletions", "operations at the client agent"])
-    if (counts[name] === 0) failures.push(`INCOMPLETE without ${name}`);
+  failures.push(...findCoverageGaps(counts, verdicts.length, clientAgentHost));
   return { failures: [...failures, ...verdicts.flatMap((one) => one.failures)], counts };
 }
 
