@@ -32,7 +32,6 @@ import { indexHeader, parseIdempotencyKey, rethrowRefusal } from "../locks/reque
 import { EntryWithItem } from "../../wire/queues/item-copy.ts";
 import { withItemCopy } from "../queues/item-copies.ts";
 import { features } from "../../wire/gossip/features.ts";
-import { admitLarge } from "../scheduling/large-body.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
 
 const limitHelp = "https://www.consul.io/docs/agent/config/config-files#kv_max_value_size";
@@ -83,12 +82,9 @@ function entriesResponse(
   if (first === undefined) return plainResponse(404, "", headers);
   if (!lists(request, "recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-    if (!request.query.has("index")) {
-      if ((first.Value?.length ?? 0) <= smallValueBytesMax)
-        return jsonResponse(request, entriesJson.json(entries), headers);
-      return admitLarge(request.job).then(() => valueResponse(request, [entriesJson, entries], headers));
-    }
-    // A change wakes all watchers of the key together, so they share one rendering.
+    if (!request.query.has("index") && (first.Value?.length ?? 0) <= smallValueBytesMax)
+      return jsonResponse(request, entriesJson.json(entries), headers);
+    // Readers of a large value share one rendering, and so do watchers, which a change wakes together.
     return wholeResponse(request, context, {
       ...entryRendering,
       shared: context.renderings.listOf(first),

@@ -164,7 +164,7 @@ export class Exchange implements RequestConnection {
     return false;
   }
 
-  /** The handler may wait for room, or need no body. The stream is refused once it asks for the body. */
+  /** The handler may ask for it later, or need no body. The stream is refused once it asks for the body. */
   #dropBody(): void {
     this.#isBodyDropped = true;
     this.#request?.content.discard();
