@@ -9,7 +9,7 @@ const events = [...changes, "reverts", "crashes", "snapshots", "comparisons"];
 
 test(
   "the catalog equals the registrations plus the overrides, through every kind of event",
-  () => expectEvents(runOverrideSeed, testSeeds(4), events),
+  () => void expectEvents(runOverrideSeed, testSeeds(4), events),
   timeoutMs,
 );
 testReplay(runOverrideSeed, testSeed);

@@ -1,14 +1,18 @@
-import { test } from "bun:test";
+import { expect, test } from "bun:test";
 import { testSeed, testSeeds } from "../test/support/seed.ts";
 import { registryMutations } from "./agents/registry/mutations.ts";
 import { runRegistrySeed } from "./agents/registry/run.ts";
 import { expectEvents, testMutations, testReplay, timeoutMs } from "./agents/testing/suites.ts";
 
-const events = ["acknowledged", "hungUp", "reloads", "restarts", "diskErrors", "staleReads", "lateUpdates"];
+const seedCount = 15;
+const frequent = ["acknowledged", "hungUp", "reloads", "restarts", "diskErrors", "staleReads"];
 
 test(
-  "15 seeds pass, and meet every kind of fault",
-  () => expectEvents(runRegistrySeed, testSeeds(15), events),
+  `${seedCount} seeds pass, and meet every kind of fault`,
+  () => {
+    const totals = expectEvents(runRegistrySeed, testSeeds(seedCount), [...frequent, "lateUpdates"]);
+    for (const event of frequent) expect(totals[event], event).toBeGreaterThan(seedCount);
+  },
   timeoutMs,
 );
 testReplay(runRegistrySeed, testSeed);

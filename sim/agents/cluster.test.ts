@@ -10,10 +10,10 @@ test("a configured service enters DNS when its check passes", () => {
   client.setup = { config: { ...client.setup.config, service: { name: "web", check } } };
   cluster.start().pass(2_000);
   const resolve = (): unknown => cluster.run(() => dig(cluster, client, "A web.service.example"));
-  expect(resolve()).toEqual([]);
+  expect(resolve()).toMatchObject({ code: "NXDOMAIN", answers: [] });
   client.healthyPorts.add(8080);
   cluster.pass(2_000);
-  expect(resolve()).toMatchObject([{ data: client.address }]);
+  expect(resolve()).toMatchObject({ answers: [{ data: client.address }] });
 });
 
 test("a client agent enforces the configured ACLs and limits", () => {

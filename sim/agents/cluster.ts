@@ -97,10 +97,10 @@ export class SimCluster {
   }
 
   /** Passes time until the task ends, and returns its result. The task must await only simulated events. */
-  run<T>(task: () => Promise<T>, name = "a task"): T {
+  run<T>(task: () => Promise<T>, name = "a task", timeoutMs = waitMsMax): T {
     const results: T[] = [];
     this.spawn(async () => results.push(await task()));
-    this.until(() => (results.length === 0 ? `${name} has not ended` : undefined), { stepMs: 1 });
+    this.until(() => (results.length === 0 ? `${name} has not ended` : undefined), { timeoutMs, stepMs: 1 });
     return results[0] as T;
   }
 

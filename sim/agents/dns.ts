@@ -4,15 +4,20 @@ import type { SimHost } from "../cluster/host.ts";
 import type { SimCluster } from "./cluster.ts";
 
 const timeoutMs = 2_000;
-/** NOERROR and NXDOMAIN. */
-const definiteCodes = new Set([0, 3]);
+const definiteCodes: Readonly<Record<number, Resolution["code"]>> = { 0: "NOERROR", 3: "NXDOMAIN" };
+
+export interface Resolution {
+  readonly code: "NOERROR" | "NXDOMAIN";
+  readonly answers: readonly Answer[];
+  readonly additionals: readonly Answer[];
+}
 
 /** Resolves a question such as `SRV web.service.consul`. Returns `undefined` on a timeout or a server failure. */
 export async function dig(
   cluster: SimCluster,
   host: SimHost,
   question: string,
-): Promise<readonly Answer[] | undefined> {
+): Promise<Resolution | undefined> {
   const [type, name] = question.split(" ") as [RecordType, string];
   const { address } = host;
   const reply = Promise.withResolvers<Uint8Array>();
@@ -24,6 +29,7 @@ export async function dig(
   const bytes = await Promise.race([reply.promise, cluster.sleep(timeoutMs)]);
   socket.close();
   if (bytes === undefined) return undefined;
-  const { flags = 0, answers = [] } = decode(Buffer.from(bytes));
-  return definiteCodes.has(flags & 0xf) ? answers : undefined;
+  const { flags = 0, answers = [], additionals = [] } = decode(Buffer.from(bytes));
+  const code = definiteCodes[flags & 0xf];
+  return code && { code, answers, additionals };
 }

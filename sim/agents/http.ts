@@ -22,6 +22,8 @@ export interface Reply {
   readonly text: string;
   /** `X-Consul-Index`, or 0. */
   readonly index: number;
+  /** True if the connection was refused, so that the request has had no effect. */
+  readonly isUnsent?: boolean;
 }
 
 const noReply: Reply = { status: 0, text: "", index: 0 };
@@ -29,7 +31,7 @@ const noReply: Reply = { status: 0, text: "", index: 0 };
 /** Sends a request such as `PUT /v1/kv/a?cas=0`. */
 export function http({ life: process }: SimHost, line: string, sending: Sending = {}): Promise<Reply> {
   const app = process?.app;
-  if (process === undefined || app === undefined) return Promise.resolve(noReply);
+  if (process === undefined || app === undefined) return Promise.resolve({ ...noReply, isUnsent: true });
   const { promise, resolve, reject } = Promise.withResolvers<Reply>();
   const closing = new AbortController();
   const close = (): void => process.deliver(() => closing.abort());

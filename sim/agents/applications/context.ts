@@ -24,7 +24,7 @@ export class Context {
   async send(host: SimHost, line: string, sending?: Sending): Promise<Reply> {
     const label = `${line} at ${host.name}`;
     const sentMs = this.cluster.scheduler.nowMs;
-    const reply = await this.#track(label, http(host, line, sending));
+    const reply = await this.track(label, http(host, line, sending));
     this.cluster.log(`APP ${label}, sent at ${sentMs}: ${reply.status} ${reply.text.slice(0, 160)}`);
     this.count(reply.status === 0 || reply.status >= 500 ? "failedRequests" : "answeredRequests");
     return reply;
@@ -55,7 +55,7 @@ export class Context {
       for (;;) {
         await cluster.sleep(1 + rng.below(pauseMsMax));
         if (this.isStopping) return;
-        await this.#track(name, step(rng));
+        await this.track(name, step(rng));
       }
     });
   }
@@ -75,9 +75,20 @@ export class Context {
     });
   }
 
-  #track<T>(label: string, work: Promise<T>): Promise<T> {
+  /** Tests whether a request may reach a deposed leader. A server never forwards to the leader of an earlier term. */
+  mayReachDeposedLeader(host: SimHost): boolean {
+    return this.deposedLeaders().some((deposed) => termOf(deposed) >= termOf(host));
+  }
+
+  /** Lists the work in `openProblem` until it ends. */
+  track<T>(label: string, work: Promise<T>): Promise<T> {
     const entry = { label };
     this.#open.add(entry);
     return work.finally(() => this.#open.delete(entry));
   }
+}
+
+/** Returns 0 for a client agent. */
+function termOf({ core }: SimHost): number {
+  return core?.consensus?.status().term ?? 0;
 }

@@ -1,11 +1,12 @@
 /** Compares health and DNS at an agent with the live registrations and their overrides. */
 import type { SimHost } from "../../cluster/host.ts";
-import { dig } from "../dns.ts";
+import { dig, type Resolution } from "../dns.ts";
 import type { Context } from "./context.ts";
 import type { ListedOverride } from "./operators.ts";
 import { serviceName, type Owner } from "./owners.ts";
 
 export interface Instance {
+  readonly node: string;
   readonly address: string;
   readonly port: number;
   readonly status: string;
@@ -15,7 +16,7 @@ export interface Instance {
 
 /** A row of `/v1/health/service`. */
 export interface HealthRow {
-  readonly Node: { readonly Address: string };
+  readonly Node: { readonly Node: string; readonly Address: string };
   readonly Service: { readonly Port: number; readonly Weights: { Passing: number; Warning: number } };
   readonly Checks: readonly { readonly Status: string }[];
 }
@@ -24,20 +25,27 @@ export function expectedInstances(
   owners: readonly Owner[],
   overrides: readonly ListedOverride[],
 ): readonly Instance[] {
-  return owners.flatMap(({ host: { address }, port, id, registration }) => {
+  return owners.flatMap(({ host: { name: node, address }, port, id, registration }) => {
     if (registration === undefined) return [];
     const { weights, isInMaintenance } = registration;
     const { Drain = null, Weight } = overrides.find(({ ServiceID }) => ServiceID === id) ?? {};
     const status = isInMaintenance || Drain !== null ? "critical" : registration.status;
     const warning = Math.min(weights.Warning, Weight?.Value ?? Infinity);
-    return [{ address, port, status, passing: Weight?.Value ?? weights.Passing, warning }];
+    return [{ node, address, port, status, passing: Weight?.Value ?? weights.Passing, warning }];
   });
 }
 
 export function instanceOf({ Node, Service: { Port, Weights }, Checks }: HealthRow): Instance {
   const status =
     ["critical", "warning"].find((one) => Checks.some(({ Status }) => Status === one)) ?? "passing";
-  return { address: Node.Address, port: Port, status, passing: Weights.Passing, warning: Weights.Warning };
+  return {
+    node: Node.Node,
+    address: Node.Address,
+    port: Port,
+    status,
+    passing: Weights.Passing,
+    warning: Weights.Warning,
+  };
 }
 
 /** Describes the difference of two lists, in any order. `seen` is absent after a failure. */
@@ -76,7 +84,12 @@ export function dnsAnswers(
   instances: readonly Instance[],
 ): readonly (readonly [string, readonly unknown[]])[] {
   const served = instances.filter(({ status }) => status !== "critical");
-  const records = served.map((one) => [one.port, one.status === "passing" ? one.passing : one.warning]);
+  const records = served.map((one) => [
+    one.port,
+    one.status === "passing" ? one.passing : one.warning,
+    `${one.node}.node.dc1.consul`,
+    one.address,
+  ]);
   return [
     [`SRV ${serviceName}.service.consul`, records],
     [`A ${serviceName}.service.consul`, [...new Set(served.map((one) => one.address))]],
@@ -95,12 +108,24 @@ export async function dnsProblem(
   instances: readonly Instance[],
 ): Promise<string | undefined> {
   for (const [question, wanted] of dnsAnswers(host, instances).slice(0, host.isServer ? 2 : undefined)) {
-    const seen = (await dig(context.cluster, host, question))?.map((one) =>
-      one.type === "SRV" ? [one.data.port, one.data.weight] : "data" in one && one.data,
-    );
-    const problem = listProblem(`DNS for ${question} at ${host.name}`, seen, wanted);
+    const reply = await dig(context.cluster, host, question);
+    const seen = reply && [reply.code, ...dataOf(reply)];
+    const code = wanted.length === 0 ? "NXDOMAIN" : "NOERROR";
+    const problem = listProblem(`DNS for ${question} at ${host.name}`, seen, [code, ...wanted]);
     if (problem !== undefined) return problem;
     context.count("dnsAnswers");
   }
   return undefined;
+}
+
+/** Returns the data of each answer. An SRV record has its port, weight, target and the target's addresses. */
+function dataOf({ answers, additionals }: Resolution): readonly unknown[] {
+  return answers.map((answer) => {
+    if (answer.type !== "SRV") return "data" in answer && answer.data;
+    const { port, weight, target } = answer.data;
+    const addresses = additionals.flatMap((one) =>
+      one.type === "A" && one.name === target ? [one.data] : [],
+    );
+    return [port, weight, target, ...new Set(addresses)];
+  });
 }

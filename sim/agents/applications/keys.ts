@@ -100,7 +100,7 @@ export class Keys {
   ): Promise<Reply> {
     const context = this.#context;
     const [leastIndex, sentMs] = [this.#newestIndex, context.cluster.scheduler.nowMs];
-    const mayBeStale = kind !== "consistent" && context.deposedLeaders().length > 0;
+    const mayBeStale = kind !== "consistent" && context.mayReachDeposedLeader(host);
     const reply = await reading;
     if (reply.status === 404) throw new Violation(`freshness: ${host.name} has lost the key`);
     if (reply.status !== 200) return reply;

@@ -42,6 +42,7 @@ export async function deposeLeader(
     await Promise.all([operator.change(successor, "PUT"), keys.write(successor)]);
     await Promise.all([
       operator.change(paused, "DELETE"),
+      keys.read(successor, ""),
       keys.read(paused, ""),
       keys.read(paused, "&consistent"),
     ]);

@@ -20,7 +20,7 @@ export const applicationMutations: readonly Mutation[] = [
   {
     name: "a waiter joins a shared query although the server has not confirmed it",
     harm: /freshness: a blocking read/u,
-    seed: 9,
+    seed: 11,
     patch: () =>
       patched(
         ClientRpc.prototype,

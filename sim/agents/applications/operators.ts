@@ -26,16 +26,31 @@ export class Operator {
     this.#kind = kind;
   }
 
-  async change(host: SimHost, method: "PUT" | "DELETE"): Promise<void> {
+  /** Returns the status. Throws `Violation` on a refusal, unless the instance to override is missing. */
+  async change(host: SimHost, method: "PUT" | "DELETE"): Promise<number> {
     const kind = this.#kind;
     const value = method === "PUT" ? (this.#lastValue += 1) : undefined;
     const target = `node=${this.#owner.host.name}&service-id=${this.#owner.id}&service=${serviceName}`;
     const terms = value === undefined ? "" : `&${kind === "drain" ? "force&reason" : "weight"}=${value}`;
-    const { status } = await this.#context.send(host, `${method} /v1/override/${kind}?${target}${terms}`);
+    const line = `${method} /v1/override/${kind}?${target}${terms}`;
+    const { status, text, isUnsent = false } = await this.#context.send(host, line);
     if (status === 200) {
       this.#acknowledged = value;
       this.#context.count("overrides");
-    } else if (status !== 404) this.#uncertain.add(value);
+    } else if (status === 0 || status >= 500) {
+      if (!isUnsent) this.#uncertain.add(value);
+    } else if (status !== 404 || method !== "PUT")
+      throw new Violation(`overrides: ${line} at ${host.name} is refused with ${status}: ${text}`);
+    return status;
+  }
+
+  /** Makes a change that must succeed and hold. The cluster must have converged. */
+  async conclude(host: SimHost): Promise<void> {
+    const isSet = this.#owner.registration !== undefined && this.#context.cluster.rng.chance(1, 2);
+    const status = await this.change(host, isSet ? "PUT" : "DELETE");
+    if (status !== 200)
+      throw new Violation(`overrides: without faults, a change of ${this.#owner.id} ends with ${status}`);
+    this.#uncertain.clear();
   }
 
   /** Throws `Violation` if no call explains the listed value. */

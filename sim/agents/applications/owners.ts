@@ -33,14 +33,17 @@ export class Owner {
     const { id, registration } = this;
     const kind = rng.below(6);
     if (registration === undefined || kind === 0) await this.#register(rng);
-    else if (kind === 1) {
-      await this.#context.retry(this.host, `PUT /v1/agent/service/deregister/${id}`);
-      this.registration = undefined;
-    } else if (kind === 2) {
+    else if (kind === 1) await this.deregister();
+    else if (kind === 2) {
       const isInMaintenance = !registration.isInMaintenance;
       await this.#call(`service/maintenance/${id}?enable=${isInMaintenance}`);
       this.registration = { ...registration, isInMaintenance };
     } else this.registration = { ...registration, status: await this.#report(rng) };
+  }
+
+  async deregister(): Promise<void> {
+    await this.#context.retry(this.host, `PUT /v1/agent/service/deregister/${this.id}`);
+    this.registration = undefined;
   }
 
   async #register(rng: Rng): Promise<void> {

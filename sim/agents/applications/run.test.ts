@@ -7,6 +7,9 @@ import { runApplicationSeed } from "./run.ts";
 const views = ["defaultReads", "consistentReads", "blockingReads", "streamEvents", "dnsAnswers", "overrides"];
 const events = [
   ...views,
+  "watchedDeletions",
+  "watchedOutages",
+  "emptyServices",
   "crash",
   "pause",
   "delayedReplies",
@@ -18,7 +21,7 @@ const events = [
 
 test(
   "applications see what is guaranteed, under faults and with little memory",
-  () => expectEvents(runApplicationSeed, testSeeds(7), events),
+  () => void expectEvents(runApplicationSeed, testSeeds(7), events),
   timeoutMs,
 );
 testReplay(runApplicationSeed, testSeed);

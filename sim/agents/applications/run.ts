@@ -15,6 +15,7 @@ import { Context } from "./context.ts";
 import { dnsAnswers, dnsProblem, expectedInstances, healthProblem } from "./discovery.ts";
 import { Keys, watchedKey } from "./keys.ts";
 import { delayReplies, deposeLeader, watchLeases } from "./leaders.ts";
+import { Lists } from "./lists.ts";
 import { Operator, type ListedOverride } from "./operators.ts";
 import { Owner, serviceName } from "./owners.ts";
 import { abandonWrite, creations, largeValue, readBurst, writeBurst } from "./pressure.ts";
@@ -24,6 +25,8 @@ import { Subscriber } from "./subscriber.ts";
 const requestMsMax = 90_000;
 /** The longest time between two full syncs, on a slow clock. */
 const syncMsMax = 150_000;
+/** Shorter than the retry of a failed sync, so that no full sync hides a lost change. */
+const calmMsMax = 5_000;
 
 export function runApplicationSeed(seed: number, { log }: RunOptions = {}): Verdict {
   const rng = seededRng(seed).fork("applications");
@@ -50,8 +53,9 @@ class World {
   readonly #context: Context;
   readonly #faults: Faults;
   readonly #keys: Keys;
+  readonly #lists: Lists;
   readonly #subscriber: Subscriber;
-  /** Registers once, and is drained only beside a deposed leader. */
+  /** Changes only with the aimed fault, or after the faults. */
   readonly #steady: Owner;
   readonly #changing: readonly Owner[];
   readonly #operators: Operator[] = [];
@@ -64,6 +68,7 @@ class World {
     this.#context = context;
     this.#faults = new Faults({ scheduler, network, hosts, plan, log, rng: rng.fork("faults") });
     this.#keys = new Keys(context);
+    this.#lists = new Lists(context);
     this.#subscriber = new Subscriber(context);
     this.#steady = new Owner(context, client, 8_001);
     this.#changing = [client, pick(rng, hosts)].map(
@@ -98,10 +103,12 @@ class World {
     cluster.until(() =>
       hosts.some(({ hasLeft }) => hasLeft) ? "a host is leaving" : convergenceProblem(hosts, false),
     );
-    cluster.until(() => cluster.run(() => this.#viewProblem(), "a final read"), {
-      timeoutMs: syncMsMax,
-      stepMs: 1_000,
-    });
+    const viewProblem = (): string | undefined => cluster.run(() => this.#viewProblem(), "a final read");
+    cluster.until(viewProblem, { timeoutMs: syncMsMax, stepMs: 1_000 });
+    cluster.log("CALM");
+    cluster.run(() => this.#changeCalmly(), "the calm change", calmMsMax);
+    cluster.pass(100);
+    cluster.until(viewProblem, { timeoutMs: calmMsMax, stepMs: 500 });
     cluster.until(() => cluster.claimProblem(), { timeoutMs: requestMsMax });
   }
 
@@ -119,15 +126,32 @@ class World {
     if (this.#hasLargeReads) await context.require(leader, "PUT /v1/kv/large", { body: largeValue });
   }
 
+  /** Ends each override's history with an acknowledged change. Then empties the service, or changes one instance. */
+  async #changeCalmly(): Promise<void> {
+    const { hosts, rng } = this.#cluster;
+    const owners = [this.#steady, ...this.#changing];
+    await Promise.all([
+      ...this.#operators.map((operator) => operator.conclude(pick(rng, hosts))),
+      this.#lists.changeTree(pick(rng, hosts), rng),
+      this.#keys.write(pick(rng, hosts)),
+    ]);
+    const registered = owners.filter(({ registration }) => registration !== undefined);
+    if (registered.length === 0 || rng.chance(1, 2)) await pick(rng, owners).step(rng);
+    else await Promise.all(registered.map((owner) => owner.deregister()));
+  }
+
   #startApplications(): void {
     const [cluster, context] = [this.#cluster, this.#context];
     const { hosts, client } = cluster;
     this.#keys.start();
+    this.#lists.start();
     cluster.spawn(() => this.#subscriber.follow());
     for (const owner of this.#changing) {
       const operator = new Operator(context, owner, pick(cluster.rng, ["drain", "weight"]));
       this.#operators.push(operator);
-      context.repeat(`the owner of ${owner.id}`, 2_500, (rng) => owner.step(rng));
+      context.repeat(`the owner of ${owner.id}`, 2_500, (rng) =>
+        this.#steady.registration === undefined && rng.chance(2, 3) ? owner.deregister() : owner.step(rng),
+      );
       context.repeat(`the operator of ${owner.id}`, 4_000, (rng) =>
         operator.change(pick(rng, hosts), pick(rng, ["PUT", "PUT", "DELETE"])),
       );
@@ -154,11 +178,13 @@ class World {
     this.#operators.push(operator);
     this.#faults.start();
     cluster.spawn(() => watchLeases(context));
-    const aimed = [
+    const aimed = pick(cluster.rng, [
       () => deposeLeader(context, { faults: this.#faults, keys: this.#keys, operator }),
       () => delayReplies(context),
-    ][cluster.rng.below(3)];
-    if (aimed !== undefined) cluster.spawn(() => cluster.sleep(cluster.rng.below(1_000)).then(aimed));
+      // The other owners follow, so that the service becomes empty under faults.
+      () => context.track("the removal of the steady instance", this.#steady.deregister()),
+    ]);
+    cluster.spawn(() => cluster.sleep(cluster.rng.below(1_000)).then(aimed));
   }
 
   async #viewProblem(): Promise<string | undefined> {
@@ -173,10 +199,12 @@ class World {
     for (const operator of this.#operators) operator.judge(overrides);
     const instances = expectedInstances([this.#steady, ...this.#changing], overrides);
     let problem = this.#keys.watchProblem(key.index) ?? this.#subscriber.problem(key.text, instances);
+    problem ??= await this.#lists.problem(instances);
     for (const host of hosts)
       problem ??=
         (await healthProblem(context, host, instances)) ?? (await dnsProblem(context, host, instances));
     if (problem !== undefined) this.#cluster.log(`WAIT ${problem}`);
+    else if (instances.length === 0) context.count("emptyServices");
     return problem;
   }
 }

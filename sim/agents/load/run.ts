@@ -4,8 +4,9 @@
  */
 import { must } from "../../../src/lib/assert.ts";
 import { utf8ByteString } from "../../../src/lib/bytes/byte-string.ts";
+import { kvEndpoints } from "../../../src/server/kv/kv.ts";
 import { KeyRequest } from "../../../src/wire/kv/structs.ts";
-import { kvsGet } from "../../../src/wire/rpc/methods.ts";
+import { kvsGet, kvsList } from "../../../src/wire/rpc/methods.ts";
 import type { SimHost } from "../../cluster/host.ts";
 import { Violation } from "../../raft/checkers.ts";
 import { Context } from "../applications/context.ts";
@@ -42,6 +43,8 @@ class World {
   readonly #context: Context;
   readonly #callers: readonly string[];
   readonly #server: SimHost;
+  /** The origins of the large reads: as sent, as answered, and as the servers saw them. */
+  readonly #origins = { sent: new Set<string>(), answered: new Set<string>(), seen: new Set<string>() };
   #claimsMax = 0;
 
   constructor(cluster: SimCluster, callerCount: number) {
@@ -65,6 +68,8 @@ class World {
     for (const server of cluster.servers)
       cluster.run(() => this.#context.require(server, "PUT /v1/kv/large", { body: "l".repeat(valueBytes) }));
     cluster.run(() => this.#checkOrigins());
+    using _gets = this.#recordOrigins(kvsGet.name);
+    using _lists = this.#recordOrigins(kvsList.name);
     let openCount = requestCount;
     for (let at = 0; at < requestCount; at += 1)
       cluster.spawn(() => this.#read().then(() => (openCount -= 1)));
@@ -75,6 +80,30 @@ class World {
     };
     cluster.until(problem, { stepMs: 5 });
     cluster.until(() => cluster.claimProblem(), { timeoutMs: 1_000 });
+    const { sent, answered, seen } = this.#origins;
+    const wrong = [...seen, ...answered].filter((origin) => !sent.has(origin) || !seen.has(origin));
+    if (wrong.length > 0) throw new Violation(`origins: the servers invent or miss ${wrong.join(", ")}`);
+  }
+
+  #recordOrigins(name: string): Disposable {
+    const endpoint = must(
+      kvEndpoints.find(({ method }) => method.name === name),
+      "the endpoint exists",
+    );
+    return patched(endpoint, "handle", (handle) => (server, request, caller) => {
+      this.#origins.seen.add(`${caller.job.address} in ${(request as KeyRequest).Datacenter}`);
+      return handle(server, request, caller);
+    });
+  }
+
+  /** Records and returns the origin that the datacenter's server must see. */
+  #expectOrigin(host: SimHost, from: string, datacenter: string): string {
+    const [server, caller] = host.isServer ? [host, from] : [this.#server, `${from}@${host.name}`];
+    // In another datacenter, the forwarding server is the origin.
+    const address = datacenters[server.index] === datacenter ? caller : `${server.address}@`;
+    const origin = `${address} in ${datacenter}`;
+    this.#origins.sent.add(origin);
+    return origin;
   }
 
   /** The server must tell the callers of a client agent apart. */
@@ -106,11 +135,15 @@ class World {
       await cluster.sleep(idleMs);
       idleMs = 0;
     };
-    const line = `GET /v1/kv/large?${pick(rng, ["raw", "raw", "recurse"])}&dc=${pick(rng, datacenters)}`;
+    const [form, datacenter] = [pick(rng, ["raw", "raw", "recurse"]), pick(rng, datacenters)];
+    const line = `GET /v1/kv/large?${form}&dc=${datacenter}`;
+    const origin = this.#expectOrigin(host, from, datacenter);
     const { status, text } = await this.#context.send(host, line, { from, signal, read });
     if (signal?.aborted === true) return this.#context.count("abandoned");
     if (status !== 200 || length < valueBytes)
       throw new Violation(`${line} at ${host.name} ends with ${status} after ${length} bytes: ${text}`);
+    // A server may answer its own callers from an earlier reply.
+    if (datacenters[host.index] !== datacenter) this.#origins.answered.add(origin);
     return this.#context.count("answered");
   }
 
@@ -122,6 +155,7 @@ class World {
     job.startRead({ signal: undefined });
     const read = (): Promise<unknown> => {
       const request = KeyRequest.make({ Datacenter: pick(rng, datacenters), Key: utf8ByteString("large") });
+      this.#origins.answered.add(this.#expectOrigin(host, from, request.Datacenter));
       return must(core, "the agent runs").rpc.call({ ...kvsGet, job }, request);
     };
     await (rng.chance(1, 2) ? Promise.all([read(), read()]) : read().then(read));

@@ -80,9 +80,10 @@ export class FaultyLink {
   /** Stands for a paused follower that forwards the write when it resumes. */
   #deliverLate<Q, R>(method: RpcMethod<Q, R>, request: Q): void {
     const cluster = this.#cluster;
-    const position = this.#sentCount;
+    // Updates that were sent before this one is abandoned are concurrent with it, and may commit first.
+    const lastConcurrent = this.#sentCount;
     cluster.scheduler.after(this.#rng.below(lateMsMax), undefined, () => {
-      const isOvertaken = this.#committed > position;
+      const isOvertaken = this.#committed > lastConcurrent;
       must(cluster.leader.core, "the leader runs")
         .rpc.call(method, request)
         .then(

@@ -20,6 +20,7 @@ import { drawPlan, lateMsMax, losesSyncs, type Plan } from "./plan.ts";
 import {
   drawCall,
   drawReload,
+  reapedId,
   removalOf,
   serviceIds,
   sharedId,
@@ -46,6 +47,10 @@ class World {
   readonly #rng: Rng;
   readonly #plan: Plan;
   readonly #link: FaultyLink;
+  /** The service of each deregistration event that was fired. */
+  readonly #firedIds: string[] = [];
+  /** The services of the events that this process has handled. */
+  #handledIds: string[] = [];
   #config: AgentReload = { services: [], checks: [] };
   /** True once the first sync of this process has ended. */
   #hasSynced = false;
@@ -66,10 +71,8 @@ class World {
         nodeMeta: this.#config.nodeMeta ?? {},
       }),
       onLog: ({ message, fields }) => {
-        if (message.includes("critical for too long"))
-          this.#mayBeRemoved("the reaper", String(fields["service"]));
-        if (message === "deregistering in response to an event")
-          this.#mayBeRemoved("an event", String(fields["service"]));
+        if (message.includes("critical for too long")) this.#onReaped(String(fields["service"]));
+        if (message === "deregistering in response to an event") this.#onEvent(String(fields["service"]));
       },
     };
   }
@@ -115,6 +118,7 @@ class World {
 
   #boot(): void {
     this.#openCount = 0;
+    this.#handledIds = [];
     const configured = this.#config.services.map(
       ({ Name, Tags }) => [`service ${Name}`, Tags?.[0] ?? ""] as const,
     );
@@ -132,7 +136,8 @@ class World {
     this.#cluster.log(isGraceful ? "shutdown" : "crash");
     this.#counts.restarts += 1;
     const { client } = this.#cluster;
-    if (isGraceful) this.#cluster.run(() => must(client.agent, "the agent runs").stop(), "the shutdown");
+    if (isGraceful)
+      this.#cluster.run(() => must(client.agent, "the agent runs").stop(), "the shutdown", drainMs);
     client.crash(false);
     this.#cluster.pass(this.#plan.networkMsMax);
     this.#boot();
@@ -200,10 +205,27 @@ class World {
 
   async #stickyDeregister(): Promise<void> {
     const id = pick(this.#rng, serviceIds);
+    this.#firedIds.push(id);
     const gone = { Node: this.#cluster.client.name, ServiceID: id, CheckID: "" };
     await agentOf(this.#cluster)
       .requestDeregister(gone, { datacenter: "dc1", token: "" })
       .catch((error: unknown) => this.#cluster.log(`the event fails: ${String(error)}`));
+  }
+
+  #onReaped(id: string): void {
+    if (id === reapedId) this.#mayBeRemoved("the reaper", id);
+    else this.#cluster.fail(new Violation(`the reaper removes ${id}, which has no such timeout`));
+  }
+
+  /** Each fired event allows one removal per process: without a gossip snapshot, a restart may repeat it. */
+  #onEvent(id: string): void {
+    const countIn = (ids: readonly string[]): number => ids.filter((one) => one === id).length;
+    if (countIn(this.#handledIds) >= countIn(this.#firedIds))
+      this.#cluster.fail(new Violation(`an event removes ${id} more often than requested`));
+    else {
+      this.#handledIds.push(id);
+      this.#mayBeRemoved("an event", id);
+    }
   }
 
   #mayBeRemoved(by: string, id: string): void {

@@ -7,8 +7,10 @@ import { absent, type Values } from "./history.ts";
 import { pick } from "../scenario.ts";
 import type { Plan } from "./plan.ts";
 
-/** Each is always registered with a check. "job" is deregistered when that stays critical. */
-export const serviceIds = ["web", "db", "job"];
+/** The only service that is deregistered when its check stays critical. */
+export const reapedId = "job";
+/** Each is always registered with a check. */
+export const serviceIds = ["web", "db", reapedId];
 /** A service that both the configuration and the HTTP API define. */
 export const sharedId = "shared";
 const configuredIds = ["cfg-1", "cfg-2"];
@@ -151,7 +153,7 @@ function registration(
       Check: {
         TTL: "24h",
         Notes: version,
-        ...(id === "job" ? { DeregisterCriticalServiceAfter: "300ms" } : {}),
+        ...(id === reapedId ? { DeregisterCriticalServiceAfter: "300ms" } : {}),
       },
       ...(hasSidecar ? { Connect: { SidecarService: sidecar } } : {}),
     },

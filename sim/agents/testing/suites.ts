@@ -1,20 +1,26 @@
 /** Tests that each scenario with whole agents has. */
 import { expect, test } from "bun:test";
-import type { Mutation, RunSeed } from "../scenario.ts";
+import { sumCounts, type Counts, type Mutation, type RunSeed } from "../scenario.ts";
 
 export const timeoutMs = 600_000;
 const seedsMax = 300;
 
-/** Runs these consecutive seeds, and further ones until they have met every event. Each must pass. */
-export function expectEvents(run: RunSeed, seeds: readonly number[], events: readonly string[]): void {
+/**
+ * Runs these consecutive seeds, and further ones until they have met every event. Each must pass.
+ * Returns the totals of the given seeds alone.
+ */
+export function expectEvents(run: RunSeed, seeds: readonly number[], events: readonly string[]): Counts {
+  const all: Counts[] = [];
   const first = Math.min(...seeds);
   let missing = events;
   for (let seed = first; seed < first + (missing.length > 0 ? seedsMax : seeds.length); seed += 1) {
     const { failure, counts } = run(seed);
     expect(failure, `seed ${seed}`).toBeUndefined();
+    all.push(counts);
     missing = missing.filter((event) => (counts[event] ?? 0) === 0);
   }
   expect(missing).toEqual([]);
+  return sumCounts(all.slice(0, seeds.length));
 }
 
 export function testReplay(run: RunSeed, seed: number): void {
