@@ -15,7 +15,7 @@ export const runtimeSettings = {
   // The heap may double between full collections. On hosts with 16 GiB or more, the default lets it triple.
   BUN_JSC_heapGrowthMaxIncrease: "1",
   // Reserves the top JIT tier for hot code. At the default of 64000, it takes a quarter of the CPU time of a new load.
-  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "250000",
+  BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "500000",
   // A request runs hundreds of small functions, and each is compiled again within its callers. At the defaults of 5 and
   // 170, the compilers take a quarter more time.
   BUN_JSC_maximumInliningDepth: "3",
