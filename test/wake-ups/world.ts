@@ -39,6 +39,8 @@ export interface Answer {
   readonly text: string;
   /** `undefined` without the header. */
   readonly index: bigint | undefined;
+  /** Cursor of the next page. */
+  readonly next: string | undefined;
 }
 
 export interface TestRequest {
@@ -198,7 +200,8 @@ function clientOf(agent: ReturnType<typeof createAgent>, rpc: Rpc, world: World)
     });
     const index = response.headers["X-Consul-Index"];
     const text = await textOf(response.body);
-    return { status: response.status, text, index: index === undefined ? undefined : BigInt(index) };
+    const next = response.headers["X-Proconsul-Next"];
+    return { status: response.status, text, next, index: index === undefined ? undefined : BigInt(index) };
   };
 }
 

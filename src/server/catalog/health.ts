@@ -1,6 +1,6 @@
 /** The `Health.*` endpoints. Source: Consul's Health service; protocol reference, RPC section 8. */
 import { qualify } from "../../domain/qualified-name.ts";
-import { instancesIndex, type MetaFilters } from "../../state/catalog/reads.ts";
+import { instancesIndex, metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import { checksInState, serviceChecks } from "../../state/catalog/health.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
@@ -46,6 +46,7 @@ import {
 } from "../../lib/async/sliced-work.ts";
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
+import { derivedFilter, type RowFilter } from "../../acl/visible.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -101,7 +102,7 @@ const serviceNodes = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const read = instancesRead(request, caller);
-    const filter = rowFilter({ server, caller }, request, CheckServiceNode);
+    const filter = withGatewayMeta(request, rowFilter({ server, caller }, request, CheckServiceNode));
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
@@ -127,6 +128,16 @@ const serviceNodes = endpoint({
     };
   },
 });
+
+/** The store applies the node metadata to all other instances. */
+function withGatewayMeta(
+  { Ingress, NodeMetaFilters }: ServiceSpecificRequest,
+  filter: RowFilter<CheckServiceNode>,
+): RowFilter<CheckServiceNode> {
+  if (!Ingress || NodeMetaFilters === null) return filter;
+  const matches = metaMatcher(NodeMetaFilters);
+  return derivedFilter(filter, (one: CheckServiceNode) => matches(one.Node?.Meta) && (filter?.(one) ?? true));
+}
 
 /** A join that is still pending continues only if the blocking query replies with it. */
 type Found = Selection | SharedWork<Joined>;

@@ -31,7 +31,7 @@ import {
   serviceSummaryDetails,
   stickyDetails,
 } from "./details/services.ts";
-import { area, flag, plain, text } from "./operation.ts";
+import { area, flag, plain, text, texts } from "./operation.ts";
 import {
   cached,
   centralConfig,
@@ -86,6 +86,9 @@ const instances = {
   ...centralConfig,
   ...pages,
 } as const;
+
+/** The tags would be those of a proxy or a gateway. Consul's servers ignore them too. */
+const ignoredTags = { tag: texts("Has no effect; use `filter`.") } as const;
 
 /** Every server has these methods in the default namespace. */
 const discovery = { reportsConsistency: true, unsupported: `A namespace ${codes.olderServer.text}` } as const;
@@ -176,7 +179,7 @@ export const catalogApi = area(
     "/v1/catalog/connect/{service}": {
       GET: rpc(catalogServiceNodes, {
         summary: "Lists the mesh-capable instances of a service: proxies and Connect-native instances.",
-        query: instances,
+        query: { ...instances, ...ignoredTags },
         response: list(ServiceNode),
         request: {
           ServiceName: "{service}",
@@ -255,7 +258,7 @@ export const healthApi = area("Health", "Health checks and service health across
     GET: {
       ...servedBy(healthServiceNodes),
       summary: "Lists the mesh-capable instances of a service with their nodes and checks.",
-      query: healthy,
+      query: { ...healthy, ...ignoredTags },
       response: list(CheckServiceNode),
     },
   },
@@ -263,7 +266,7 @@ export const healthApi = area("Health", "Health checks and service health across
     GET: {
       ...servedBy(healthServiceNodes),
       summary: "Lists the ingress gateway instances of a service with their nodes and checks.",
-      query: healthy,
+      query: { ...healthy, ...ignoredTags, peer: text("Has no effect: ingress gateways are local.") },
       response: list(CheckServiceNode),
     },
   },
