@@ -138,7 +138,7 @@ export class Agent {
       log: withPlainIds(deps.log),
       metrics: deps.metrics,
       state: this.state,
-      node: { ...ownNode(settings), meta: this.#nodeMeta },
+      node: { ...ownNode(settings), meta: this.#nodeMeta, locality: settings.locality },
       intervalMs: settings.syncIntervalMs,
       tokens: this.tokens,
       onFullSync: deps.onFullSync,

@@ -370,6 +370,7 @@ export class AntiEntropy {
       Address: node.address,
       TaggedAddresses: node.taggedAddresses,
       NodeMeta: node.meta,
+      Locality: node.locality ?? null,
       SkipNodeUpdate: true,
       Token: token,
     });

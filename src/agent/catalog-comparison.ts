@@ -6,7 +6,8 @@
  */
 import { localServiceId, localCheckId } from "../domain/local-ids.ts";
 import { consulService, gossipCheckId } from "../domain/well-known-names.ts";
-import type { NodeService } from "../wire/definitions/service.ts";
+import { isSameValue } from "../lib/collections/same-value.ts";
+import type { Locality, NodeService } from "../wire/definitions/service.ts";
 import type { HealthCheck, Node, IndexedNodeServiceList } from "../wire/structs/catalog.ts";
 import type { CheckRow, LocalState, ServiceRow } from "./registry/local-state.ts";
 import { sameCheck, sameRecord, sameService } from "./same.ts";
@@ -20,6 +21,7 @@ export interface NodeFacts {
   readonly nodeId: string;
   readonly address: string;
   readonly taggedAddresses: Readonly<Record<string, string>>;
+  readonly locality?: Locality | undefined;
   readonly meta: Readonly<Record<string, string>>;
 }
 
@@ -75,6 +77,8 @@ export function sameNode(remote: Node | null, local: NodeFacts): boolean {
     remote.ID === local.nodeId &&
     remote.Address === local.address &&
     sameRecord(remote.TaggedAddresses, local.taggedAddresses) &&
+    // The catalog drops a write that only removes the locality.
+    (local.locality === undefined || isSameValue(remote.Locality, local.locality)) &&
     sameRecord(remote.Meta, local.meta)
   );
 }
@@ -126,7 +130,8 @@ function hasOverriddenTags(local: NodeService, remote: NodeService): boolean {
 function mergedService(local: NodeService, remote: NodeService): NodeService {
   const merged = hasOverriddenTags(local, remote) ? { ...local, Tags: remote.Tags } : local;
   const added = Object.entries(remote.TaggedAddresses ?? {}).filter(
-    ([name]) => name.startsWith(reservedPrefix) && local.TaggedAddresses?.[name] === undefined,
+    ([name, address]) =>
+      name.startsWith(reservedPrefix) && !isSameValue(local.TaggedAddresses?.[name], address),
   );
   if (added.length === 0) return merged;
   return { ...merged, TaggedAddresses: { ...merged.TaggedAddresses, ...Object.fromEntries(added) } };

@@ -1,4 +1,5 @@
 /** The agent's settings, and its interface to the host process. */
+import type { Locality } from "../wire/definitions/service.ts";
 import type { TokenSecrets } from "../domain/agent-tokens.ts";
 import type { QueryTimes } from "./cache/cache.ts";
 import type { BucketOptions } from "../lib/async/token-bucket.ts";
@@ -57,6 +58,7 @@ export interface AgentSettings extends IntentionSettings {
   readonly taggedAddresses: Readonly<Record<string, string>>;
   /** Configured metadata; the agent adds its own `consul-` keys. */
   readonly nodeMeta: Readonly<Record<string, string>>;
+  readonly locality?: Locality | undefined;
   /** Interval between full syncs, before jitter. */
   readonly syncIntervalMs: number;
   readonly checks: CheckSettings;

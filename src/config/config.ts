@@ -5,6 +5,7 @@
  * options are `undefined`. `settings` holds every accepted key, including those without a typed field, except
  * the agent's ACL tokens: those change while it runs, and are read from `AgentTokens`.
  */
+import type { Locality } from "../wire/definitions/service.ts";
 import type { ExternalChecksConfig } from "./external-checks.ts";
 import type { CertificateMonitoring } from "../domain/certificate-expiry.ts";
 import type { ConfigEntry } from "../wire/structs/config/entry.ts";
@@ -364,6 +365,7 @@ export interface Config {
   readonly nodeName: string;
   /** If `undefined`, the runtime persists a node ID in the data directory. */
   readonly nodeId: string | undefined;
+  readonly locality: Locality | undefined;
   readonly nodeMeta: Readonly<Record<string, string>>;
   readonly datacenter: string;
   readonly primaryDatacenter: string;

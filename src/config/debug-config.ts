@@ -331,6 +331,25 @@ export function debugConfig(config: Config, facts: DebugFacts): SettingTree {
   return sorted(redacted("", merged)) as SettingTree;
 }
 
+/** Reloadable fields that no key names, because they are computed. */
+const computedOnReload = [
+  "Telemetry.AllowedPrefixes",
+  "Telemetry.BlockedPrefixes",
+  "UIConfig.MetricsProxy.AddHeaders",
+];
+
+/** Returns the configuration in effect after a reload. A key that needs a restart keeps its value from `started`. */
+export function reloadedDebugConfig(started: Config, current: Config, facts: DebugFacts): SettingTree {
+  const initial = debugConfig(started, facts);
+  if (current === started) return initial;
+  const latest = debugConfig(current, facts);
+  const names = allKeys.filter((key) => key.reload === "reload").map((key) => key.debugName);
+  return [...names, ...computedOnReload].reduce((tree, name) => {
+    const value = settingAt(latest, name);
+    return value === undefined ? tree : withSetting(tree, name, value);
+  }, initial);
+}
+
 /** Sorts keys recursively, because Consul builds this response from Go maps. */
 function sorted(value: SettingValue): SettingValue {
   if (isList(value)) return value.map(sorted);

@@ -7,7 +7,7 @@ import { metricsText } from "../agent/metrics/metrics-text.ts";
 import type { CliHost } from "../cli/host.ts";
 import { agentUsage, parseAgentArgs, type AgentArgs } from "../config/agent-flags.ts";
 import type { Config } from "../config/config.ts";
-import { debugConfig } from "../config/debug-config.ts";
+import { reloadedDebugConfig } from "../config/debug-config.ts";
 import { scriptCheckWarnings } from "../config/exposure.ts";
 import { ignoredKeyWarnings } from "../config/keys/ignored-keys.ts";
 import { autoConfigSettings } from "../config/auto-config-settings.ts";
@@ -17,7 +17,6 @@ import type { SettingTree } from "../config/settings.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
 import { FlagError, UnknownFlagError } from "../lib/go/flags.ts";
 import type { Log } from "../lib/log.ts";
-import { once } from "../lib/once.ts";
 import { proxyWarnings } from "../lib/proxy-environment.ts";
 import { pause } from "../lib/async/pause.ts";
 import { Semaphore } from "../lib/async/semaphore.ts";
@@ -138,6 +137,9 @@ class StillStartingError extends ProconsulError {
 class Session implements Disposable {
   readonly #args: AgentArgs;
   #loaded: LoadedConfig;
+  #reloaded: Config | undefined;
+  /** Cached until the next reload. */
+  #debugConfig: SettingTree | undefined;
   /** Settings received from the servers through auto-config. */
   #autoConfigSettings: SettingTree = {};
   readonly #host: CliHost;
@@ -222,7 +224,8 @@ class Session implements Disposable {
       tokens: await openTokens(config, tokens, this.#log),
       nodeId,
       build: this.#build,
-      debugConfig: once(() => debugConfig(config, { nodeId })),
+      debugConfig: () =>
+        (this.#debugConfig ??= reloadedDebugConfig(config, this.#reloaded ?? config, { nodeId })),
       logs: this.#logs,
       secretFiles: (current) => secretFilesOf({ args: this.#args, config: current }),
       ...(configured === undefined ? {} : { configured }),
@@ -364,7 +367,12 @@ class Session implements Disposable {
     const readTls = await preloadTls(tlsStanzasOf(next.config));
     // The reads may have outlasted the agent.
     if (this.#ending.signal.aborted) return;
-    await running.reload({ ...next, readTls }, this.#prepareLogs(next.config));
+    const applyLogs = this.#prepareLogs(next.config);
+    await running.reload({ ...next, readTls }, () => {
+      applyLogs();
+      this.#reloaded = next.config;
+      this.#debugConfig = undefined;
+    });
     this.#log.info("Configuration reloaded");
   }
 

@@ -24,6 +24,7 @@ export function agentSettings(config: Config, nodeId: string, build: BuildInfo):
     advertiseAddress: config.addresses.advertiseLan,
     taggedAddresses: config.addresses.tagged,
     nodeMeta: config.nodeMeta,
+    locality: config.locality,
     syncIntervalMs: config.antiEntropyIntervalMs,
     checks: {
       outputBytesMax: checks.outputMaxSize,

@@ -135,13 +135,14 @@ export function authorizeRegistration(scope: Scope, authorizer: Authorizer, requ
 function changesNode(known: Node | undefined, request: RegisterRequest): boolean {
   if (known === undefined) return true;
   if (request.SkipNodeUpdate) return false;
-  const { ID, Address, Datacenter, TaggedAddresses, NodeMeta } = request;
+  const { ID, Address, Datacenter, TaggedAddresses, NodeMeta, Locality } = request;
   return (
     !isSameName(known.Node, request.Node) ||
     known.ID !== ID ||
     known.Address !== Address ||
     known.Datacenter !== Datacenter ||
     !isSameValue(known.TaggedAddresses, TaggedAddresses) ||
+    (Locality !== null && !isSameValue(known.Locality, Locality)) ||
     !isSameValue(known.Meta, NodeMeta)
   );
 }

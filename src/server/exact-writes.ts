@@ -9,7 +9,7 @@
 import { deregisterCommand } from "../fsm/catalog/catalog-commands.ts";
 import { propose } from "../fsm/propose.ts";
 import { isSameValue } from "../lib/collections/same-value.ts";
-import { getCheck } from "../state/catalog/tables.ts";
+import { getCheck, getNode } from "../state/catalog/tables.ts";
 import { misspelledChecks } from "../state/catalog/misspelled-checks.ts";
 import { uncompared } from "../state/catalog/same-rows.ts";
 import type { DeregisterRequest, RegisterRequest } from "../wire/structs/catalog.ts";
@@ -90,7 +90,7 @@ export async function proposeDeregistration(
 /** Stores the fields of a registration that the FSM has just ignored. Rejects if the proposal fails. */
 export async function storeUncompared(leader: Leader, request: RegisterRequest): Promise<void> {
   const { Node, Service: service } = request;
-  const Ops: TxnOp[] = [];
+  const Ops = localityOps(leader.scope, request);
   const stored = service === null ? undefined : registeredService(leader.scope, Node, service.ID);
   const Service = service && amended(stored, service, uncompared.service);
   if (Service) Ops.push(TxnOp.make({ Service: { Verb: "cas", Node, Service } }));
@@ -103,6 +103,17 @@ export async function storeUncompared(leader: Leader, request: RegisterRequest):
   await withExactWrites(leader.scope, catalogTxn(Ops), (txn) =>
     propose(leader.server.consensus, catalogTxnCommand, txn),
   );
+}
+
+/** Changes only the locality of a node. The first write alters a compared field, and the second restores it. */
+function localityOps(scope: Scope, { Node: name, Locality, SkipNodeUpdate }: RegisterRequest): TxnOp[] {
+  if (Locality === null || SkipNodeUpdate) return [];
+  const stored = getNode(scope, name);
+  if (stored === undefined || isSameValue(stored.Locality, Locality)) return [];
+  return [
+    TxnOp.make({ Node: { Verb: "cas", Node: { ...stored, Datacenter: `${stored.Datacenter}.` } } }),
+    TxnOp.make({ Node: { Verb: "set", Node: { ...stored, Locality } } }),
+  ];
 }
 
 /** Returns the stored row with the listed fields copied from `given`; `undefined` if that changes nothing. */

@@ -139,6 +139,10 @@ test(
     await put(agent, "/v1/agent/check/update/web-ttl", JSON.stringify({ Status: "passing", Output: "much" }));
     expect(JSON.stringify(await json(agent, "/v1/agent/metrics"))).not.toContain("consul.api.http");
 
+    expect(await json(agent, "/v1/agent/self")).toMatchObject({
+      DebugConfig: { HTTPMaxConnsPerClient: 100 },
+    });
+
     writeFileSync(file, JSON.stringify(second));
     execFileSync(program, ["reload", `-http-addr=${agent.httpUrl}`]);
     const waits =
@@ -147,6 +151,14 @@ test(
       async () => agent.output(),
       (output) => output.includes(waits),
     );
+    expect(await json(agent, "/v1/agent/self")).toMatchObject({
+      DebugConfig: {
+        Logging: { LogLevel: "DEBUG" },
+        HTTPMaxConnsPerClient: 3,
+        Telemetry: { AllowedPrefixes: ["consul.api.http"] },
+        LeaveOnTerm: false,
+      },
+    });
     const meta = { rack: "2", row: "b" };
     await eventually(
       () => json(agent, "/v1/catalog/node/n1"),

@@ -36,6 +36,7 @@ export function sidecarOf(parent: NodeService, token: string): Sidecar | undefin
       Address: base.Address === "" ? parent.Address : base.Address,
       Meta: Object.keys(base.Meta ?? {}).length === 0 ? parent.Meta : base.Meta,
       Tags: (base.Tags ?? []).length === 0 ? parent.Tags : base.Tags,
+      Locality: base.Locality ?? parent.Locality,
       LocallyRegisteredAsSidecar: true,
       Proxy: proxyOf(parent, base),
     },

@@ -3,6 +3,7 @@
  *
  * Every change is synchronous and takes a validated plan. It is called only within a command of the queue.
  */
+import { dnsLabelWarning } from "../../wire/definitions/dns-label.ts";
 import { localServiceId, localCheckId, localOwnerId } from "../../domain/local-ids.ts";
 import { must } from "../../lib/assert.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -78,6 +79,7 @@ export class Writer {
    */
   putService({ service, token, source }: ServicePlan, Tags = service.Tags): void {
     const row = Tags === service.Tags ? service : { ...service, Tags };
+    this.#warnIfUndiscoverable(service);
     this.#definitions.set(localServiceId(service), service);
     this.#deps.defaults.put(row, { token, fromConfig: source === "config" });
     this.#relabelChecks(row);
@@ -91,6 +93,13 @@ export class Writer {
       LocallyRegisteredAsSidecar,
     });
     this.#files.write({ kind: "services", id: localServiceId(service), owner: "" }, text);
+  }
+
+  /** Warns once for an instance, however often it registers. */
+  #warnIfUndiscoverable(service: NodeService): void {
+    const warning = dnsLabelWarning(service.Service);
+    if (warning !== undefined && this.#definitions.get(localServiceId(service))?.Service !== service.Service)
+      this.#deps.log.warn(`Service name ${warning}`, { service: service.Service });
   }
 
   putCheck({ check: given, type, token, source, isDamaged }: CheckPlan & Pick<Origin, "isDamaged">): void {

@@ -14,13 +14,13 @@ export interface ServiceAddress {
 
 const defaultPort = 8443;
 
-/** Parses an address flag; "" means the default port. Throws `CommandFailure`. */
+/** Parses an address flag; a missing or empty port means the default. Throws `CommandFailure`. */
 export function serviceAddress(text: string, network: HostNetwork): ServiceAddress {
   if (text === "") return { Address: "", Port: defaultPort };
   const expandedText = expanded(text, network);
-  const parts = parseHostPort(expandedText);
-  if (parts !== undefined) return { Address: parts.host, Port: parts.port };
   if (parseIp(expandedText) !== undefined) return { Address: expandedText, Port: defaultPort };
+  const parts = parseHostPort(expandedText.replace(/:$/u, `:${defaultPort}`));
+  if (parts !== undefined) return { Address: parts.host, Port: parts.port };
   throw new CommandFailure(
     `Error parsing address ${JSON.stringify(expandedText)}: neither HOST:PORT nor an IP address`,
   );

@@ -64,6 +64,12 @@ function buildIntentionPolicy({ settings, problems }: BuildContext): Config["int
   return "deny";
 }
 
+function buildLocality(settings: BuildContext["settings"]): Config["locality"] {
+  const Region = settings.text("locality.region") ?? "";
+  const Zone = settings.text("locality.zone") ?? "";
+  return Region === "" && Zone === "" ? undefined : { Region, Zone };
+}
+
 function buildAcl(context: BuildContext): AclConfig {
   const { settings, problems } = context;
   const policy = settings.text("acl.default_policy") ?? "";
@@ -115,7 +121,15 @@ function buildQueryTimes(context: BuildContext): QueryTimesConfig {
 
 type Identity = Pick<
   Config,
-  "nodeName" | "nodeId" | "nodeMeta" | "datacenter" | "primaryDatacenter" | "dataDir" | "devMode" | "pidFile"
+  | "nodeName"
+  | "nodeId"
+  | "nodeMeta"
+  | "locality"
+  | "datacenter"
+  | "primaryDatacenter"
+  | "dataDir"
+  | "devMode"
+  | "pidFile"
 >;
 
 function buildIdentity({ settings }: BuildContext, facts: HostFacts): Identity {
@@ -124,6 +138,7 @@ function buildIdentity({ settings }: BuildContext, facts: HostFacts): Identity {
   return {
     nodeName: (nonEmpty(settings.text("node_name")) ?? facts.hostname()).trim(),
     nodeId: nonEmpty(settings.text("node_id"))?.toLowerCase(),
+    locality: buildLocality(settings),
     nodeMeta: settings.map("node_meta"),
     datacenter,
     primaryDatacenter: primary === "" ? datacenter : primary,

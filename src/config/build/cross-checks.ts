@@ -1,4 +1,5 @@
 /** Cross-key validation and warnings. Source: Consul's agent/config/builder.go, `validate`, and observed behavior. */
+import { dnsLabelWarning } from "../../wire/definitions/dns-label.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { Config } from "../config.ts";
 import { CaSettingsError, builtInSettings } from "./ca-settings.ts";
@@ -39,16 +40,8 @@ function checkIdentity({ problems }: BuildContext, config: Config): void {
 
 function warnNodeName({ problems }: BuildContext, name: string): void {
   const quoted = quoteGo(name);
-  // Consul's pattern accidentally allows a backslash. Kept for compatibility.
-  if (/[^A-Za-z0-9\\-]/u.test(name)) {
-    problems.warn(
-      `Node name ${quoted} will not be discoverable via DNS due to invalid characters. Valid characters include all alpha-numerics and dashes.`,
-    );
-  } else if (name.length > 63) {
-    problems.warn(
-      `Node name ${quoted} will not be discoverable via DNS due to it being too long. Valid lengths are between 1 and 63 bytes.`,
-    );
-  }
+  const warning = dnsLabelWarning(name);
+  if (warning !== undefined) problems.warn(`Node name ${quoted} ${warning}`);
 }
 
 function checkBootstrap({ problems }: BuildContext, config: Config): void {

@@ -1,6 +1,7 @@
 /** `/v1/agent/…` routes about the agent itself: identity, members, metrics and logs. */
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { agentApi } from "../../wire/api/agent.ts";
@@ -57,7 +58,7 @@ export function agentInfoRoutes(agent: Agent, compile: FilterCompiler | undefine
         "/v1/agent/metrics/stream": {
           GET: (request) => stream(whileAllowed(agent, request, (signal) => metricLines(agent, signal))),
         },
-        "/v1/agent/monitor": { GET: (request) => monitor(agent, request) },
+        "/v1/agent/monitor": { GET: (request, { log }) => monitor(agent, request, log) },
         "/v1/agent/join/{address}": { PUT: (request) => join(agent, request) },
         "/v1/agent/force-leave/{node}": {
           PUT: (request, context) => forceLeave(agent, request, context),
@@ -155,28 +156,32 @@ function stream(body: AsyncIterable<string>): HttpResponse {
   return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
 }
 
-function monitor(agent: Agent, request: RoutedRequest): HttpResponse {
+function monitor(agent: Agent, request: RoutedRequest, log: Log): HttpResponse {
   const given = request.query.get("loglevel");
   const level = given === "" ? "INFO" : given.toUpperCase();
   if (!logLevels.includes(level)) throw new HttpError(400, `Unknown log level: ${given}`);
   const options = { level, json: request.query.has("logjson") };
-  return stream(whileAllowed(agent, request, (signal) => logLines(agent, options, signal)));
+  return stream(
+    whileAllowed(agent, request, (signal) => logLines({ logs: agent.logs, log }, options, signal)),
+  );
 }
 
 async function* logLines(
-  agent: Agent,
+  { logs, log }: Pick<Agent, "logs"> & { readonly log: Log },
   options: { readonly level: string; readonly json: boolean },
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   const lines: string[] = [];
   let wake: (() => void) | undefined;
   const nudge = (): void => wake?.();
-  const subscription = agent.logs.subscribe(options, (line) => {
+  const subscription = logs.subscribe(options, (line) => {
     if (lines.length < logLinesMax) lines.push(line);
     nudge();
   });
   signal.addEventListener("abort", nudge);
   try {
+    // Some clients wait for a first line, and an idle agent logs nothing.
+    log.debug("log monitor started", { level: options.level });
     // An empty chunk flushes the headers, so the client knows that it is connected.
     yield "";
     while (!signal.aborted) {

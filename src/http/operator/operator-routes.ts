@@ -1,4 +1,5 @@
 /** `/v1/operator/…`. Source: Consul's HTTP API. */
+import { DecodeError } from "../../lib/errors.ts";
 import { operatorApi } from "../../wire/api/cluster.ts";
 import type { Infer, JsonValue } from "../../wire/schema/codec.ts";
 import { asObject } from "../../wire/schema/collections.ts";
@@ -78,6 +79,11 @@ async function parseConfigurationUpdate(
 /** Omitted fields get their defaults. */
 function decodeConfiguration(json: JsonValue): AutopilotConfig {
   const given = asObject(json ?? {}, "", "api.AutopilotConfiguration");
+  // An empty string would decode as zero, and a threshold of zero makes every follower unhealthy.
+  for (const [name, value] of Object.entries(given)) {
+    if (value === "" && /^(?:LastContactThreshold|ServerStabilizationTime)$/iu.test(name))
+      throw new DecodeError(`${name}: time: invalid duration ""`);
+  }
   return decodeStrictly(AutopilotConfig, { ...defaultAutopilotJson, ...given });
 }
 

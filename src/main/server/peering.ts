@@ -25,13 +25,13 @@ export interface OpenedPeering extends PeeringDeps {
   readonly streams: StreamTracker;
 }
 
-/** Returns `undefined` if peering is disabled, or the service mesh is, whose certificates peering needs. */
+/** Returns `undefined` if peering is disabled. */
 export function openPeering(
   { config, clock, host }: ServerDeps,
   store: StateStore,
 ): OpenedPeering | undefined {
   // Simulated hosts have no certificates.
-  if (!config.peeringEnabled || !config.connectEnabled || host !== undefined) return undefined;
+  if (!config.peeringEnabled || host !== undefined) return undefined;
   const gateways = (): readonly string[] => gatewaysToDial(store);
   return {
     streams: new StreamTracker(() => clock.wallMs()),

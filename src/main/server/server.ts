@@ -268,10 +268,8 @@ export function soloGossip(nodeName: string): GossipDependencies {
 }
 
 function serverSettings({ config, nodeId }: ServerDeps): ServerSettings {
-  const Region = config.settings.text("locality.region") ?? "";
-  const Zone = config.settings.text("locality.zone") ?? "";
   return {
-    ...(Region === "" && Zone === "" ? {} : { locality: { Region, Zone } }),
+    ...(config.locality && { locality: config.locality }),
     datacenter: config.datacenter,
     primaryDatacenter: config.primaryDatacenter,
     nodeName: config.nodeName,

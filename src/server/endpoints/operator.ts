@@ -86,6 +86,9 @@ const transferLeader = endpoint({
     if (id !== "" && !servers.some((one) => one.id === id)) {
       throw new RpcError(`Could not find address for server id ${id}`);
     }
+    if (id === settings.nodeId) throw new RpcError("cannot transfer leadership to itself");
+    if (servers.some((one) => one.id === id && !one.voter))
+      throw new RpcError(`cannot transfer leadership to server ${id}: it is not a voter`);
     if (!servers.some((one) => one.voter && one.id !== settings.nodeId))
       throw new RpcError("cannot find peer");
     await consensus.transferLeadership(id === "" ? undefined : id);

@@ -1,5 +1,4 @@
 /** Common wrapper of the cluster peering endpoints. */
-import * as codes from "../../domain/errors/codes.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { endpoint, type AnyEndpoint, type Caller, type Endpoint, type ServerContext } from "../context.ts";
 import type { PeeringDeps } from "./deps.ts";
@@ -42,12 +41,10 @@ export function peeringEndpoint<Q extends { readonly Partition: string }, R>({
   });
 }
 
-/** Throws `GrpcError` if peering is disabled, or the service mesh whose certificates it needs. */
-function depsOf({ peering, authority }: ServerContext): PeeringDeps {
+/** Throws `GrpcError` if peering is disabled. */
+function depsOf({ peering }: ServerContext): PeeringDeps {
   if (peering !== undefined) return peering;
-  const text =
-    authority === undefined ? codes.connectOff.text : "peering must be enabled to use this endpoint";
-  throw new GrpcError("failedPrecondition", text);
+  throw new GrpcError("failedPrecondition", "peering must be enabled to use this endpoint");
 }
 
 /** Throws `GrpcError` for a non-default partition, a Consul Enterprise feature. */

@@ -8,6 +8,7 @@ import { getPeering, getPeeringById, isSecretFree } from "../../state/peering/pe
 import type { EstablishRequest, GenerateTokenRequest } from "../../wire/peering/requests.ts";
 import { Peering, PeeringWriteRequest, SecretsWriteRequest } from "../../wire/peering/structs.ts";
 import { PeeringToken, renderPeeringToken } from "../../wire/peering/token.ts";
+import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/peering/methods.ts";
 import type { AnyEndpoint, ServerContext, ScopedContext } from "../context.ts";
@@ -20,11 +21,21 @@ import { enforce } from "../../acl/declared-checks.ts";
 import { peerWrite } from "../../wire/acl/row-checks.ts";
 import { requireRoom } from "../space/admission.ts";
 
+/** Throws `GrpcError` without the service mesh, whose certificates a new peering needs. */
+function requireAuthority({ authority }: ServerContext): void {
+  if (authority === undefined)
+    throw new GrpcError(
+      "failedPrecondition",
+      `${codes.connectOff.text}: connect.enabled must be set to true`,
+    );
+}
+
 const generateToken = peeringEndpoint({
   method: methods.peeringGenerateToken,
   timer: "generate_token",
   validate: checkNewPeer,
   handle: async ({ server, caller, deps }, request) => {
+    requireAuthority(server);
     if (deps.grpcTlsPort <= 0)
       throw new RpcError("TLS for gRPC must be enabled when generating peering tokens");
     const { settings } = server;
@@ -82,6 +93,7 @@ const establish = peeringEndpoint({
   timer: "establish",
   handle: async (call, request) => {
     const { server, caller, deps } = call;
+    requireAuthority(server);
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     enforce(caller.authorizer, peerWrite, "");

@@ -6,10 +6,10 @@ const mayFold = /[\u0000A-Z\u0080-\uffff]/;
 
 /**
  * Folds a name for use in a compound key; idempotent, and not for display. NUL separates key parts, so it is replaced
- * by a lone surrogate, which decoded strings never contain.
+ * by U+0001, which keeps it ahead of printable characters, and a lone surrogate, which decoded strings never contain.
  */
 export function foldName(name: string): string {
-  return mayFold.test(name) ? lowerName(name).replaceAll("\u0000", "\ud800") : name;
+  return mayFold.test(name) ? lowerName(name).replaceAll("\u0000", "\u0001\ud800") : name;
 }
 
 /** Compares like Go's `strings.EqualFold` for names that share a key: `İ` and `i` are distinct. */
