@@ -1,33 +1,12 @@
-/** Selects the node or service address for a DNS answer. Source: Consul's address translation. */
+/** Address families of questions, and the data of address records. */
 import { isIpv4, parseIp } from "../lib/ip.ts";
 import { dnsType } from "../wire/dns/message.ts";
-
-export type AddressFamily = "ipv4" | "ipv6" | "any";
+import type { AddressFamily } from "../wire/summaries/addresses.ts";
 
 /** Returns the address family that a query type asks for. */
 export function familyOf(questionType: number): AddressFamily {
   if (questionType === dnsType.A) return "ipv4";
   return questionType === dnsType.AAAA ? "ipv6" : "any";
-}
-
-export interface AddressChoice {
-  readonly address: string;
-  /** Looks up a tagged address. */
-  readonly tagged: (tag: string) => string | undefined;
-  /** Prefer WAN addresses. */
-  readonly wan: boolean;
-  readonly family: AddressFamily;
-}
-
-/** Returns the address to answer with, or "" if there is none. Tagged addresses of the family take precedence. */
-export function chooseAddress({ address, tagged, wan, family }: AddressChoice): string {
-  const pick = (lan: string, wide: string): string => (wan ? tagged(wide) : undefined) ?? tagged(lan) ?? "";
-  const main = wan ? (tagged("wan") ?? address) : address;
-  const v6 = family === "ipv4" ? "" : pick("lan_ipv6", "wan_ipv6");
-  const v4 = family === "ipv6" ? "" : pick("lan_ipv4", "wan_ipv4");
-  if (v6 !== "") return v6;
-  if (v4 !== "") return v4;
-  return main;
 }
 
 /** An IP address as the data of an A or AAAA record. */

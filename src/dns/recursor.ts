@@ -7,6 +7,7 @@ import { parseIp, renderIp } from "../lib/ip.ts";
 import type { Log } from "../lib/log.ts";
 import type { Connection, Net, NetAddress } from "../lib/net.ts";
 import { decodeHeader, decodeMessage } from "../wire/dns/decode.ts";
+import { decompress } from "../wire/dns/decompress.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import { blankQuery, classInternet, rcode, type DnsRecord } from "../wire/dns/message.ts";
 import { FrameReader, framed } from "./frames.ts";
@@ -82,7 +83,8 @@ export class Recursors {
       attempts.sort((a, b) => a.rank - b.rank),
     );
     if (answer === undefined) throw new RecursionError("all resolvers failed");
-    return answer.length > bytesMax ? truncate(answer) : answer;
+    if (answer.length > bytesMax) return truncate(answer);
+    return settings.compression ? answer : (decompress(answer, bytesMax) ?? answer);
   }
 
   /**

@@ -410,12 +410,13 @@ export class DnsResolver {
       ...locality,
       ttl,
     };
-    const address = recordAddress(nodeAddress(context, node));
+    const chosen = nodeAddress(context, node);
+    const address = recordAddress(chosen);
     if (address !== undefined) {
       const record = addressRecord(name, address, context);
       return record === undefined ? [] : [record];
     }
-    const target = fullName(node.Address);
+    const target = fullName(chosen || node.Address);
     return [{ name, ttl, data: { kind: "CNAME", target } }, ...(await this.#alias(queryContext, target))];
   }
 

@@ -17,6 +17,7 @@ import { assert } from "../lib/assert.ts";
 import { Addressed } from "./namespaces/tenancy.ts";
 import type { WriteJson } from "../wire/schema/json-writer.ts";
 import { estimateBytes } from "../lib/retention/reply-size.ts";
+import { usesWan } from "../wire/summaries/addresses.ts";
 
 /** Parses the fields of an RPC request. They override the common ones, such as the datacenter. */
 export type Parser<Parsed> = (
@@ -128,16 +129,18 @@ function respond(
 }
 
 function rowRendering(
-  { query }: RoutedRequest,
+  request: RoutedRequest,
   { form }: Codec<unknown>,
-  { cursor, show = (row) => row, variant }: ListOutput<unknown>,
+  { cursor, show = (row) => row, translate, variant }: ListOutput<unknown>,
 ): Pick<SharedList<unknown>, "variant" | "write" | "cursorOf"> {
   assert(form?.kind === "list", "a declared list responds with a list");
+  const { query, context } = request;
+  const isWan = translate !== undefined && usesWan(context, datacenterOf(request, context));
   const { flag, codec } =
     variant !== undefined && query.has(variant.flag) ? variant : { flag: "", codec: form.item };
   return {
     variant: `declared ${flag}`,
-    write: (writer, row) => writeJson(writer, codec, show(row)),
+    write: (writer, row) => writeJson(writer, codec, show(isWan ? translate(row) : row)),
     cursorOf: (row) => cursorOf(...cursor(row)),
   };
 }

@@ -106,6 +106,7 @@ export interface HttpContext {
   readonly cache?: HttpCache | undefined;
   /** `discovery_max_stale` in nanoseconds: default staleness of discovery reads. Absent disables it. */
   readonly discoveryMaxStaleNs?: number;
+  readonly translateWanAddrs?: boolean;
   /** Set by `disable_coordinates`. */
   readonly coordinatesOff?: boolean;
   /** DNS domains of the agent, without a trailing dot. */

@@ -450,6 +450,7 @@ function httpContext({ deps, log, core, telemetry }: Assembly): AppOptions["cont
     rejectsPaddedKeys: config.http.rejectsPaddedKeys,
     txnOpsMax: config.limits.txnMaxOps,
     txnBytesMax: config.limits.txnMaxReqLen,
+    translateWanAddrs: config.translateWanAddrs,
     coordinatesOff: !config.coordinates,
     dnsDomains: dnsDomains(config.dns),
     discoveryMaxStaleNs: (config.queryTimes.discoveryMaxStaleMs ?? 0) * millisecondNs,

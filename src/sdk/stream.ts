@@ -1,4 +1,4 @@
-import { parseExactJson } from "../client/json/exact-json.ts";
+import { parseExactJson } from "../lib/text/exact-json.ts";
 import { endOf, streamWithResume, toChange } from "../client/watch/follow.ts";
 import type { ServerEvent } from "../client/http/server-events.ts";
 import { toRecord } from "../client/json/shape.ts";

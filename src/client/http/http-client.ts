@@ -5,7 +5,7 @@
  * idempotent.
  */
 import { describeCharacter } from "../../lib/text/describe-character.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import type { ApiRoute } from "./route.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
 import { assert } from "../../lib/assert.ts";

@@ -11,7 +11,7 @@ import {
   type ReadOptions,
 } from "./http-client.ts";
 import { byBytes } from "../../wire/schema/json-text.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import type { Reader } from "../json/reader.ts";
 import type { ApiRoute } from "./route.ts";
 

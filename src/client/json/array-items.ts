@@ -1,6 +1,6 @@
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { parseExactJson } from "./exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 
 const defaultItemBytesMax = 64 * 1024 * 1024;
 const [space, quote, comma, backslash] = [0x20, 0x22, 0x2c, 0x5c];

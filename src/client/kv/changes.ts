@@ -5,7 +5,7 @@
 import * as wireResponses from "../../wire/api/responses.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { markCounters } from "./counter-marks.ts";
 import { kvDelete, kvPut, toPair, type KvPair, type WithheldItem } from "./kv.ts";

@@ -3,7 +3,7 @@ import * as wireKvHistory from "../../wire/kv/history.ts";
 import { call, send } from "../http/api.ts";
 import { UnsupportedError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { flag, instant } from "../json/reader.ts";
 import { toList, toRecord } from "../json/shape.ts";
 import { pickOf } from "../json/derive.ts";

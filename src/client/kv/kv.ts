@@ -9,7 +9,7 @@ import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { ClientUseError } from "../http/errors.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import {
   readQuery,
   readRequest,

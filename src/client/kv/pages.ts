@@ -1,6 +1,6 @@
 /** Paginated KV listing: a folder may hold a hundred thousand keys. */
 import * as wireKv from "../../wire/kv/structs.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import {
   readQuery,
   readRequest,

@@ -1,7 +1,7 @@
 /** Reads ranges of keys, and keys at an earlier index. Rejects if the agent ignores these parameters. */
 import { ClientUseError } from "../http/errors.ts";
 import { readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { textListField, toList } from "../json/shape.ts";
 import { requestKey, toPair, type KeyReadOptions, type KvPair } from "./kv.ts";
 

@@ -1,5 +1,5 @@
 /** Substring search over keys. */
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { readQuery, readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { kvKeys } from "./kv.ts";
 import { kvCount } from "./pages.ts";

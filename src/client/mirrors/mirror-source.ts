@@ -25,7 +25,7 @@ import { renderExchangeFailure } from "../http/transport-text.ts";
 import type { HttpTransport, TransportOpener } from "../http/transport.ts";
 import { forEachArrayItem } from "../json/array-items.ts";
 import { readerOf } from "../json/derive.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { toRecord } from "../json/shape.ts";
 import { endOf, streamWithResume, toChange } from "../watch/follow.ts";
 import { requestKey, toPair } from "../kv/kv.ts";

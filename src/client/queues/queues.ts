@@ -9,7 +9,7 @@ import { readText, type HttpClient, type Reading, type ReadOptions } from "../ht
 import { readPage, type Page, type PageOptions } from "../http/indexed-read.ts";
 import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { flag, instant, listOf, maybe, number, text, type Read, type Reader } from "../json/reader.ts";
 import { durationParameter } from "../http/duration-parameter.ts";
 import { requiringQueues } from "./support.ts";

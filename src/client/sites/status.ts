@@ -15,7 +15,7 @@ import { readText, type HttpClient } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { lagMsOf, listMirrors } from "../mirrors/mirrors.ts";
 import { readBackup, readMeshRoots } from "../operator/safeguards.ts";
 import { statusLeader } from "../operator/status.ts";

@@ -19,7 +19,7 @@ import type { RawRecord } from "../../wire/snapshot/record-splitter.ts";
 import { recordTypeName } from "../../wire/snapshot/record-types.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import type { JsonRecord } from "../json/shape.ts";
 import { without } from "./fields.ts";
 

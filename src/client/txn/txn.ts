@@ -2,7 +2,7 @@
 import * as wireTxn from "../../wire/txn/structs.ts";
 import { StatusError } from "../http/errors.ts";
 import { readRequest, readText, type HttpClient, type ReadOptions } from "../http/http-client.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { listOf } from "../json/reader.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";

@@ -10,7 +10,7 @@ import type { BaseClock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { TransportError } from "../http/errors.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { RequestTimeout } from "../http/request-timeout.ts";
 import { Retry, type WatchRetry, type TransientFailure } from "../http/retry.ts";

@@ -13,7 +13,7 @@ import {
   userEventShape,
 } from "../go/api-shapes.ts";
 import { ClientUseError } from "../http/errors.ts";
-import { parseExactJson } from "../json/exact-json.ts";
+import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { renderGoJson, type GoJson } from "../go/go-json.ts";
 import { goList, goMap, goText, shapeGo, type GoShape } from "../go/go-shape.ts";
 import { readText, type ApiReply, type HttpClient } from "../http/http-client.ts";

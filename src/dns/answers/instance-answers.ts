@@ -3,7 +3,13 @@ import type { Clock } from "../../lib/clock.ts";
 import { dnsType, rcode, type DnsRecord } from "../../wire/dns/message.ts";
 import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import type { LookupResult } from "./answers.ts";
-import { instanceRecords, nodeMetaRecords, portOf, targetOf, type RecordContext } from "./records.ts";
+import {
+  instanceRecords,
+  nodeMetaRecords,
+  serviceRecordKey,
+  targetOf,
+  type RecordContext,
+} from "./records.ts";
 
 export interface SelectionOptions {
   /** Maximum number of answers to build; more would be trimmed. */
@@ -79,7 +85,7 @@ async function serviceRecords(
     if ((count += 1) % instancesPerStep === 0) await choosing.clock.slicer.checkpoint();
     const node = instance.Node;
     if (node === null) continue;
-    const key = `${node.Node}:${instance.Service?.Address ?? ""}:${portOf(context, instance)}`;
+    const key = serviceRecordKey(context, instance);
     if (seen.has(key)) continue;
     seen.add(key);
     const target = targetOf(context, instance);

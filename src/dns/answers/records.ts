@@ -3,8 +3,15 @@ import { toHex } from "../../lib/bytes/hex-text.ts";
 import type { CheckServiceNode, Node } from "../../wire/structs/catalog.ts";
 import { dnsType, type DnsRecord } from "../../wire/dns/message.ts";
 import { fullName, isEncodable } from "../../wire/dns/name.ts";
-import { chooseAddress, familyOf, recordAddress, type RecordAddress } from "../address.ts";
+import { familyOf, recordAddress, type RecordAddress } from "../address.ts";
 import { domainOf, type DnsSettings } from "../settings.ts";
+import {
+  chooseNodeAddress,
+  chooseServiceAddress,
+  usesWan,
+  wanPort,
+  type AddressView,
+} from "../../wire/summaries/addresses.ts";
 
 /** Parameters shared by all records of one response. */
 export interface RecordContext {
@@ -61,23 +68,13 @@ export function addressRecord(
 
 /** Returns the node's address for this query, or "" if it has none. */
 export function nodeAddress(context: RecordContext, node: Node): string {
-  return chooseAddress({
-    address: node.Address,
-    tagged: (tag) => node.TaggedAddresses?.[tag],
-    wan: isWan(context, node.Datacenter),
-    family: familyOf(context.questionType),
-  });
+  return chooseNodeAddress(node, viewOf(context, node.Datacenter));
 }
 
 export function targetOf(context: RecordContext, instance: CheckServiceNode): InstanceTarget {
   const { Node: node, Service: service } = instance;
   if (node === null || service === null) return { kind: "none" };
-  const chosen = chooseAddress({
-    address: service.Address,
-    tagged: (tag) => service.TaggedAddresses?.[tag]?.Address,
-    wan: isWan(context, context.datacenter),
-    family: familyOf(context.questionType),
-  });
+  const chosen = chooseServiceAddress(service, viewOf(context, context.datacenter));
   const ofNode = nodeAddress(context, node);
   if (chosen === "" && ofNode === "") return { kind: "none" };
   const nodeIp = recordAddress(ofNode);
@@ -146,9 +143,16 @@ function serviceRecord(context: RecordContext, instance: CheckServiceNode, targe
 }
 
 /** Returns the service port, translated to the WAN port where applicable. */
-export function portOf(context: RecordContext, { Service: service }: CheckServiceNode): number {
-  const wide = isWan(context, context.datacenter) ? service?.TaggedAddresses?.["wan"]?.Port : undefined;
-  return wide === undefined || wide === 0 ? (service?.Port ?? 0) : wide;
+function portOf({ settings, datacenter }: RecordContext, { Service: service }: CheckServiceNode): number {
+  if (service === null) return 0;
+  return usesWan(settings, datacenter) ? wanPort(service) : service.Port;
+}
+
+/** Returns a key that instances with the same SRV target and port on one node share. */
+export function serviceRecordKey(context: RecordContext, instance: CheckServiceNode): string {
+  const { Node: node, Service: service } = instance;
+  const address = service === null ? "" : chooseServiceAddress(service, viewOf(context, context.datacenter));
+  return `${node?.Node ?? ""}:${address}:${portOf(context, instance)}`;
 }
 
 function weightOf({ Service: service, Checks: checks }: CheckServiceNode): number {
@@ -186,6 +190,6 @@ function attribute(key: string, value: string): string {
   return `${spaced}=${value.replaceAll("`", "``")}`;
 }
 
-function isWan({ settings }: RecordContext, datacenter: string): boolean {
-  return settings.translateWanAddrs && settings.datacenter !== datacenter;
+function viewOf({ settings, questionType }: RecordContext, datacenter: string): AddressView {
+  return { wan: usesWan(settings, datacenter), family: familyOf(questionType) };
 }

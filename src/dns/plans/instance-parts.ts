@@ -8,7 +8,7 @@ import type { MaybeSliced, SlicedWork } from "../../lib/async/sliced-work.ts";
 import { dnsType } from "../../wire/dns/message.ts";
 import type { NameTable } from "./prepared-names.ts";
 import { prepareRecord, type PreparedRecord } from "./prepared-records.ts";
-import { instanceRecords, nodeMetaRecords, portOf, targetOf } from "../answers/records.ts";
+import { instanceRecords, nodeMetaRecords, serviceRecordKey, targetOf } from "../answers/records.ts";
 import type { Choice } from "./answer-dependencies.ts";
 
 /** The records that one instance contributes. */
@@ -118,9 +118,7 @@ export class InstanceParts {
     if (answer === undefined || target.kind === "none") return "none";
     const isService = context.questionType === dnsType.SRV;
     const metas = isService ? nodeMetaRecords(context, node) : [];
-    const same = isService
-      ? `${node.Node}:${instance.Service?.Address ?? ""}:${portOf(context, instance)}`
-      : target.address.bytes.join(".");
+    const same = isService ? serviceRecordKey(context, instance) : target.address.bytes.join(".");
     const prepared = prepareRecord(this.#names, answer);
     const extras = [...additional, ...metas].map((record) => prepareRecord(this.#names, record));
     const bytesMin = extras.reduce((sum, extra) => sum + extra.bytesMin, prepared.bytesMin);

@@ -186,7 +186,7 @@ function makeCores(
     ...(check === undefined ? {} : { check }),
     isEncrypted,
     resolveNameConflicts: options.resolveNameConflicts,
-    coordinates: options.coordinates ?? true,
+    coordinates: true,
     ...(snapshot === undefined ? {} : { snapshot }),
   });
   const host = options.advertiseHost ?? options.bind.host;

@@ -40,8 +40,6 @@ export interface GossipNodeOptions {
   readonly compression: boolean;
   /** CIDR allowlist for members; absent allows all. */
   readonly allowedNetworks?: readonly IpNetwork[] | undefined;
-  /** Enables network coordinates. Defaults to true. */
-  readonly coordinates?: boolean | undefined;
   /** Rejoins after a restart even if this node had left. */
   readonly rejoinAfterLeave: boolean;
 }

@@ -198,7 +198,7 @@ async function* logLines(
 }
 
 async function join(agent: Agent, request: RoutedRequest): Promise<HttpResponse> {
-  const wan = request.query.get("wan") === "1";
+  const wan = request.query.get("wan") !== "";
   await asServerError(() => agent.host.join(pathSuffix(request), { wan }));
   return done();
 }

@@ -22,6 +22,7 @@ import { Addressed } from "../namespaces/tenancy.ts";
 import { forEachSliced, mapSliced } from "../../lib/async/sliced-work.ts";
 import { jsonSliced } from "../../wire/schema/json-sliced.ts";
 import { renderOnce } from "../rendering.ts";
+import { translateNode, translateService, usesWan } from "../../wire/summaries/addresses.ts";
 
 const Services = map(list(str));
 
@@ -99,7 +100,8 @@ async function services(request: RoutedRequest, context: HttpContext): Promise<H
   });
 }
 
-function withTags(service: NodeService): NodeService {
+function showService(stored: NodeService, isWan: boolean): NodeService {
+  const service = isWan ? translateService(stored) : stored;
   return service.Tags === null ? { ...service, Tags: [] } : service;
 }
 
@@ -114,10 +116,15 @@ async function node(request: RoutedRequest, context: HttpContext): Promise<HttpR
   const found = reply.NodeServices;
   const headers = metaHeaders(reply);
   if (found === null) return jsonResponse(request, "null", headers);
-  const { Node, Services: byId } = found;
+  const { Node: owner, Services: byId } = found;
+  const isWan = usesWan(context, args.Datacenter);
+  const Node = isWan && owner !== null ? translateNode(owner) : owner;
   const shown = emptyRecord<NodeService>();
   await context.slicer.run(
-    forEachSliced(Object.keys(byId ?? {}), (id) => (shown[id] = withTags(byId?.[id] as NodeService))),
+    forEachSliced(
+      Object.keys(byId ?? {}),
+      (id) => (shown[id] = showService(byId?.[id] as NodeService, isWan)),
+    ),
   );
   return valueResponse(request, [NodeServices, { Node, Services: shown }], headers);
 }
@@ -128,10 +135,12 @@ async function nodeServices(request: RoutedRequest, context: HttpContext): Promi
   const Node = requiredPathName(request, "Missing node name");
   const args = { ...params, ...peerOf(request), Node, MergeCentralConfig };
   const reply = await callServer(request, context, { method: methods.catalogNodeServiceList, args });
-  const { Node: owner, Services: rows } = reply.NodeServices;
+  const { Node: stored, Services: rows } = reply.NodeServices;
+  const isWan = usesWan(context, args.Datacenter);
+  const owner = isWan && stored !== null ? translateNode(stored) : stored;
   // With a filter, an empty result is a list instead of null.
   const isNone = rows === null || (rows.length === 0 && args.Filter === "");
-  const shown = isNone ? null : await context.slicer.run(mapSliced(rows, withTags));
+  const shown = isNone ? null : await context.slicer.run(mapSliced(rows, (row) => showService(row, isWan)));
   return valueResponse(request, [NodeServiceList, { Node: owner, Services: shown }], metaHeaders(reply));
 }
 

@@ -47,6 +47,8 @@ const requireCoordinates: Guard = (_, handle) => (request, context) => {
 
 async function parseUpdate(request: RoutedRequest): Promise<Partial<typeof CoordinateUpdateRequest.zero>> {
   const { Datacenter: _, Token: __, ...update } = await parseCoordinateUpdate(request);
+  // A leader of Consul 1.16 panics on an update without a coordinate.
+  if (update.Coord === null) throw new HttpError(400, "invalid coordinate: Coord is missing");
   return update;
 }
 

@@ -14,6 +14,7 @@ import { metaHeaders } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { renderOnce } from "../rendering.ts";
+import { translateInstance, usesWan } from "../../wire/summaries/addresses.ts";
 
 type InstanceKind = "service" | "connect" | "ingress";
 
@@ -45,12 +46,13 @@ async function instances(
         selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
       )
     : undefined;
+  const isWan = usesWan(context, args.Datacenter);
   return listResponse(request, context, {
     shared,
     variant: (passing ? "passing" : "all") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
     rows: () => usable ?? shared,
-    write: (writer, row) => codec.writeJson(writer, withLists(row)),
+    write: (writer, row) => codec.writeJson(writer, withLists(isWan ? translateInstance(row) : row)),
     cursorOf: instanceCursor,
   });
 }

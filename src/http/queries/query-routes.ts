@@ -1,6 +1,7 @@
 /** `/v1/query`: prepared queries. Messages, statuses and headers match Consul. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
+import { mapSliced } from "../../lib/async/sliced-work.ts";
 import { parseGoBool } from "../../lib/go/bool.ts";
 import { parseIp, renderIp } from "../../lib/ip.ts";
 import { preparedQueryCache } from "../../wire/rpc/cache-types.ts";
@@ -24,6 +25,7 @@ import { HttpError, type HttpContext, type HttpResponse, type Route, type Routed
 import { floorHeader } from "../catalog/floor-header.ts";
 import { enclosedListResponse, piecedRowsMin } from "../list-response.ts";
 import { CheckServiceNode } from "../../wire/structs/catalog.ts";
+import { translateInstance, usesWan } from "../../wire/summaries/addresses.ts";
 
 const nodesMember = '"Nodes":';
 
@@ -38,10 +40,13 @@ async function execute(request: RoutedRequest, context: HttpContext): Promise<Ht
   const { reply, cacheHeaders } = args.UseCache
     ? await callCached(request, context, { type: preparedQueryCache, args })
     : { reply: await executeOnServer(request, context, args), cacheHeaders: {} };
+  const nodes = reply.Nodes ?? [];
   // A reply from another datacenter has no consistency level.
   const shown = {
     ...reply,
-    Nodes: reply.Nodes ?? [],
+    Nodes: usesWan(context, reply.Datacenter)
+      ? await context.slicer.run(mapSliced(nodes, translateInstance))
+      : nodes,
     ConsistencyLevel: reply.ConsistencyLevel || consistencyOf(args),
   };
   const headers = { ...metaHeaders(shown), ...cacheHeaders, ...floorHeader(reply.HealthFloor) };

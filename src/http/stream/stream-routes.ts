@@ -25,8 +25,10 @@ import { sseHeaders } from "./sse.ts";
 import { parsePosition, type StreamPosition } from "./stream-position.ts";
 import { readStream, type SourceReply } from "./stream-source.ts";
 import { renderError, StreamSubscriber } from "./stream-subscriber.ts";
+import { translateEvents } from "./stream-translation.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
+import { usesWan } from "../../wire/summaries/addresses.ts";
 
 /** Longer than the heartbeat timeout of Raft, for a server that goes on naming a lost leader. */
 const defaultMaxStaleNs = 15 * secondNs;
@@ -45,8 +47,12 @@ async function stream(agent: Agent, request: RoutedRequest, context: HttpContext
   const changesOnly = request.query.has("changes");
   const base = StreamRequest.make({ ...modeOf(request, context), Topics: topics, ChangesOnly: changesOnly });
   const source = { context, clock: agent.clock, signal: request.signal };
-  const read = (options: Partial<StreamRequest>): Promise<SourceReply> =>
-    readStream(source, { ...base, ...options });
+  const isWan = usesWan(context, base.Datacenter);
+  const read = (options: Partial<StreamRequest>): Promise<SourceReply> => {
+    const reading = readStream(source, { ...base, ...options });
+    // Another datacenter's snapshot has no further chunks.
+    return isWan ? reading.then((reply) => context.slicer.run(translateEvents(reply))) : reading;
+  };
   const authorizer = async (): Promise<Authorizer> => requestAuthorizer(agent, request);
   const subscriber = new StreamSubscriber({
     renderings: context.renderings,

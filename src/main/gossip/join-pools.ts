@@ -60,7 +60,9 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
       deps,
       {
         addresses: wan === undefined ? [] : isFederated ? federationJoin(config) : join.retryWan,
-        intervalMs: isFederated ? join.primaryGatewaysIntervalMs : join.retryWanIntervalMs,
+        intervalMs: isFederated
+          ? Math.min(join.primaryGatewaysIntervalMs, join.retryWanIntervalMs)
+          : join.retryWanIntervalMs,
         attemptsMax: join.retryWanAttemptsMax,
         find,
         join: (addresses) =>

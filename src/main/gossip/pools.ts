@@ -142,7 +142,6 @@ async function openPool(deps: PoolDeps, plan: PoolPlan): Promise<GossipNode> {
       label: "",
       compression: true,
       allowedNetworks: networks(settings),
-      coordinates: config.coordinates,
       rejoinAfterLeave: config.join.rejoinAfterLeave,
     },
     {

@@ -45,7 +45,7 @@ export interface DnsService {
 export async function openDns(deps: DnsDeps): Promise<DnsService> {
   const log = deps.log.named("dns");
   const common = { net: deps.net, clock: deps.clock, log };
-  let settings = dnsSettings(deps.config);
+  let settings = dnsSettings(deps.config, deps.config.dns);
   const rpc = new CachedRpc(deps.rpc, deps.cache, () => settings);
   const recursors = new Recursors({ ...common, random: (limit) => deps.random(limit) });
   const sources = new KeyedBuckets(deps.config.limits.dnsRatePerClient);
@@ -83,21 +83,27 @@ export async function openDns(deps: DnsDeps): Promise<DnsService> {
     throw error;
   }
   return {
-    // Domains are not reloaded, because resolvers keep forwarding the original ones.
     reload: (config) => {
       sources.configure(config.limits.dnsRatePerClient);
-      const { domain, altDomain } = settings;
-      settings = { ...dnsSettings(config), domain, altDomain };
+      settings = dnsSettings(deps.config, config.dns);
     },
     ask: (question, client, token) => callers.ask(question, client, deps.config.acl.enabled ? token : ""),
     close: () => server.close(),
   };
 }
 
-function dnsSettings(config: Config): DnsSettings {
-  const { dns, datacenter, nodeName, translateWanAddrs } = config;
-  const altDomain = dns.altDomain === undefined ? undefined : zoneName(dns.altDomain);
-  return { ...dns, domain: zoneName(dns.domain), altDomain, datacenter, nodeName, translateWanAddrs };
+/** Domains are not reloaded, because resolvers keep forwarding the original ones. */
+function dnsSettings(started: Config, current: Config["dns"]): DnsSettings {
+  const { dns, datacenter, nodeName, translateWanAddrs } = started;
+  return {
+    ...current,
+    allowStale: current.allowStale || current.useCache,
+    domain: zoneName(dns.domain),
+    altDomain: dns.altDomain === undefined ? undefined : zoneName(dns.altDomain),
+    datacenter,
+    nodeName,
+    translateWanAddrs,
+  };
 }
 
 /** Returns the DNS domains without a trailing dot. */

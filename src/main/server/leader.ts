@@ -105,7 +105,7 @@ export function runLeader(
       await maintenance.start();
       await initializeAutopilot({ consensus, scope: store }, context.initialAutopilot);
       autopilot.enableReconciliation();
-      await publishOrigin({ server: context, scope: store });
+      if (deps.config.coordinates) await publishOrigin({ server: context, scope: store });
       await writeBootstrapEntries(context, configEntries, log);
       await (context.replicationGuard?.initialize() ?? resetProvenance(consensus, store));
       for (const work of background) work.start();

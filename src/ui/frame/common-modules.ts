@@ -4,7 +4,7 @@
  */
 import "../../client/agent/agent.ts";
 import "../../client/catalog/removal.ts";
-import "../../client/json/exact-json.ts";
+import "../../lib/text/exact-json.ts";
 import "../../lib/duration.ts";
 import "../../lib/go/duration.ts";
 import "../data/sources/health.ts";

@@ -73,6 +73,7 @@ import {
 } from "../rpc/methods.ts";
 import { catalogServiceCache } from "../rpc/cache-types.ts";
 import { withTags } from "../summaries/lists.ts";
+import { translateNode, translateServiceNode } from "../summaries/addresses.ts";
 
 const both = ["node:read", "service:read"] as const;
 const instances = {
@@ -100,6 +101,7 @@ const instanceList = {
   reply: "ServiceNodes",
   list: {
     cursor: (row: ServiceNode) => [row.Node, row.ServiceName, row.ServiceID],
+    translate: translateServiceNode,
     // Clients expect empty lists and maps where the store has null.
     show: (row: ServiceNode): ServiceNode => ({
       ...row,
@@ -155,7 +157,7 @@ export const catalogApi = area(
         response: list(Node),
         ...discovery,
         reply: "Nodes",
-        list: { cursor: (node: Node) => [node.Node] },
+        list: { cursor: (node: Node) => [node.Node], translate: translateNode },
       }),
     },
     "/v1/catalog/services": {

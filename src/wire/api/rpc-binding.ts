@@ -39,6 +39,8 @@ export interface ListOutput<Row> {
   readonly cursor: (row: Row) => readonly string[];
   /** Converts a stored row to the one that clients get. */
   readonly show?: (row: Row) => Row;
+  /** Applies `translate_wan_addrs` to a row of another datacenter. */
+  readonly translate?: (row: Row) => Row;
   /** Renders the rows with this codec if the request has the flag. */
   readonly variant?: { readonly flag: string; readonly codec: Codec<Row> };
 }

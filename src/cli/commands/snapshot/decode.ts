@@ -1,5 +1,5 @@
 /** Prints the records of a snapshot, without an agent. */
-import { parseExactJson } from "../../../client/json/exact-json.ts";
+import { parseExactJson } from "../../../lib/text/exact-json.ts";
 import { snapshotMetaJson } from "../../../client/operator/snapshot-archive.ts";
 import { SnapshotDecoder, type RecordJson } from "../../../client/operator/snapshot-records.ts";
 import { redacted } from "../../../config/redact.ts";

@@ -1,7 +1,7 @@
 /** The finished roll-outs to a prefix at one site, in the key `_rollouts/PREFIX/.history`. It holds no values. */
 import { recordsRoot } from "../../../domain/rollouts.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import { parseExactJson } from "../../json/exact-json.ts";
+import { parseExactJson } from "../../../lib/text/exact-json.ts";
 import { flag, listOf, number, objectOf, text, type Read } from "../../json/reader.ts";
 import type { KvOperation } from "../../kv/batch.ts";
 import { kvGet } from "../../kv/kv.ts";

@@ -14,7 +14,7 @@ import { DecodeError } from "../../../lib/errors.ts";
 import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
 import { ClientUseError, StatusError } from "../../http/errors.ts";
 import type { HttpClient } from "../../http/http-client.ts";
-import { parseExactJson } from "../../json/exact-json.ts";
+import { parseExactJson } from "../../../lib/text/exact-json.ts";
 import { bigInteger, flag, listOf, number, objectOf, text, type Read } from "../../json/reader.ts";
 import { commitKv, type KvOperation } from "../../kv/batch.ts";
 import { kvPurge } from "../../kv/history.ts";
