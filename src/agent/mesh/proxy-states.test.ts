@@ -257,3 +257,10 @@ test("omits data that the token cannot read, and logs that once", async () => {
   await world.next(reader);
   expect(world.warnings).toEqual(["Permission denied: db"]);
 });
+
+test("an upstream's instances come from its datacenter", async () => {
+  const Upstreams = [Upstream.make({ DestinationName: "db", Datacenter: "dc2", LocalBindPort: 9191 })];
+  world.register({ ...sidecar, Proxy: { ...sidecar.Proxy, Upstreams } });
+  world.servers.handle(healthServiceNodes, ({ Datacenter }) => ({ Nodes: [instance(Datacenter)] }));
+  expect(addressesOf(await world.next(world.watch()))).toEqual(["dc2"]);
+});
