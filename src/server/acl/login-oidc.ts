@@ -52,6 +52,8 @@ export class OidcValidator implements Validator {
   readonly #signer: AssertionSigner | undefined;
   /** The client secret or the assertion's key, which also seals the state. */
   readonly #secret: string;
+  /** Overrides discovery once the provider has accepted the other authentication method. */
+  #sendsSecretInBody: boolean | undefined;
 
   /** Throws `LoginError` for an invalid `Config`. */
   constructor(deps: LoginDeps, name: string, config: JsonObject | null) {
@@ -129,12 +131,33 @@ export class OidcValidator implements Validator {
   }
 
   /** Exchanges the authorization code for tokens. */
-  async #exchange(code: string, { redirectUri, verifier }: LoginState): Promise<JsonObject> {
+  async #exchange(code: string, state: LoginState): Promise<JsonObject> {
+    const isInBody = this.#sendsSecretInBody ?? (await this.#provider.facts()).takesSecretInBody;
+    const { status, body } = await this.#requestTokens(code, state, isInBody);
+    const found = jsonObject(body);
+    if (status === 200) return found;
+    // Discovery lists the provider's authentication methods, but not the one that this client is registered for.
+    if (this.#signer === undefined && found["error"] !== "invalid_grant") {
+      const retried = await this.#requestTokens(code, state, !isInBody);
+      // A provider may have spent the code on the first attempt. The next login then succeeds.
+      const tokens = jsonObject(retried.body);
+      if (retried.status === 200 || tokens["error"] === "invalid_grant") this.#sendsSecretInBody = !isInBody;
+      if (retried.status === 200) return tokens;
+    }
+    const cause = [found["error"], found["error_description"]].filter((one) => typeof one === "string");
+    throw new LoginError(`the provider returned status ${status} ${cause.join(": ")}`.trimEnd());
+  }
+
+  async #requestTokens(
+    code: string,
+    { redirectUri, verifier }: LoginState,
+    isSecretInBody: boolean,
+  ): Promise<LoginReply> {
     const { OIDCClientID: id, OIDCClientSecret: secret, OIDCClientUsePKCE } = this.#settings;
-    const { tokenUrl, takesSecretInBody } = await this.#provider.facts();
+    const { tokenUrl } = await this.#provider.facts();
     const inBody =
       this.#signer?.fields(this.#deps.clock.wallMs()) ??
-      (takesSecretInBody ? { client_id: id, client_secret: secret } : undefined);
+      (isSecretInBody ? { client_id: id, client_secret: secret } : undefined);
     const form = new URLSearchParams({
       grant_type: "authorization_code",
       code,
@@ -143,7 +166,7 @@ export class OidcValidator implements Validator {
       ...inBody,
     });
     const credentials = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`);
-    const reply = await this.#send({
+    return this.#send({
       method: "POST",
       url: tokenUrl,
       headers: {
@@ -153,10 +176,6 @@ export class OidcValidator implements Validator {
       },
       body: form.toString(),
     });
-    const found = jsonObject(reply.body);
-    if (reply.status === 200) return found;
-    const cause = [found["error"], found["error_description"]].filter((one) => typeof one === "string");
-    throw new LoginError(`the provider returned status ${reply.status} ${cause.join(": ")}`.trimEnd());
   }
 
   async #identityOf(tokens: JsonObject, { nonce }: LoginState): Promise<Identity> {

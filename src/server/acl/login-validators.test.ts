@@ -222,6 +222,13 @@ test("oidc: accepts the unset fields of newer Go clients, and can turn PKCE off"
   expect(await logIn(provider, { OIDCClientUsePKCE: false })).toBe("ann");
 });
 
+test("oidc: sends the secret in the body if the provider refuses it in the header", async () => {
+  using provider = new MockOidcProvider();
+  provider.takesSecretInBody = true;
+  expect(await logIn(provider, {})).toBe("ann");
+  expect(await rejection(logIn(provider, { OIDCClientSecret: "wrong" }))).toThrow("invalid_client");
+});
+
 test("oidc: a client assertion replaces the secret", async () => {
   using provider = new MockOidcProvider();
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 1024 });

@@ -28,6 +28,8 @@ export class MockOidcProvider implements Disposable {
   clientKey: KeyObject | undefined;
   /** If false, the provider rejects the parameters of PKCE. */
   hasPkce = true;
+  /** If true, the client is registered for `client_secret_post`. */
+  takesSecretInBody = false;
   readonly #granted = new Map<string, Granted>();
   readonly #accessTokens = new Set<string>();
   readonly #server = Bun.serve({
@@ -108,6 +110,7 @@ export class MockOidcProvider implements Disposable {
 
   #isClient(authorization: string | null, form: URLSearchParams): boolean {
     const { clientId, clientSecret, clientKey } = this;
+    if (this.takesSecretInBody) return authorization === null && form.get("client_secret") === clientSecret;
     const basic = `${encodeURIComponent(clientId)}:${encodeURIComponent(clientSecret)}`;
     if (clientKey === undefined) return authorization === `Basic ${Buffer.from(basic).toString("base64")}`;
     const [header, body = "", signature = ""] = (form.get("client_assertion") ?? "").split(".");
