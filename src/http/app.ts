@@ -8,7 +8,7 @@ import { legacyAclAdvice } from "./acl/legacy-routes.ts";
 import { errorResponseParts } from "./errors/status.ts";
 import * as codes from "../domain/errors/codes.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
-import { displayText, utf8ByteString } from "../lib/bytes/byte-string.ts";
+import { displayText } from "../lib/bytes/byte-string.ts";
 import { withMaxStale } from "../wire/rpc/max-stale.ts";
 import type { Clock } from "../lib/clock.ts";
 import { measuredRoutes } from "./agent/measured-routes.ts";
@@ -44,6 +44,7 @@ import { ParkedQueries, type QueryTimes } from "./scheduling/parked-queries.ts";
 import { RequestJob } from "./scheduling/request-job.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import { HttpTracer } from "./load/http-tracer.ts";
+import { prefixMatcher, warnOfOpenKeyRoutes } from "./guards/blocked-endpoints.ts";
 
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 const plainAscii = /^[!-$&-~]*$/;
@@ -100,6 +101,7 @@ export function createApp(options: AppOptions): App {
   const renderings = new Renderings(options.retention ?? new Retention(), options);
   const slicer = (options.context.clock ?? clock)?.slicer ?? untimedSlicer();
   const isBlocked = prefixMatcher(options.blockedEndpoints);
+  warnOfOpenKeyRoutes(options.blockedEndpoints, options.context.log);
   const rpc = withMaxStale(options.context.rpc);
   const context = { clock, ...options.context, rpc, renderings, slicer, isBlocked };
   const retained = new RetainedResponses({ ...options, context });
@@ -144,18 +146,6 @@ export function createApp(options: AppOptions): App {
     const response = settled(route.isRetainable === true ? share : handle, { complete, failed });
     job.trace?.endStep();
     return response;
-  };
-}
-
-/** Tests a path both as it was sent and decoded: handlers decode it, and a prefix may be written in either form. */
-function prefixMatcher(prefixes: readonly string[]): (path: string) => boolean {
-  if (prefixes.length === 0) return () => false;
-  const bytePrefixes = prefixes.flatMap((one) => [utf8ByteString(one), decodePath(one)]);
-  return (path) => {
-    const decoded = decodePath(path);
-    return (
-      prefixes.some((one) => path.startsWith(one)) || bytePrefixes.some((one) => decoded.startsWith(one))
-    );
   };
 }
 

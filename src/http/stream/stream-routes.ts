@@ -27,8 +27,16 @@ import { readStream, type SourceReply } from "./stream-source.ts";
 import { renderError, StreamSubscriber } from "./stream-subscriber.ts";
 import { translateEvents } from "./stream-translation.ts";
 import { routesOf } from "../table-routes.ts";
-import { HttpError, type HttpContext, type HttpResponse, type Route, type RoutedRequest } from "../types.ts";
 import { usesWan } from "../../wire/summaries/addresses.ts";
+import {
+  blockedText,
+  HttpError,
+  type HttpContext,
+  type HttpResponse,
+  type Route,
+  type RoutedRequest,
+} from "../types.ts";
+import { pathsOfTopic } from "./topic-routes.ts";
 
 /** Longer than the heartbeat timeout of Raft, for a server that goes on naming a lost leader. */
 const defaultMaxStaleNs = 15 * secondNs;
@@ -42,6 +50,8 @@ export function createStreamRoutes(agent: Agent): readonly Route[] {
 async function stream(agent: Agent, request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
   const all = request.query.all("topic").filter((topic) => topic !== "");
   if (all.length === 0) throw new HttpError(codes.missingTopic.status, codes.missingTopic.text);
+  if (all.some((topic) => pathsOfTopic(topic).some((path) => context.isBlocked?.(path) === true)))
+    throw new HttpError(403, blockedText);
   const names = all.filter(isEvents).map((topic) => topic.slice("events:".length));
   const topics = all.filter((topic) => !isEvents(topic)).map(utf8ByteString);
   const changesOnly = request.query.has("changes");
