@@ -64,6 +64,7 @@ function toGrpcError(error: unknown, fallback: "unauthenticated" | "internal"): 
   if (hasCode(error, codes.aclDisabled, codes.tokenReplicationOff))
     return new GrpcError("failedPrecondition", reason);
   // Leave these to the default status mapping, for example "no leader".
-  if (error instanceof PermissionDeniedError || mayRetry(error, false)) return error;
+  if (error instanceof PermissionDeniedError || mayRetry(error, false) || hasCode(error, codes.tryLater))
+    return error;
   return new GrpcError(fallback, reason);
 }

@@ -107,7 +107,7 @@ async function validateCsr(csr: string): Promise<void> {
 
 function throwSignError(error: unknown): never {
   const reason = messageOf(error);
-  if (error instanceof PermissionDeniedError) throw error;
+  if (error instanceof PermissionDeniedError || hasCode(reason, codes.tryLater)) throw error;
   if (hasCode(reason, codes.connectOff)) throw new GrpcError("failedPrecondition", codes.connectOff.text);
   if (hasCode(reason, codes.signRate)) throw new GrpcError("resourceExhausted", reason);
   if (hasCode(reason, codes.invalidCsr, codes.invalidSpiffeId))

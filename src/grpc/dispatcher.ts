@@ -1,4 +1,6 @@
 /** Dispatches gRPC calls to methods and maps errors to status codes. */
+import * as codes from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { MetricLabel, Metrics } from "../lib/metrics.ts";
@@ -72,5 +74,8 @@ function statusOf(error: unknown): number {
   if (error instanceof GrpcTooLongError) return grpcStatus.resourceExhausted;
   if (error instanceof GrpcCompressedError) return grpcStatus.unimplemented;
   if (error instanceof PermissionDeniedError) return grpcStatus.permissionDenied;
-  return mayRetry(error, true) ? grpcStatus.unavailable : grpcStatus.unknown;
+  if (hasCode(error, codes.tryOtherServer)) return grpcStatus.resourceExhausted;
+  return mayRetry(error, true) || hasCode(error, codes.tryLater)
+    ? grpcStatus.unavailable
+    : grpcStatus.unknown;
 }

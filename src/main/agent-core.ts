@@ -8,7 +8,7 @@ import type { XdsStreamLimiter } from "../mesh/xds-stream-limiter.ts";
 import type { SnapshotService } from "../rpc/service.ts";
 import type { QuorumService } from "../server/quorum/server-quorum.ts";
 import type { OutageSource } from "../ports/server-outage.ts";
-import type { Rpc } from "../wire/rpc/method.ts";
+import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
 
@@ -22,6 +22,8 @@ export interface FirstElection {
 /** Common interface of the server and client cores. */
 export interface AgentCore {
   readonly rpc: Rpc;
+  /** For gRPC services, which `admit` each call and then use an `rpc` without limits. Servers only. */
+  readonly admission?: { readonly admit: AdmitRequest; readonly rpc: Rpc };
   /** Clients only. */
   readonly outages?: OutageSource;
   readonly snapshots: SnapshotService;

@@ -3,6 +3,7 @@ import type { Config } from "../config/config.ts";
 import type { BucketOptions } from "../lib/async/token-bucket.ts";
 import type { CallTimeouts } from "../rpc/call-timeout.ts";
 import type { RequestLimits } from "../server/request-limits.ts";
+import { limit } from "../config/readers.ts";
 
 /** Archives are held in memory; larger ones are refused. */
 export const archiveBytesMax = 1024 * 1024 * 1024;
@@ -22,9 +23,14 @@ export function requestLimits({ limits }: Config): RequestLimits {
   };
 }
 
-/** Returns a client's rate limit on outgoing RPCs. */
+/** Returns a client's rate limit on outgoing RPCs. As in Consul, a rate or burst of 0 means the default. */
 export function callLimit({ limits }: Config): BucketOptions {
-  return { rate: limits.rpcRate, burst: limits.rpcMaxBurst };
+  return { rate: limit(limits.rpcRate), burst: limit(limits.rpcMaxBurst) ?? 1_000 };
+}
+
+/** Replaces a timeout of 0 or less, with which Consul sets none. */
+export function timeoutOrDayMs(configuredMs: number): number {
+  return limit(configuredMs) ?? 86_400_000;
 }
 
 /** RPC timeouts from the latest configuration. */
@@ -41,7 +47,7 @@ export class ConfiguredTimeouts implements CallTimeouts {
   }
 
   get rpcClientTimeoutMs(): number {
-    return this.#config.limits.rpcClientTimeoutMs;
+    return timeoutOrDayMs(this.#config.limits.rpcClientTimeoutMs);
   }
 
   get rpcHoldTimeoutMs(): number {
@@ -65,7 +71,7 @@ export function clientConnectionsMax({ limits }: Config): number {
 /** Returns `undefined` while an RPC rate limit of this agent must count each blocking query. */
 export function sharedQueryTimes(config: Config): CallTimeouts | undefined {
   const { rpcRate, requestLimitsMode } = config.limits;
-  return rpcRate === undefined && requestLimitsMode === "disabled"
+  return limit(rpcRate) === undefined && requestLimitsMode === "disabled"
     ? new ConfiguredTimeouts(config)
     : undefined;
 }

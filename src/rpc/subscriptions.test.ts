@@ -19,6 +19,7 @@ import type { GrpcCall } from "./grpc/grpc-call.ts";
 import { serveGrpcCall } from "./grpc/grpc-service.ts";
 import { refuseOthers, testService } from "./testing/kit.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
+import { tryOtherServer } from "../domain/errors/codes.ts";
 
 function requestBytes(o: {
   topic?: number;
@@ -143,6 +144,17 @@ async function events(call: TestCall, rpc: Rpc, revisionOf?: () => string): Prom
 }
 
 describe("a subscription", () => {
+  test("is refused beyond the server's read rate", async () => {
+    const call = new TestCall(encodeGrpcMessage(requestBytes({ named: "web" })));
+    const clock = new ManualClock();
+    const deps = { ...served([]), service: testService([]), others: refuseOthers, datacenter: "dc1" };
+    const admit = (): never => {
+      throw new Error(tryOtherServer.text);
+    };
+    await serveGrpcCall({ ...deps, admit, clock, log: silentLog }, call);
+    expect(call.events).toEqual([`end 8 ${tryOtherServer.text}`]);
+  });
+
   test("starts with a snapshot and continues with changes", async () => {
     const [a, b, c] = [instance("a"), instance("b"), instance("c")];
     const changed = { ...b, Checks: [HealthCheck.make({ Status: "critical" })] };

@@ -13,7 +13,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import type { RpcService } from "../rpc/service.ts";
 import { TokenBucket } from "../lib/async/token-bucket.ts";
 import { onlyWhile, retainOrCall } from "../wire/rpc/retained.ts";
-import type { RpcMethod } from "../wire/rpc/method.ts";
+import type { AdmitRequest } from "../wire/rpc/method.ts";
 
 /** A request exceeded a rate limit. Another server may serve it, unless it needs the leader. */
 export class RateLimitedError extends ProconsulError {
@@ -63,7 +63,7 @@ export class RequestLimiter {
   }
 
   /** Counts a request. Throws `RateLimitedError` if it must be rejected. */
-  admit({ name: method, rateClass }: RpcMethod<unknown, unknown>): void {
+  readonly admit: AdmitRequest = ({ name: method, rateClass }) => {
     if (!this.isOn) return;
     if (rateClass === "exempt" || this.#buckets[rateClass].take(this.#deps.clock.monotonicMs())) return;
     const { log, metrics } = this.#deps;
@@ -81,7 +81,7 @@ export class RequestLimiter {
     if (this.#mode !== "enforcing") return;
     const isLeadersWork = rateClass === "write" && this.#deps.isLeader();
     throw new RateLimitedError(isLeadersWork ? codes.tryLater.text : codes.tryOtherServer.text);
-  }
+  };
 }
 
 /** Wraps a service with rate limiting. While limits are on, the fast paths decline, so that `call` counts all. */

@@ -1,10 +1,12 @@
 /** HTTP request limits of a running agent, and their metrics. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
+import { GrpcClient } from "../support/grpc-client.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "limits-"));
 let agent: AgentProcess;
@@ -14,6 +16,7 @@ beforeAll(async () => {
   writeFileSync(
     config,
     `disable_kv_key_validation = false
+    limits { rpc_handshake_timeout = "200ms", grpc_max_conns_per_client = 1 }
     http_config {
       reject_kv_path_traversal = true
       block_endpoints      = ["/v1/catalog/nodes"]
@@ -115,7 +118,7 @@ test("overlapping trees in a transaction are limited", async () => {
   expect([await read(3), await read(40)]).toEqual([200, 409]);
 });
 
-test("request_limits apply to a server's own HTTP port", async () => {
+test("request_limits apply to a server's own HTTP and gRPC ports", async () => {
   const limits = 'limits { request_limits { mode = "enforcing", read_rate = 1, write_rate = 1 } }';
   await using limited = await startAgent(undefined, { extra: [`-hcl=${limits}`] });
   for (const [method, refusal] of [
@@ -127,4 +130,36 @@ test("request_limits apply to a server's own HTTP port", async () => {
       statuses.add((await fetch(`${limited.httpUrl}/v1/kv/a`, { method })).status);
     expect(statuses).toContain(refusal);
   }
+  using grpc = new GrpcClient(limited.grpcPort);
+  for (const [method, refusal] of [
+    ["dataplane.DataplaneService/GetSupportedDataplaneFeatures", "status 8: rate limit"],
+    ["serverdiscovery.ServerDiscoveryService/WatchServers", "status 8: rate limit"],
+    ["acl.ACLService/Login", "status 14: rate limit"],
+  ] as const) {
+    const calls = Array.from({ length: 20 }, () =>
+      grpc.call(`/hashicorp.consul.${method}`).then(() => "", String),
+    );
+    expect((await Promise.all(calls)).join()).toContain(refusal);
+  }
+  await grpc.call("/grpc.health.v1.Health/Check");
 }, 120_000);
+
+/** Opens silent connections, and resolves with the milliseconds until the agent closes one. */
+async function msUntilClose(port: number, count: number): Promise<number> {
+  const startMs = performance.now();
+  const sockets = Array.from({ length: count }, () => connect(port, "127.0.0.1").resume());
+  await new Promise((resolve) => {
+    for (const socket of sockets) socket.on("error", resolve).on("close", resolve);
+  });
+  for (const socket of sockets) socket.destroy();
+  return performance.now() - startMs;
+}
+
+test("the server port closes a silent connection in time", async () => {
+  const leader = (await (await fetch(`${agent.httpUrl}/v1/status/leader`)).json()) as string;
+  expect(await msUntilClose(Number(leader.split(":")[1]), 1)).toBeLessThan(4_900);
+});
+
+test("the gRPC port closes a client's excess connection", async () => {
+  expect(await msUntilClose(agent.grpcPort, 2)).toBeLessThan(4_900);
+});

@@ -41,7 +41,7 @@ export class AgentAccess implements Access {
 }
 
 /** Grants write on this agent and read on all nodes. */
-function recoveryAuthorizer(nodeName: string): Authorizer {
+export function recoveryAuthorizer(nodeName: string): Authorizer {
   const rules: RuleSet = {
     rules: [
       { resource: "agent", scope: "exact", name: nodeName, level: "write" },

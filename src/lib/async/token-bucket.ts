@@ -21,10 +21,10 @@ export class TokenBucket {
     this.#tokens = options.burst;
   }
 
-  /** Changes the limits. Existing tokens are kept, up to the new burst. */
+  /** Changes the limits. Existing tokens are kept, up to the new burst. A bucket that had no limit starts full. */
   configure(options: BucketOptions): void {
+    this.#tokens = this.#options.rate === undefined ? options.burst : Math.min(this.#tokens, options.burst);
     this.#options = options;
-    this.#tokens = Math.min(this.#tokens, options.burst);
   }
 
   /** Takes a token and returns false if none is left. `nowMs` is monotonic. */

@@ -41,6 +41,8 @@ import {
   type ListenerTlsRules,
 } from "../certificates/listener-certificate.ts";
 import { listenTarget, formatListenAddress } from "./http.ts";
+import { limitedGrpc } from "../../grpc/limited.ts";
+import type { AdmitRequest } from "../../wire/rpc/method.ts";
 
 export interface GrpcListenerDeps extends ListenerCertificateDeps {
   readonly clock: Clock;
@@ -54,6 +56,8 @@ export interface GrpcListenerDeps extends ListenerCertificateDeps {
   readonly peerStreams?: PeerStreamAcceptor;
   /** Resolves tokens. Absent if ACLs are disabled. */
   readonly access?: Access | undefined;
+  /** Absent on clients. xDS has a limit of its own, and health checks have none. */
+  readonly admit?: AdmitRequest;
   readonly answerDns: AnswerDns;
   /** Source of the xDS configuration. */
   readonly proxyStates: ProxyStates;
@@ -184,17 +188,17 @@ function openSessions(
 }
 
 /** Returns the services available to peer clusters. */
-function peerServicesOf({ rpc, peerStreams }: GrpcListenerDeps): readonly GrpcService[] {
-  return peerStreams === undefined ? [] : [peerStreamService(rpc, peerStreams)];
+function peerServicesOf({ rpc, peerStreams, admit }: GrpcListenerDeps): readonly GrpcService[] {
+  return peerStreams === undefined ? [] : [limitedGrpc(peerStreamService(rpc, peerStreams), admit)];
 }
 
 function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
   const { config, rpc, servers, access, answerDns, proxyStates: states } = tlsRules;
-  const { clock, log, metrics } = tlsRules;
+  const { clock, log, metrics, admit } = tlsRules;
   const encoder = openEncoder();
   const { compatibleVersion: consulVersion } = buildInfo();
   const everywhere = [
-    dnsService(answerDns),
+    limitedGrpc(dnsService(answerDns), admit),
     discoveryService({
       states,
       retention: tlsRules.retention,
@@ -208,13 +212,13 @@ function servicesOf(tlsRules: GrpcListenerDeps): readonly GrpcService[] {
   ];
   if (servers === undefined) return everywhere;
   const deps = { rpc, datacenter: config.datacenter, access };
-  return [
-    ...everywhere,
+  const ofServers = [
     aclService(deps),
     connectCaService(deps),
     dataplaneService(deps),
     serverDiscoveryService({ ...deps, servers }),
   ];
+  return [...everywhere, ...ofServers.map((service) => limitedGrpc(service, admit))];
 }
 
 /** Loads Envoy's protobuf schema when the first proxy connects. */

@@ -108,6 +108,7 @@ async function openGrpc(
   const { openGrpcListeners } = await import("./grpc.ts");
   return openGrpcListeners({
     ...certificateDeps(deps),
+    ...core.admission,
     clock: deps.agent.clock,
     log,
     metrics,

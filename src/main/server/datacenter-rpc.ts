@@ -3,7 +3,11 @@ import type { Clock } from "../../lib/clock.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { ServerCaller } from "../../rpc/call-server.ts";
-import { RemoteDatacenters, remoteWaitMs } from "../../rpc/failover/remote-datacenters.ts";
+import {
+  RemoteDatacenters,
+  remoteWaitMs,
+  type RemoteDatacentersDeps,
+} from "../../rpc/failover/remote-datacenters.ts";
 import { serverMembers, type ServerMember } from "../../server/known-servers.ts";
 import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { ServerInfo } from "../../wire/gossip/agent-tags.ts";
@@ -26,7 +30,7 @@ export type CallServer = <Q, R>(
 /** Without a WAN pool, all RPCs fail. A secondary datacenter must not fall back to creating its own root. */
 export function remoteDatacenters(
   { clock, rng }: { readonly clock: Clock; readonly rng: Rng },
-  caller: ServerCaller,
+  caller: ServerCaller & Pick<RemoteDatacentersDeps, "timeouts">,
   wan: Pick<GossipNode, "members" | "roundTripMs"> | undefined,
 ): RemoteDatacenters {
   const picks = rng.fork("datacenters");

@@ -18,7 +18,8 @@ import { Snapshots } from "../../server/endpoints/snapshot.ts";
 import { insecureRpcService } from "./insecure-rpc.ts";
 import type { PoolDeps } from "../gossip/pools.ts";
 import { autoConfigHandler, type AutoConfigHandler } from "./auto-config-authorizer.ts";
-import { clientConnectionsMax } from "../rpc-settings.ts";
+import { clientConnectionsMax, timeoutOrDayMs } from "../rpc-settings.ts";
+import { limitedGrpc } from "../../grpc/limited.ts";
 
 export interface RpcPortDeps {
   readonly service: RpcService;
@@ -61,11 +62,17 @@ export function openRpcPort(
       },
       ...(tls === undefined
         ? {}
-        : { tls, insecureService: insecureRpcService({ config, rpc: service, tls }, introduce(tls)) }),
+        : {
+            tls,
+            insecureService: limitedService(
+              insecureRpcService({ config, rpc: service, tls }, introduce(tls)),
+              limiter,
+            ),
+          }),
     },
     {
       ...defaultRpcListenerOptions,
-      firstByteTimeoutMs: config.limits.rpcHandshakeTimeoutMs,
+      firstByteTimeoutMs: timeoutOrDayMs(config.limits.rpcHandshakeTimeoutMs),
       connectionsPerClientMax: clientConnectionsMax(config),
     },
   );
@@ -73,15 +80,26 @@ export function openRpcPort(
     rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
   const grpcLog = log.named("server.grpc-api");
   const { datacenter } = config;
-  const calls = { rpc: limited, datacenter, access };
+  const { admit } = limiter;
+  const calls = { rpc: service, datacenter, access };
   // Consul followers forward these calls from their public gRPC port unchanged.
-  const others = createGrpcDispatcher([aclService(calls), connectCaService(calls)], {
+  const forwarded = [aclService(calls), connectCaService(calls)].map((one) => limitedGrpc(one, admit));
+  const others = createGrpcDispatcher(forwarded, {
     log: grpcLog,
     metrics,
     labels: internalLabels,
   });
   const revisionOf = access && ((token: string): string | undefined => resolveNow(access, token)?.revision);
-  const grpcDeps = { rpc: service, revisionOf, service: limited, others, datacenter, clock, log: grpcLog };
+  const grpcDeps = {
+    rpc: service,
+    revisionOf,
+    service: limited,
+    admit,
+    others,
+    datacenter,
+    clock,
+    log: grpcLog,
+  };
   rpcListener.register(
     rpcType.grpc,
     openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),

@@ -11,6 +11,8 @@ import type { StateStore } from "../../state/store/store.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { accessSettings, type AccessDeps } from "../access-control.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
+import { recoveryAuthorizer } from "../../agent/access/agent-access.ts";
+import type { AgentTokens } from "../../agent/access/tokens.ts";
 
 export interface AccessSources {
   readonly store: StateStore;
@@ -20,7 +22,7 @@ export interface AccessSources {
 }
 
 export function serverAccess(
-  { config, clock, log, metrics }: AccessDeps,
+  { config, clock, log, metrics, tokens }: AccessDeps & { readonly tokens: Pick<AgentTokens, "of"> },
   { store, consensus, primary }: AccessSources,
 ): Pick<
   RootContext,
@@ -58,6 +60,7 @@ export function serverAccess(
     clock,
     settings,
     metrics,
+    recovery: { secret: () => tokens.of("agent_recovery"), authorizer: recoveryAuthorizer(config.nodeName) },
     hasCaughtUp: trackCatchUp(consensus),
     ...(remote === undefined ? {} : { primary: remote }),
   });

@@ -117,7 +117,7 @@ async function assemble(
   opened.adopt(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);
-  const datacenters = remoteDatacenters(deps, { pool, grpc }, wan);
+  const datacenters = remoteDatacenters(deps, { pool, grpc, timeouts }, wan);
   const leaderId = (): string | undefined => running.consensus.status().leaderId;
   const forwarder = new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId });
   const running: RunningServer = await startServer({
@@ -152,6 +152,7 @@ async function assemble(
   for (const task of startTasks(deps, running, { lan, wan, pool })) opened.adopt(task);
   return {
     rpc: limitedService(service, limiter),
+    admission: { admit: limiter.admit, rpc: service },
     ...(access === undefined ? {} : { access }),
     ownSecret: secret,
     snapshots,

@@ -10,6 +10,7 @@ import { tickMs } from "./round-trip.ts";
 import { ServerMonitor, type Transfer } from "./server-monitor.ts";
 import { tryEach, type ServerChoice } from "./try-each.ts";
 import type { RpcServer } from "../service.ts";
+import type { CallTimeouts } from "../call-timeout.ts";
 
 /** Default wait time of cross-datacenter blocking queries. The local timeout adds `marginMs`. */
 export const remoteWaitMs = 300_000;
@@ -22,6 +23,8 @@ const failingTimeoutMsMin = 200;
 
 export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
+  /** Without them, the pool's default timeout applies. */
+  readonly timeouts?: CallTimeouts;
   /** Returns the servers that are alive in the WAN pool. */
   serversOf(datacenter: string): readonly RpcServer[];
   /** Reports whether the WAN pool has a server of the datacenter that has not left, even a failed one. */
@@ -76,7 +79,8 @@ export class RemoteDatacenters {
           signal,
           send: (server, spentMs) => {
             const request = withWaitSpent(original, spentMs);
-            return this.#monitor.call(server, { method, request, signal, timeoutMs: timeoutOf(request) });
+            const timeoutMs = timeoutOf(request, this.#deps.timeouts);
+            return this.#monitor.call(server, { method, request, signal, timeoutMs });
           },
         }),
     };
@@ -124,9 +128,11 @@ export class RemoteDatacenters {
   }
 }
 
-function timeoutOf(request: unknown): number | undefined {
+function timeoutOf(request: unknown, timeouts: CallTimeouts | undefined): number | undefined {
   const { MinQueryIndex = 0, MaxQueryTime = 0 } = request as ReadRequest;
-  const waitMs = MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : remoteWaitMs;
+  // The other datacenter applies its own wait times, so shorter local ones do not count.
+  const defaultMs = Math.max(remoteWaitMs, timeouts?.defaultQueryTimeMs ?? 0);
+  const waitMs = MaxQueryTime > 0 ? MaxQueryTime / millisecondNs : defaultMs;
   // Allow for the jitter that servers add to the wait time.
-  return MinQueryIndex === 0 ? undefined : waitMs * 1.1 + marginMs;
+  return MinQueryIndex === 0 ? timeouts?.rpcClientTimeoutMs : waitMs * 1.1 + marginMs;
 }

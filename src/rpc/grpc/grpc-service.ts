@@ -10,7 +10,7 @@ import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import { withOptions } from "../../wire/grpc/query-metadata.ts";
 import { mayRetry } from "../../wire/rpc/error-text.ts";
-import { PermissionDeniedError } from "../../wire/rpc/method.ts";
+import { PermissionDeniedError, type AdmitRequest } from "../../wire/rpc/method.ts";
 import { struct } from "../../wire/schema/struct.ts";
 import { queryOptions } from "../../wire/structs/common.ts";
 import { subscribePath } from "../../wire/subscribe/messages.ts";
@@ -24,6 +24,8 @@ const requestBytesMax = 64 * 1024;
 export interface GrpcDeps extends SubscriptionDeps {
   /** Serves RPC methods that have a gRPC path. */
   readonly service: Pick<RpcService, "call" | "methodAt">;
+  /** Counts the start of a subscription. */
+  readonly admit?: AdmitRequest;
   /** Fallback: serves other calls forwarded by servers and rejects the rest. */
   readonly others: (call: GrpcCall) => Promise<void>;
   readonly clock: Clock;
@@ -34,6 +36,7 @@ export interface GrpcDeps extends SubscriptionDeps {
 export async function serveGrpcCall(deps: GrpcDeps, call: GrpcCall): Promise<void> {
   try {
     if (call.path === subscribePath) {
+      deps.admit?.({ name: subscribePath, rateClass: "read" });
       const request = decodeGrpcMessage(await call.body(requestBytesMax));
       return await serveSubscription(deps, call, request);
     }

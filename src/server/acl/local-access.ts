@@ -50,6 +50,8 @@ export interface LocalAccessDeps {
   readonly primary?: RemoteAccess;
   /** Returns true once the state is as recent as before the restart. Assumed true if absent. */
   readonly hasCaughtUp?: () => boolean;
+  /** This server's recovery token. A stored token with the same secret takes precedence. */
+  readonly recovery?: { secret(): string; readonly authorizer: Authorizer };
 }
 
 /** System metadata key of the server management token, also used as its accessor. */
@@ -128,7 +130,7 @@ export class LocalAccess implements Access {
     const { store } = this.#deps;
     if (serverSecret(store) === secret) return serverTokenEntry;
     const token = findTokenBySecret(store, secret) ?? this.#handleUnknownSecret(secret);
-    if (token === undefined) return undefined;
+    if (token === undefined || "authorizer" in token) return token;
     const watch = new WatchSet();
     const scope = store.recording(watch).in(namespaceOf(token));
     aclTokens.get(scope, token.AccessorID);
@@ -191,9 +193,9 @@ export class LocalAccess implements Access {
     return rules;
   }
 
-  /** Handles a secret that is not in the store: synthesizes the anonymous token, defers to the primary, or throws. */
-  #handleUnknownSecret(secret: string): AclToken | undefined {
-    const { store, primary } = this.#deps;
+  /** Handles a secret that is not in the store: returns a built-in token, defers to the primary, or throws. */
+  #handleUnknownSecret(secret: string): AclToken | CacheEntry | undefined {
+    const { store, primary, recovery } = this.#deps;
     if (primary !== undefined && aclTokens.index(store) === 0) return undefined;
     if (primary !== undefined && !this.settings.tokenReplication) return undefined;
     if (secret === anonymousSecret && primary === undefined) {
@@ -202,14 +204,14 @@ export class LocalAccess implements Access {
     // The first leader writes the anonymous token last. Until then callers wait, as they do without a leader.
     if (primary === undefined && aclTokens.get(store, anonymousId) === undefined) throw new NoLeaderError();
     if (this.#deps.hasCaughtUp?.() === false) throw new NoLeaderError();
+    if (recovery?.secret() === secret) return uncachedEntry(recovery.authorizer);
     const isBootstrapped = store.maxIndex(bootstrapIndex) > 0;
     throw isBootstrapped ? unknownToken() : PermissionDeniedError.relayed(notBootstrapped);
   }
 }
 
-/** Cache entry for the server management token. */
-const serverTokenEntry: CacheEntry = {
-  authorizer: { ...allowAll, accessor: serverTokenKey },
-  expiresMs: null,
-  [Symbol.dispose]: () => undefined,
-};
+function uncachedEntry(authorizer: Authorizer): CacheEntry {
+  return { authorizer, expiresMs: null, [Symbol.dispose]: () => undefined };
+}
+
+const serverTokenEntry = uncachedEntry({ ...allowAll, accessor: serverTokenKey });

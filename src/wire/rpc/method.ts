@@ -18,6 +18,9 @@ type MethodKind = "read" | "leader-read" | "write" | "local";
 /** The server's global rate limit that counts a call. */
 export type RateClass = "read" | "write" | "exempt";
 
+/** Counts a request against the server's global rate limit, and throws if it must be rejected. */
+export type AdmitRequest = (request: { readonly name: string; readonly rateClass: RateClass }) => void;
+
 interface Traits<Q, R> {
   readonly request: Codec<Q>;
   readonly reply: Codec<R>;

@@ -63,7 +63,6 @@ export const operatorUsage = read("Operator.Usage", {
   reply: Usage,
   access: { requires: "operator:read" },
   tenancy: "cluster",
-  rateClass: "exempt",
 });
 export const operatorTransferLeader = write("Operator.TransferLeader", {
   request: TransferLeaderRequest,
