@@ -121,6 +121,8 @@ export type ConfigVerdict =
       readonly warnings: readonly string[];
       /** The warnings about certificates that TLS peers would refuse. */
       readonly refusals?: readonly string[];
+      /** Client listeners at 0.0.0.0, where only Consul also accepts IPv6. */
+      readonly ipv4Wildcards?: readonly string[];
     }
   | { readonly kind: "invalid"; readonly problem: string };
 

@@ -9,7 +9,7 @@ import type { Clock } from "../lib/clock.ts";
 import { DecodeError, ProconsulError } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
-import type { Connection, Net, NetAddress } from "../lib/net.ts";
+import type { Connection, Net, NetAddress, ServeDatagram, UdpSocket } from "../lib/net.ts";
 import { decodeHeader, decodeMessage, decodeQuestion, headerBytes } from "../wire/dns/decode.ts";
 import { encodeMessage } from "../wire/dns/encode.ts";
 import {
@@ -62,7 +62,7 @@ export class DnsServer {
     const listener = await net.listen(at, (connection) => this.#accept(connection));
     this.#closers.push(() => listener.close());
     const bound = { host: at.host, port: listener.address.port };
-    const socket = await net.bindUdp(bound, (bytes, from) => {
+    const serve: ServeDatagram = (bytes, from, socket) => {
       if (!this.#withinRateLimit(from)) {
         const cut = truncatedResponse(bytes);
         if (cut !== undefined) socket.send(from, cut);
@@ -79,8 +79,13 @@ export class DnsServer {
         this.#pending -= 1;
         if (answer !== undefined) socket.send(from, answer);
       });
-    });
-    this.#closers.push(() => socket.close());
+    };
+    const bindOne = async (): Promise<UdpSocket> => {
+      const socket: UdpSocket = await net.bindUdp(bound, (bytes, from) => serve(bytes, from, socket));
+      return socket;
+    };
+    const udp = await (net.serveUdp?.(bound, serve) ?? bindOne());
+    this.#closers.push(() => udp.close());
     return bound;
   }
 

@@ -58,6 +58,9 @@ export interface UdpSocket {
   close(): void;
 }
 
+/** Handles a request. The reply goes through `socket`. */
+export type ServeDatagram = (bytes: Uint8Array, from: NetAddress, socket: UdpSocket) => void;
+
 export interface ConnectOptions {
   readonly timeoutMs: number;
   /** The target server's datacenter, for TLS verification. Defaults to the local one. */
@@ -78,8 +81,17 @@ export interface Net {
   listen(at: NetAddress, accept: (connection: Connection) => void): Promise<NetListener>;
   /** Rejects with `NetworkError` if the address cannot be bound. */
   bindUdp(at: NetAddress, receive: (bytes: Uint8Array, from: NetAddress) => void): Promise<UdpSocket>;
+  /** Like `bindUdp`, but replies from the address that was asked. Absent where a host has only one address. */
+  serveUdp?(at: NetAddress, serve: ServeDatagram): Promise<Pick<UdpSocket, "close">>;
   /** Resolves a hostname. An IP address resolves to itself. Rejects with `NetworkError` if there are no addresses. */
   resolve(host: string): Promise<readonly string[]>;
+}
+
+/** Returns a peer's address in its own family: a dual-stack socket reports IPv4 as "::ffff:10.0.0.1". */
+export function peerHost(reported = ""): string {
+  return reported.startsWith("::ffff:") && reported.includes(".")
+    ? reported.slice("::ffff:".length)
+    : reported;
 }
 
 /** `host:port`, with brackets around IPv6. */

@@ -388,3 +388,13 @@ test.each<[Cluster["failure"] & {}, string]>([
   expect([exit, stdout, stderr]).toEqual([1, "", expect.stringContaining(text)]);
   expect(stderr).not.toContain("SECRET");
 });
+
+test("client listeners that lose IPv6 are named, from the agent and from files", async () => {
+  const items = async (cluster: Cluster): Promise<unknown> =>
+    (await assess(cluster, "-config-dir=d")).Findings.find(({ Code }) => Code === "ipv4-only")?.Items;
+  const settings = { DNSAddrs: ["tcp://0.0.0.0:53", "udp://0.0.0.0:53"], HTTPAddrs: ["tcp://10.0.0.0:80"] };
+  expect(await items({ settings })).toEqual(["0.0.0.0:53"]);
+  expect(await items({ config: { addresses: { http: "0.0.0.0" } } })).toEqual(["0.0.0.0:8500"]);
+  const pod = { ...settings, BindAddr: "0.0.0.0", ClientAddrs: ["0.0.0.0"], AdvertiseAddrLAN: "fd00::1" };
+  expect(await items({ settings: pod })).toBeUndefined();
+});

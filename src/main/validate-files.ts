@@ -11,6 +11,12 @@ import type { Config } from "../config/config.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 
+function ipv4WildcardsOf({ addresses: { http, https, dns, grpc, grpcTls } }: Config): readonly string[] {
+  return [...http, ...https, ...dns, ...grpc, ...grpcTls].flatMap((one) =>
+    "host" in one && one.host === "0.0.0.0" ? [`${one.host}:${one.port}`] : [],
+  );
+}
+
 export function validate(
   paths: readonly string[],
   formatName: string,
@@ -19,13 +25,16 @@ export function validate(
   const format = formatName === "json" || formatName === "hcl" ? formatName : undefined;
   const host = configHost();
   const refusals: string[] = [];
-  const inspect = (config: Config): readonly string[] =>
-    new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
+  let ipv4Wildcards: readonly string[] = [];
+  const inspect = (config: Config): readonly string[] => {
+    ipv4Wildcards = ipv4WildcardsOf(config);
+    return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
       const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? "TLS handshakes will fail: " : ""}${Fact}. ${Remedy}`;
       if (isRefused) refusals.push(line);
       return line;
     });
+  };
   try {
     return verdict(() => {
       const { sources, warnings: skipped } = findSources(host.reader, paths, format);
@@ -49,7 +58,12 @@ export function validate(
         if (!(error instanceof MissingSetting)) throw error;
         warnings.push(`snapshot agent: ${error.problem}, unless a flag sets it`);
       }
-      return { kind: "valid", warnings, ...(refusals.length > 0 ? { refusals } : {}) };
+      return {
+        kind: "valid",
+        warnings,
+        ...(refusals.length > 0 ? { refusals } : {}),
+        ...(ipv4Wildcards.length > 0 && { ipv4Wildcards }),
+      };
     });
   } catch (error) {
     if (error instanceof CommandFailure) return { kind: "invalid", problem: error.message };

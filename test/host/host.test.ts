@@ -1,6 +1,6 @@
 /**
- * The process on its host: signals, PID file, systemd, logs, name resolution and child processes. To check the table
- * against Consul, set PROCONSUL_TEST_PROGRAM to a program named `consul` and run this file with `bun test`.
+ * The process on its host: signals, PID file, systemd, logs, name resolution, networks and child processes. To check
+ * the table against Consul, set PROCONSUL_TEST_PROGRAM to a program named `consul` and run this file with `bun test`.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Semaphore } from "../../src/lib/async/semaphore.ts";
@@ -8,11 +8,12 @@ import { haveProgram } from "../../tools/harness/needs.ts";
 import { childRows } from "./children.ts";
 import { logRows } from "./logs.ts";
 import { nameRows } from "./names.ts";
+import { networkRows } from "./networks.ts";
 import { isConsul, Scene } from "./scene.ts";
 import { signalRows } from "./signals.ts";
 
 const slowMs = 180_000;
-const table = [...signalRows, ...logRows, ...nameRows, ...childRows];
+const table = [...signalRows, ...logRows, ...nameRows, ...networkRows, ...childRows];
 
 describe.skipIf(process.platform !== "linux")("on its host", () => {
   const python = haveProgram("python3", ["--version"]);

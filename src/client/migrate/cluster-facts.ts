@@ -34,6 +34,8 @@ export interface AgentFacts {
   readonly skipsVersion8Acls: boolean;
   readonly hasGrpcPort: boolean;
   readonly hasHttpsPort: boolean;
+  /** Client listeners at 0.0.0.0, where only Consul also accepts IPv6. */
+  readonly ipv4Wildcards: readonly string[];
   readonly usesCirconus: boolean;
   readonly unsupportedProviders: readonly string[];
   readonly flagSettings: readonly FlagSetting[];
@@ -123,6 +125,17 @@ function flagSettingsOf(self: unknown): readonly FlagSetting[] {
   ].filter(({ value }) => value !== "");
 }
 
+function ipv4WildcardsOf(config: unknown): readonly string[] {
+  const keepsIpv6 =
+    textAt(config, "BindAddr") === "0.0.0.0" &&
+    textAt(config, "AdvertiseAddrLAN").includes(":") &&
+    listAt(config, "ClientAddrs").includes("0.0.0.0");
+  if (keepsIpv6) return [];
+  return ["HTTP", "HTTPS", "DNS", "GRPC", "GRPCTLS"]
+    .flatMap((name) => listAt(config, `${name}Addrs`))
+    .flatMap((address) => /^tcp:\/\/(0\.0\.0\.0:\d+)$/u.exec(String(address))?.[1] ?? []);
+}
+
 /** Reads the response of `/v1/agent/self`. */
 export function agentFactsOf(self: unknown): AgentFacts {
   const config = at(self, "DebugConfig");
@@ -138,6 +151,7 @@ export function agentFactsOf(self: unknown): AgentFacts {
     skipsVersion8Acls: at(config, "ACLEnforceVersion8") === false,
     hasGrpcPort: Number(at(config, "GRPCPort")) > 0,
     hasHttpsPort: Number(at(config, "HTTPSPort")) > 0,
+    ipv4Wildcards: ipv4WildcardsOf(config),
     // The API token reads "hidden" even if it is unset.
     usesCirconus: ["APIApp", "APIURL", "SubmissionURL", "CheckID", "BrokerID"].some(
       (name) => textAt(config, "Telemetry", `Circonus${name}`) !== "",

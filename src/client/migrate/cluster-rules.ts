@@ -150,6 +150,13 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
     find: ({ config }) => config?.refusals ?? [],
   },
   {
+    Code: "ipv4-only",
+    Fact: "These listeners accept only IPv4. Consul also accepts IPv6 at 0.0.0.0.",
+    Remedy:
+      'If clients connect over IPv6, also to ::1, write "::" in client_addr or addresses. It serves both families.',
+    find: ({ agent, config }) => [...new Set([...agent.ipv4Wildcards, ...(config?.ipv4Wildcards ?? [])])],
+  },
+  {
     Code: "tls-checks",
     Fact: "These checks use TLS, or may. They turn critical if the target's certificate has a key usage without digitalSignature, even with tls_skip_verify.",
     Remedy:

@@ -24,6 +24,7 @@ export interface MigrationFacts {
         readonly warnings: readonly string[];
         /** Certificates that TLS peers would refuse. */
         readonly refusals: readonly string[];
+        readonly ipv4Wildcards?: readonly string[];
         /** Agent flags without which the files are invalid. */
         readonly flags: readonly string[];
       }

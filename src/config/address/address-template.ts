@@ -9,25 +9,42 @@
 import { quoteGoAscii } from "../../lib/go/quote.ts";
 import { compileTemplate } from "../../wire/template/template.ts";
 import { TemplateError } from "../../wire/template/values.ts";
-import { allInterfaces } from "./host-addresses.ts";
-import type { HostNetwork } from "./host-network.ts";
+import { isIdle, type HostNetwork } from "./host-network.ts";
+import { fullScope, runningScope, type TemplateScope } from "./idle-interfaces.ts";
 import { AddressTemplateError } from "./template-error.ts";
-import { templateFunctions } from "./template-functions.ts";
 import { addressRules } from "./template-values.ts";
 
 /** Evaluates a template on a host. Input without "{{" is returned unchanged. Throws `AddressTemplateError`. */
 export function expandAddressTemplate(input: string, host: HostNetwork): string {
   if (!input.includes("{{")) return input;
   const cached = memoizeNetwork(host);
+  if (cached.interfaces().some(isIdle)) {
+    // An idle docker0 must not move a node's address, so it counts only if the template finds nothing else.
+    const found = tryEvaluate(input, runningScope(cached));
+    const literalText = tryEvaluate(input, fullScope({ ...cached, interfaces: () => [] }));
+    if (found.trim() !== "" && found !== literalText) return found;
+  }
+  return evaluate(input, fullScope(cached));
+}
+
+/** Returns "" if the template fails. */
+function tryEvaluate(input: string, scope: TemplateScope): string {
+  try {
+    return evaluate(input, scope);
+  } catch (error) {
+    if (error instanceof AddressTemplateError) return "";
+    throw error;
+  }
+}
+
+function evaluate(input: string, { functions, dot }: TemplateScope): string {
   const run = withErrorContext(`unable to parse template ${quoteGoAscii(input)}`, () =>
     compileTemplate(input, {
       name: "sockaddr.Parse",
-      functions: templateFunctions(cached),
+      functions,
       values: addressRules,
     }),
   );
-  // The input of a template is every interface, as in "{{ . | include … }}".
-  const dot = allInterfaces(cached);
   return withErrorContext(`unable to execute sockaddr input ${quoteGoAscii(input)}`, () => run(dot));
 }
 

@@ -15,7 +15,7 @@ export function allInterfaces(host: HostNetwork): readonly IfAddr[] {
       const socket = parseSocketAddress(text);
       if (socket === undefined)
         throw new AddressTemplateError(`unable to create an IP address from ${quoteGo(text)}`);
-      return { socket, interface: one };
+      return { socket, interface: one, label: one.labels?.[text] };
     }),
   );
 }

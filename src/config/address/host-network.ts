@@ -22,6 +22,13 @@ export interface HostInterface {
   readonly flags: readonly InterfaceFlag[];
   /** In CIDR notation, without zones: "10.0.0.5/8", "fe80::1/64". */
   readonly addresses: readonly string[];
+  /** Aliases such as "eth0:vip", by entry of `addresses`. */
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+/** Reports whether the interface is down or has no carrier, like a bridge without containers. */
+export function isIdle({ flags }: HostInterface): boolean {
+  return !flags.includes("running");
 }
 
 /** Host lookups that address templates need. */

@@ -8,6 +8,8 @@ import { AddressTemplateError } from "./template-error.ts";
 export interface IfAddr {
   readonly socket: SocketAddress;
   readonly interface: HostInterface;
+  /** Alias such as "eth0:vip". */
+  readonly label?: string | undefined;
 }
 
 /** Result of a filter: the matching and the remaining addresses. */

@@ -41,10 +41,13 @@ function ifsByAddress(source: string, list: readonly IfAddr[]): Partition {
   return partition(list, ({ socket }) => wanted.test(renderSocketAddress(socket)));
 }
 
-/** Interfaces whose name matches a regular expression. */
+/** Addresses whose interface name or label matches a regular expression. */
 export function ifsByName(source: string, list: readonly IfAddr[]): Partition {
   const wanted = pattern("name", source);
-  return partition(list, (one) => wanted.test(one.interface.name));
+  return partition(
+    list,
+    (one) => wanted.test(one.interface.name) || (one.label !== undefined && wanted.test(one.label)),
+  );
 }
 
 function ifsByPort(source: string, list: readonly IfAddr[]): Partition {

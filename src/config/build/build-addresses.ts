@@ -10,6 +10,7 @@ import {
   type IpBytes,
 } from "../../lib/ip.ts";
 import { must } from "../../lib/assert.ts";
+import { isIdle } from "../address/host-network.ts";
 import type { AddressesConfig, HostPort, ListenAddress, PortsConfig } from "../config.ts";
 import type { KeyPath } from "../keys/keys.ts";
 import { expandAddress, nonEmpty, portAt, type BuildContext } from "../readers.ts";
@@ -51,25 +52,32 @@ function isAny(address: string): boolean {
   return address === "0.0.0.0" || address === "::" || address === "[::]";
 }
 
-/** Detects the advertise address for a wildcard bind. Records an error unless there is exactly one candidate. */
-function detectAddress(context: BuildContext, bound: string, host: HostAddresses): string {
+/** Detects the advertise address for a wildcard bind. There is a problem unless exactly one candidate exists. */
+function detectAddress(
+  { network }: BuildContext,
+  bound: string,
+  host: HostAddresses,
+): { readonly address: string; readonly problem?: string } {
   const wantsIpv4 = bound === "0.0.0.0";
   const kind = wantsIpv4 ? "private IPv4" : "public IPv6";
+  const candidate = (text: string): readonly string[] => {
+    const ip = parseIp(text.replace(/[%/].*$/u, ""));
+    const fits = ip !== undefined && isIpv4(ip) === wantsIpv4 && isPrivate(ip) === wantsIpv4;
+    return fits ? [renderIp(ip)] : [];
+  };
   const all = host();
   // For IPv4 the loopback counts only on a host that has nothing else.
   const outward = wantsIpv4 ? all.filter((address) => !address.internal) : all;
-  const found = (outward.length > 0 ? outward : all).flatMap(({ address }) => {
-    const ip = parseIp(address.replace(/%.*$/u, ""));
-    const fits = ip !== undefined && isIpv4(ip) === wantsIpv4 && isPrivate(ip) === wantsIpv4;
-    return fits ? [renderIp(ip)] : [];
-  });
-  if (found.length === 0) context.problems.stop(`No ${kind} address found`);
-  if (found.length > 1) {
-    context.problems.stop(
-      `Multiple ${kind} addresses found. Please configure one with 'bind' and/or 'advertise'.`,
-    );
-  }
-  return found[0] ?? bound;
+  const running = (outward.length > 0 ? outward : all).flatMap(({ address }) => candidate(address));
+  const idle =
+    running.length > 0 ? [] : network.interfaces().filter((one) => isIdle(one) && one.flags.includes("up"));
+  const [address, ...more] = [...running, ...idle.flatMap((one) => one.addresses.flatMap(candidate))];
+  if (address === undefined) return { address: bound, problem: `No ${kind} address found` };
+  if (more.length === 0) return { address };
+  return {
+    address,
+    problem: `Multiple ${kind} addresses found. Please configure one with 'bind' and/or 'advertise'.`,
+  };
 }
 
 type Address =
@@ -93,9 +101,22 @@ function readAddresses(context: BuildContext, path: KeyPath<"string">): readonly
   return addresses;
 }
 
+/** Like `readAddresses`, for a key that takes one address: a template's idle and labelled ones give way. */
+function readPreferred(context: BuildContext, path: KeyPath<"string">): readonly Address[] {
+  const all = readAddresses(context, path);
+  if (all.length < 2 || context.settings.text(path)?.includes("{{") !== true) return all;
+  const secondary = context.network
+    .interfaces()
+    .flatMap((one) => (isIdle(one) ? one.addresses : Object.keys(one.labels ?? {})));
+  const rest = all.filter(
+    (one) => one.kind !== "ip" || !secondary.some((cidr) => cidr.startsWith(`${one.host}/`)),
+  );
+  return rest.length === 1 ? rest : all;
+}
+
 /** Returns a key's single IP address, or `undefined` if unset. Records an error for any other value. */
 function readIp(context: BuildContext, path: KeyPath<"string">): string | undefined {
-  const addresses = readAddresses(context, path);
+  const addresses = readPreferred(context, path);
   const [first, ...more] = addresses;
   if (first === undefined) return undefined;
   if (more.length > 0) {
@@ -109,7 +130,7 @@ function readIp(context: BuildContext, path: KeyPath<"string">): string | undefi
 
 function readBind(context: BuildContext): string {
   const before = context.problems.count;
-  const [first, ...more] = readAddresses(context, "bind_addr");
+  const [first, ...more] = readPreferred(context, "bind_addr");
   if (first?.kind === "ip" && more.length === 0) return first.host;
   if (context.problems.count === before) {
     if (first === undefined) context.problems.stop("bind_addr cannot be empty");
@@ -176,12 +197,18 @@ function readAdvertised(context: BuildContext, bind: string, host: HostAddresses
   const wanText = settings.text("advertise_addr_wan") ?? "";
   if (isAny(lanText)) problems.stop("Advertise address cannot be 0.0.0.0, :: or [::]");
   if (isAny(wanText)) problems.stop("Advertise WAN address cannot be 0.0.0.0, :: or [::]");
-  const listenerAddresses = readIp(context, "advertise_addr");
-  const configured = listenerAddresses ?? bind;
+  const before = problems.count;
+  const given = readIp(context, "advertise_addr");
+  const configured = given ?? bind;
   // If the key itself is invalid, that error is already recorded.
-  const mustDetect =
-    isAny(configured) && (listenerAddresses !== undefined || lanText === "") && !isAny(lanText);
-  const lan = mustDetect ? detectAddress(context, configured, host) : configured;
+  const mustDetect = isAny(configured) && problems.count === before && !isAny(lanText);
+  const detected = mustDetect ? detectAddress(context, configured, host) : undefined;
+  if (detected?.problem !== undefined) {
+    if (given === undefined && lanText !== "")
+      problems.warn(`advertise_addr yields no address. ${detected.problem}`);
+    else problems.stop(detected.problem);
+  }
+  const lan = detected?.address ?? configured;
   const wan = readIp(context, "advertise_addr_wan") ?? lan;
   const tags: readonly (readonly [string, string | undefined])[] = [
     ["lan", lan],
@@ -265,11 +292,16 @@ export function buildAddresses(
   const dns = listen("addresses.dns", ports.dns);
   if (dns.some((address) => address.kind === "unix"))
     context.problems.stop("DNS address cannot be a unix socket");
-  const serfLan = readIp(context, "serf_lan") ?? bind;
-  const serfWan =
-    nonEmpty(context.settings.text("serf_wan")) === undefined ? bind : readIp(context, "serf_wan");
-  const onWan = (address: string | undefined): HostPort | undefined =>
-    ports.serfWan === undefined ? undefined : { host: address ?? bind, port: ports.serfWan };
+  // RPC and gossip listen on each advertised family. Binding "::" fails on a host without IPv6.
+  const advertisesIpv6 = "lan_ipv6" in tagged || "wan_ipv6" in tagged;
+  const clusterBind = (address = bind): string =>
+    address === "0.0.0.0" && advertisesIpv6 && host().some((one) => one.address.includes(":"))
+      ? "::"
+      : address;
+  const serfLan = clusterBind(readIp(context, "serf_lan"));
+  const serfWan = clusterBind(readIp(context, "serf_wan"));
+  const onWan = (address: string): HostPort | undefined =>
+    ports.serfWan === undefined ? undefined : { host: address, port: ports.serfWan };
   return {
     bind,
     advertiseLan: lan,
@@ -280,7 +312,7 @@ export function buildAddresses(
     dns: dns.flatMap((one) => (one.kind === "tcp" ? [{ host: one.host, port: one.port }] : [])),
     grpc: listen("addresses.grpc", ports.grpc),
     grpcTls: listen("addresses.grpc_tls", ports.grpcTls),
-    rpcBind: { host: bind, port: ports.server },
+    rpcBind: { host: clusterBind(), port: ports.server },
     rpcAdvertise: { host: lan, port: ports.server },
     serfLanBind: { host: serfLan, port: ports.serfLan },
     serfLanAdvertise: { host: lan, port: ports.serfLan },

@@ -13,6 +13,7 @@ import { nodeIdProblem } from "../node-id.ts";
 import { allKeys, type KeyPath } from "../keys/keys.ts";
 import { durationMs, type BuildContext } from "../readers.ts";
 import { labelProblem } from "../../domain/ui-label.ts";
+import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
 
 function basicNameProblem(field: string, value: string): string | undefined {
   if (/^[a-z0-9_-]+$/u.test(value)) return undefined;
@@ -184,7 +185,7 @@ function checkCaSettings(settings: BuildContext["settings"], problems: BuildCont
 
 function checkAutomation({ settings, problems }: BuildContext, config: Config): void {
   const { server } = config;
-  if (server && (settings.text("advertise_reconnect_timeout") ?? "0s") !== "0s") {
+  if (server && tryParseGoDurationMs(settings.text("advertise_reconnect_timeout") ?? "0s") !== 0) {
     problems.stop("advertise_reconnect_timeout can only be used on a client");
   }
 }

@@ -1,5 +1,6 @@
 /** This agent's gossip tags. Source: protocol reference, gossip-serf section 9. */
 import type { Config } from "../../config/config.ts";
+import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
 import { externalLogTag } from "../../ports/members.ts";
 import { buildInfo } from "../../runtime/build-info.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
@@ -29,11 +30,11 @@ export function lanTags({ config, nodeId, version, logTag }: TagFacts): Readonly
     ...protocolTags,
   };
   if (!config.server) {
-    const reconnectTimeout = config.settings.text("advertise_reconnect_timeout");
+    const reconnectTimeout = config.settings.text("advertise_reconnect_timeout") ?? "0s";
     return {
       role: "node",
       ...common,
-      ...(reconnectTimeout === undefined ? {} : { rc_tm: reconnectTimeout }),
+      ...(tryParseGoDurationMs(reconnectTimeout) === 0 ? {} : { rc_tm: reconnectTimeout }),
     };
   }
   const { ports } = config;

@@ -1,8 +1,11 @@
-/** Lists the host's network interfaces for address templates. */
+/** Lists the host's network interfaces and addresses. */
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import type { HostInterface, HostNetwork, InterfaceFlag } from "../../config/address/host-network.ts";
+import { readInterfaceTable, type InterfaceTable } from "./interface-addresses.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
+const runningFlag = 0x40;
 /** Linux interface flag bits. Source: linux/if.h. */
 const linuxFlags: readonly (readonly [bit: number, flag: InterfaceFlag])[] = [
   [0x1, "up"],
@@ -10,14 +13,60 @@ const linuxFlags: readonly (readonly [bit: number, flag: InterfaceFlag])[] = [
   [0x8, "loopback"],
   [0x10, "pointtopoint"],
   [0x1000, "multicast"],
+  [runningFlag, "running"],
 ];
 const gatewayFlag = 0x2;
 
 /** Outside Linux, unavailable attributes get typical defaults. */
 export const systemNetwork: HostNetwork = { interfaces: listInterfaces, defaultInterface };
 
+/** Returns the host's IP addresses, those of running interfaces first, or `undefined` if the system refuses. */
+export function localAddresses(): readonly string[] | undefined {
+  const table = readInterfaceTable();
+  if (table !== undefined) {
+    return table.addresses
+      .sort((a, b) => (b.flags & runningFlag) - (a.flags & runningFlag))
+      .map(({ address }) => address);
+  }
+  try {
+    return Object.values(networkInterfaces()).flatMap((found) => (found ?? []).map(({ address }) => address));
+  } catch {
+    return undefined; // No file descriptor is free, or a sandbox forbids netlink sockets.
+  }
+}
+
 function listInterfaces(): readonly HostInterface[] {
-  const listed = Object.entries(networkInterfaces()).map(([name, found], at): HostInterface => {
+  const table = readInterfaceTable();
+  const listed = table === undefined ? runningInterfaces() : interfacesIn(table);
+  return listed.sort((a, b) => a.index - b.index);
+}
+
+function interfacesIn({ links, addresses }: InterfaceTable): HostInterface[] {
+  // By convention, a label begins with the name of its interface.
+  const longestFirst = [...links].sort((a, b) => b.name.length - a.name.length);
+  const byLink = new Map<InterfaceTable["links"][number], (readonly [cidr: string, label: string])[]>();
+  for (const { label, address, prefixBits, flags } of addresses) {
+    const link = longestFirst.find(({ name }) => label.startsWith(name)) ?? { name: label, index: 0, flags };
+    getOrCreate(byLink, link, () => []).push([`${address}/${prefixBits}`, label]);
+  }
+  return [...byLink].map(([{ name, index, flags }, entries], at) => ({
+    name,
+    index: index > 0 ? index : Number(sysfs(name, "ifindex") ?? at + 1),
+    mtu: Number(sysfs(name, "mtu") ?? 0),
+    hardwareAddress: hardwareAddress(sysfs(name, "address") ?? ""),
+    flags: flagsIn(flags),
+    addresses: entries.map(([cidr]) => cidr),
+    labels: Object.fromEntries(entries.filter(([, label]) => label !== name)),
+  }));
+}
+
+/** The loopback interface reports an all-zero address, meaning none. */
+function hardwareAddress(mac: string): string {
+  return /^[0:]*$/u.test(mac) ? "" : mac;
+}
+
+function runningInterfaces(): HostInterface[] {
+  return Object.entries(networkInterfaces()).map(([name, found], at): HostInterface => {
     const addresses = found ?? [];
     const fact = (file: string): string | undefined => sysfs(name, file);
     const mac = fact("address") ?? addresses[0]?.mac ?? "";
@@ -26,13 +75,11 @@ function listInterfaces(): readonly HostInterface[] {
       name,
       index: Number(fact("ifindex") ?? at + 1),
       mtu: Number(fact("mtu") ?? 0),
-      // The loopback interface reports an all-zero address, meaning none.
-      hardwareAddress: /^[0:]*$/u.test(mac) ? "" : mac,
+      hardwareAddress: hardwareAddress(mac),
       flags: flagsOf(fact("flags"), addresses[0]?.internal === true),
       addresses: inOrder.flatMap(({ cidr }) => (cidr === null ? [] : [cidr.replace(/%[^/]*/u, "")])),
     };
   });
-  return listed.sort((a, b) => a.index - b.index);
 }
 
 function isIpv6({ family }: { readonly family: string }): boolean {
@@ -53,9 +100,12 @@ function flagsOf(hex: string | undefined, isInternal: boolean): readonly Interfa
       ? ["up", "loopback", "multicast", "running"]
       : ["up", "broadcast", "multicast", "running"];
   }
-  const bits = Number(hex);
   // sysfs omits the running flag, but only running interfaces are listed.
-  return [...linuxFlags.filter(([bit]) => (bits & bit) !== 0).map(([, flag]) => flag), "running"];
+  return flagsIn(Number(hex) | runningFlag);
+}
+
+function flagsIn(bits: number): readonly InterfaceFlag[] {
+  return linuxFlags.filter(([bit]) => (bits & bit) !== 0).map(([, flag]) => flag);
 }
 
 /** Returns the interface of the IPv4 default route with the lowest metric. */

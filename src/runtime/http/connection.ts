@@ -27,6 +27,7 @@ import { HttpInput } from "./input.ts";
 import { refusalOf, type HttpRefusal } from "./refusals.ts";
 import { RepeatedResponse } from "./repeated-response.ts";
 import type { LastResponse } from "./last-response.ts";
+import { peerHost } from "../../lib/net.ts";
 
 /** Pipelined bytes buffered behind a request or an unread response before the socket pauses. */
 const pipelinedBytesMax = 64 * 1024;
@@ -126,7 +127,7 @@ export class HttpConnection {
   }
 
   get remoteAddress(): string {
-    return (this.#remoteAddress ??= this.#socket.remoteAddress ?? "");
+    return (this.#remoteAddress ??= peerHost(this.#socket.remoteAddress));
   }
 
   get remotePort(): number | undefined {

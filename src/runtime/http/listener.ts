@@ -19,6 +19,7 @@ import { HttpConnections, type ConnectionLimits, type HttpsOptions } from "./con
 import { refuse, tooManyConnectionsResponse, type HttpRefusal } from "./refusals.ts";
 import type { HandedSocket } from "./threads/http-thread.ts";
 import type { HttpThreads } from "./threads/pool.ts";
+import { peerHost } from "../../lib/net.ts";
 
 /** TCP keepalive delay, to detect clients that vanished. */
 const keepAliveMs = 30_000;
@@ -115,7 +116,7 @@ class HttpListener implements Listener {
 
   #accept(socket: Socket, isRetry = false): void {
     // Checked before the handshake, which also costs CPU and memory.
-    const client = socket.remoteAddress ?? "";
+    const client = peerHost(socket.remoteAddress);
     const releaseSlot = this.#clients.acquire(client);
     if (releaseSlot === undefined) {
       if (this.#queue !== undefined) return this.#queue.add(client, socket);

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { peerHost } from "../../lib/net.ts";
 
 /** Counts and limits connections per client address. */
 export class ClientCounts {
@@ -16,7 +17,7 @@ export class ClientCounts {
 
   /** Counts a connection until it closes. Returns false if its client is at the limit. Unix sockets are exempt. */
   admit(socket: Socket): boolean {
-    const release = this.acquire(socket.remoteAddress ?? "");
+    const release = this.acquire(peerHost(socket.remoteAddress));
     if (release !== undefined) socket.on("close", release);
     return release !== undefined;
   }

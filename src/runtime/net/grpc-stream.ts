@@ -8,6 +8,7 @@ import { grpcStatus } from "../../wire/grpc/framing.ts";
 import type { Metadata } from "../../wire/grpc/query-metadata.ts";
 import { parseGrpcTimeout } from "../../wire/grpc/timeout.ts";
 import { costOf, messagesOf, writeAll } from "./grpc-messages.ts";
+import { peerHost } from "../../lib/net.ts";
 
 /** Maximum delay of `setTimeout`. */
 const timeoutMsMax = 2 ** 31 - 1;
@@ -54,7 +55,7 @@ export function toGrpcCall(
   });
   return {
     path: text(":path"),
-    from: stream.session?.socket.remoteAddress ?? "",
+    from: peerHost(stream.session?.socket.remoteAddress),
     signal: gone.signal,
     metadata: text,
     body: (bytesMax) => readBody(stream, bytesMax, buffered),

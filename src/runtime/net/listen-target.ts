@@ -45,7 +45,8 @@ function toListenError(target: ListenTarget, error: Error): ListenError {
   return new ListenError(text, { cause: error });
 }
 
-/** A socket file left by an earlier run would fail the bind. Other file types are not removed. */
+/** A socket file left by an earlier run would fail the bind. An empty file is replaced too, but no data. */
 function removeStaleSocket(path: string): void {
-  if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path);
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found !== undefined && (found.isSocket() || (found.isFile() && found.size === 0))) rmSync(path);
 }

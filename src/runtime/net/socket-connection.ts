@@ -1,7 +1,7 @@
 /** Implements `Connection` on a plaintext or TLS socket. */
 import type { Socket } from "node:net";
 import { messageOf } from "../../lib/errors.ts";
-import type { Connection, ConnectionHandler, NetAddress } from "../../lib/net.ts";
+import { peerHost, type Connection, type ConnectionHandler, type NetAddress } from "../../lib/net.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 
 /** The socket needs a `Buffer`. So small an array has no `ArrayBuffer` yet, and a view costs more than a copy. */
@@ -29,8 +29,8 @@ export class SocketConnection implements Connection {
 
   constructor(socket: Socket) {
     this.#socket = socket;
-    this.local = { host: socket.localAddress ?? "", port: socket.localPort ?? 0 };
-    this.remote = { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 };
+    this.local = { host: peerHost(socket.localAddress), port: socket.localPort ?? 0 };
+    this.remote = { host: peerHost(socket.remoteAddress), port: socket.remotePort ?? 0 };
     socket.pause();
     socket.on("data", this.#onData);
     socket.on("end", this.#onEnd);

@@ -13,6 +13,7 @@ import {
 import { hostAddresses } from "./addresses.ts";
 import { SocketConnection, toNetworkError } from "./socket-connection.ts";
 import { bindDatagrams } from "./udp.ts";
+import { serveDatagrams } from "./udp-server.ts";
 
 /** Total timeout for a lookup, across all configured name servers. */
 const resolveTimeoutMs = 30_000;
@@ -20,13 +21,8 @@ const resolveTimeoutMs = 30_000;
 export const systemNet: Net = {
   connect: connectTcp,
   listen: listenTcp,
-  bindUdp: async (at, receive) => {
-    try {
-      return await bindDatagrams(at, receive);
-    } catch (error) {
-      throw toNetworkError(error);
-    }
-  },
+  bindUdp: (at, receive) => bindDatagrams(at, receive).catch(throwNetworkError),
+  serveUdp: (at, serve) => serveDatagrams(at, serve).catch(throwNetworkError),
   resolve: async (host) => {
     try {
       return await hostAddresses(host, AbortSignal.timeout(resolveTimeoutMs));
@@ -35,6 +31,10 @@ export const systemNet: Net = {
     }
   },
 };
+
+function throwNetworkError(error: unknown): never {
+  throw toNetworkError(error);
+}
 
 function connectTcp(to: NetAddress, options: ConnectOptions): Promise<Connection> {
   return new Promise((resolve, reject) => {

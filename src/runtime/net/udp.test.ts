@@ -51,3 +51,13 @@ test("binds IPv6 and both wildcard addresses, but not a port in use", async () =
   expect(await second).toMatchObject({ errno: "EADDRINUSE" });
   first.close();
 });
+
+test.each(["127.0.0.1", "::1"])("an IPv4 wildcard reaches a dual-stack socket at %s", async (host) => {
+  const source = Promise.withResolvers<string>();
+  const to = await systemNet.bindUdp({ host: "::", port: 0 }, (_, peer) => source.resolve(peer.host));
+  const from = await systemNet.bindUdp({ host: "0.0.0.0", port: 0 }, () => undefined);
+  from.send({ host, port: to.address.port }, Uint8Array.of(1));
+  expect(await source.promise).toBe(host);
+  to.close();
+  from.close();
+});

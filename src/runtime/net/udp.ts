@@ -3,18 +3,63 @@
  * uses `dgram`.
  */
 import { createSocket } from "node:dgram";
-import type { NetAddress, UdpSocket } from "../../lib/net.ts";
+import { peerHost, type NetAddress, type UdpSocket } from "../../lib/net.ts";
 import { DatagramQueue } from "./datagram-queue.ts";
 
 export type Receive = (bytes: Uint8Array, from: NetAddress) => void;
 
-/** Rejects with the system's error if the address cannot be bound. */
-export function bindDatagrams(at: NetAddress, receive: Receive): Promise<UdpSocket> {
-  return typeof Bun === "undefined" ? bindOnNode(at, receive) : bindOnBun(at, receive);
+/**
+ * Bun's undocumented `flags`, which its `node:dgram` passes for `reusePort` and `reuseAddr`. On Linux, SO_REUSEPORT
+ * admits only the same user, whereas SO_REUSEADDR would let any user take the port. Windows needs neither.
+ */
+const sharingFlags: Partial<Record<NodeJS.Platform, number>> = { linux: 4, darwin: 16 };
+
+/**
+ * Rejects with the system's error if the address cannot be bound. `sharesPort` lets a wildcard and single addresses
+ * have the same port.
+ */
+export async function bindDatagrams(
+  at: NetAddress,
+  receive: Receive,
+  { sharesPort = false } = {},
+): Promise<UdpSocket> {
+  const bind = typeof Bun === "undefined" ? bindOnNode : bindOnBun;
+  if (at.host === "0.0.0.0") return withIpv6Sender(await bind(at, receive, sharesPort));
+  if (at.host !== "::") return bind(at, receive, sharesPort);
+  const socket = await bind(
+    at,
+    (bytes, { host, port }) => receive(bytes, { host: peerHost(host), port }),
+    sharesPort,
+  );
+  return {
+    ...socket,
+    send: (to, bytes) =>
+      socket.send(to.host.includes(":") ? to : { host: `::ffff:${to.host}`, port: to.port }, bytes),
+  };
 }
 
-async function bindOnBun(at: NetAddress, receive: Receive): Promise<UdpSocket> {
+/** Reaches IPv6 peers through a second socket, which only sends. Gossip peers reply to the advertised address. */
+function withIpv6Sender(ipv4: UdpSocket): UdpSocket {
+  let sender: Promise<UdpSocket | undefined> | undefined;
+  return {
+    address: ipv4.address,
+    send: (to, bytes) => {
+      if (!to.host.includes(":")) return ipv4.send(to, bytes);
+      // A host without IPv6 drops the datagram.
+      sender ??= bindDatagrams({ host: "::", port: 0 }, () => undefined).catch(() => undefined);
+      void sender.then((socket) => socket?.send(to, bytes));
+    },
+    close: () => {
+      ipv4.close();
+      void sender?.then((socket) => socket?.close());
+      sender = Promise.resolve(undefined);
+    },
+  };
+}
+
+async function bindOnBun(at: NetAddress, receive: Receive, sharesPort: boolean): Promise<UdpSocket> {
   const socket = await Bun.udpSocket({
+    ...(sharesPort && { flags: sharingFlags[process.platform] ?? 0 }),
     hostname: at.host,
     port: at.port,
     binaryType: "uint8array",
@@ -49,14 +94,20 @@ async function bindOnBun(at: NetAddress, receive: Receive): Promise<UdpSocket> {
   };
 }
 
-function bindOnNode(at: NetAddress, receive: Receive): Promise<UdpSocket> {
+function bindOnNode(at: NetAddress, receive: Receive, sharesPort: boolean): Promise<UdpSocket> {
   return new Promise((resolve, reject) => {
-    const socket = createSocket({ type: at.host.includes(":") ? "udp6" : "udp4" });
+    const socket = createSocket({
+      type: at.host.includes(":") ? "udp6" : "udp4",
+      reusePort: sharesPort && process.platform === "linux",
+    });
     let isClosed = false;
-    socket.once("error", reject);
+    socket.once("error", (error) => {
+      socket.close();
+      reject(error);
+    });
     socket.bind({ address: at.host, port: at.port, exclusive: true }, () => {
       // ICMP errors from an unreachable peer must not close the socket.
-      socket.on("error", () => undefined);
+      socket.removeAllListeners("error").on("error", () => undefined);
       socket.on("message", (bytes, from) => {
         const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
         receive(plain, { host: from.address, port: from.port });

@@ -76,6 +76,12 @@ proconsul agent -config-dir=/etc/proconsul.d
 - An address may be a go-sockaddr template: \`{{ GetPrivateIP }}\`, or
   \`{{ GetAllInterfaces | include "network" "10.0.0.0/8" | attr "address" }}\`. Entries of \`retry_join\` accept templates
   and [cloud auto-join](#cloud-auto-join) strings.
+- On Linux, a template sees an interface without a carrier, such as an idle \`docker0\`, if it selects it by name or would
+  otherwise find nothing. An address with a label, such as \`eth0:vip\`, matches both that and its interface's name.
+- At \`0.0.0.0\`, RPC and gossip also listen on IPv6 if any advertised address is IPv6. \`client_addr\` does so only if
+  \`bind_addr\` is \`0.0.0.0\` and \`advertise_addr\` is IPv6. \`::\` always serves both families.
+- At a wildcard, DNS replies from the address that was asked, for up to 256 addresses of the host's interfaces. It
+  notices a new one within three seconds, or later if the host has over 100.
 - \`null\` is treated as unset, and an empty file as \`{}\`.
 
 ## Precedence

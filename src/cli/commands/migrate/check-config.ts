@@ -20,6 +20,12 @@ export async function validateConfig(
     const without = await validate(running.filter((other) => other !== setting));
     if (without.kind === "invalid") flags.push(setting.flag);
   }
-  const { warnings, refusals = [] } = verdict;
-  return { errors: [], warnings: warnings.filter((line) => !refusals.includes(line)), refusals, flags };
+  const { warnings, refusals = [], ipv4Wildcards = [] } = verdict;
+  return {
+    errors: [],
+    warnings: warnings.filter((line) => !refusals.includes(line)),
+    refusals,
+    ipv4Wildcards,
+    flags,
+  };
 }

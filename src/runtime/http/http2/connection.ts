@@ -10,6 +10,7 @@ import { SlowClientDetector, type SweepRules } from "../slow-clients.ts";
 import { ChannelPool } from "./channel-pool.ts";
 import { Exchange, type ExchangeHost } from "./exchange.ts";
 import type { Http2Options } from "./response.ts";
+import { peerHost } from "../../../lib/net.ts";
 
 /** Streams that may end without a complete response. The burst lets a client cancel all of its queries twice. */
 export const resetLimit = { rate: 1_000, burst: 5_000 };
@@ -48,7 +49,7 @@ export class Http2Connection implements ExchangeHost {
 
   constructor({ socket, session, openChannel }: Transport, options: Http2Options) {
     this.options = options;
-    this.remoteAddress = socket.remoteAddress ?? "";
+    this.remoteAddress = peerHost(socket.remoteAddress);
     this.remotePort = socket.remotePort;
     this.channels = new ChannelPool(() => openChannel(socket));
     this.#socket = socket;

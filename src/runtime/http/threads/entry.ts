@@ -11,6 +11,7 @@ import { HttpConnections } from "../connections.ts";
 import { Forwarder } from "./forwarder.ts";
 import { LoadMeter } from "./load-meter.ts";
 import type { ThreadData, ToMain, ToThread } from "./messages.ts";
+import { peerHost } from "../../../lib/net.ts";
 
 /** Lets the event loop see the sockets that clients have closed. */
 const syncMs = 2;
@@ -70,7 +71,7 @@ function openChannel(socket: Socket, giveBack?: (bytes: Uint8Array) => boolean):
   const forwarder = new Forwarder(id, send);
   const count = load.connection();
   forwarders.set(id, forwarder);
-  send(["opened", id, socket.remoteAddress ?? "", socket.remotePort, isHttp2(socket)]);
+  send(["opened", id, peerHost(socket.remoteAddress), socket.remotePort, isHttp2(socket)]);
   return {
     app: (request) => forwarder.forward(request),
     close: () => {
