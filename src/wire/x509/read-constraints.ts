@@ -2,7 +2,7 @@
 import { toHex } from "../../lib/bytes/hex-text.ts";
 import type { IpBytes, IpNetwork } from "../../lib/ip.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { DerReader, contextTag, fromHex, tag } from "./der.ts";
+import { DerReader, contextTag, fromHex, tag, type DerValue } from "./der.ts";
 import { extensionIds, roleIds, type TlsRole } from "./extensions.ts";
 import type { NameTrees } from "./read-certificate.ts";
 import { listExtensions, readNames } from "./read-leaf.ts";
@@ -21,6 +21,11 @@ export interface CertificateConstraints {
   readonly ipAddresses: readonly IpBytes[];
   readonly permitted: NameTrees;
   readonly excluded: NameTrees;
+  /** In DER. */
+  readonly subject: Uint8Array;
+  readonly altNames: readonly DerValue[];
+  /** Name constraints of every form. */
+  readonly bases: Readonly<Record<"permitted" | "excluded", readonly DerValue[]>>;
 }
 
 /** Reads a certificate in DER. Throws `DecodeError`. */
@@ -42,16 +47,22 @@ export function readConstraints(certificate: Uint8Array): CertificateConstraints
     .map(({ content }) => toHex(content));
   const names = readNames(values.get(extensionIds.subjectAltName) ?? Uint8Array.of(tag.sequence, 0));
   const trees = open("nameConstraints")?.inside();
+  const permitted = basesOf(trees?.maybe(contextTag(0))?.content);
+  const excluded = basesOf(trees?.maybe(contextTag(1))?.content);
+  const isVersionOne = fields[0]?.type !== contextTag(0);
   return {
-    isVersionOne: fields[0]?.type !== contextTag(0),
+    isVersionOne,
     ...basicConstraintsOf(open("basicConstraints")?.inside()),
     usage: bits && { digitalSignature: hasBit(0x80), keyCertSign: hasBit(0x04) },
     roles: purposes && (["server", "client"] as const).filter((role) => purposes.includes(roleIds[role])),
     critical: extensions.filter(({ isCritical }) => isCritical).map(({ id }) => dotted(id)),
     dnsNames: names.dnsNames,
     ipAddresses: names.addresses.map(widen),
-    permitted: treesOf(trees?.maybe(contextTag(0))?.content),
-    excluded: treesOf(trees?.maybe(contextTag(1))?.content),
+    permitted: treesOf(permitted),
+    excluded: treesOf(excluded),
+    subject: fields[isVersionOne ? 4 : 5]?.encoded ?? new Uint8Array(),
+    altNames: open("subjectAltName")?.inside().rest() ?? [],
+    bases: { permitted, excluded },
   };
 }
 
@@ -66,8 +77,11 @@ function basicConstraintsOf(
   return { isAuthority, pathLength };
 }
 
-function treesOf(encoded: Uint8Array = new Uint8Array()): NameTrees {
-  const bases = new DerReader(encoded).rest().map(({ content }) => new DerReader(content).next());
+function basesOf(encoded: Uint8Array = new Uint8Array()): readonly DerValue[] {
+  return new DerReader(encoded).rest().map(({ content }) => new DerReader(content).next());
+}
+
+function treesOf(bases: readonly DerValue[]): NameTrees {
   const ofKind = (kind: number): readonly Uint8Array[] =>
     bases.filter(({ type }) => type === contextTag(kind, false)).map(({ content }) => content);
   return {

@@ -53,6 +53,27 @@ const rekeyed = authority({
   ...has(ext.keyId("next"), ext.issuerKeyId("former"), ext.names("example.org")),
 });
 
+/** A name constraint, a name of the leaf, and the verdict. */
+const constraints = [
+  ["permits", "UPN=.a.test", "UPN=x@b.a.test", false],
+  ["excludes", "UPN=.a.test", "UPN=x@b.test", false],
+  ["permits", "UPN=.a.test", "b.test", true],
+  ["permits", "EMAIL=a.test", "EMAIL=x@A.test", true],
+  ["permits", "EMAIL=a.test", "EMAIL=x@b.a.test", false],
+  ["permits", "EMAIL=.a.test", "EMAIL=x@b.a.test", true],
+  ["permits", "EMAIL=y@a.test", "EMAIL=x@a.test", false],
+  ["permits", "EMAIL=", "EMAIL=x@a.test", false],
+  ["excludes", "EMAIL=a.test", "EMAIL=x@a.test", false],
+  ["permits", "URI=a.test", "spiffe://a.test:1/x", true],
+  ["permits", "URI=a.test", "spiffe://b.a.test/x", false],
+  ["permits", "URI=.a.test", "spiffe://b.a.test/x", true],
+  ["excludes", "URI=a.test", "URI=urn:x", false],
+  ["permits", "CN=LEAF", "b.test", true],
+  ["permits", "CN=", "b.test", true],
+  ["permits", "CN=other", "b.test", false],
+  ["excludes", "CN=other", "CN=other", false],
+] as const;
+
 const cases: readonly (readonly [name: string, set: Material, kind?: string])[] = [
   ["an ordinary certificate", leaf({})],
   ["RSA", leaf({ keys: rsa, ...has(ext.usage(0xa0)) })],
@@ -211,6 +232,13 @@ const cases: readonly (readonly [name: string, set: Material, kind?: string])[] 
     { ...leaf({}), ca: [root.cert.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE")] },
     "unknown-authority",
   ],
+  ...constraints.map(([verb, base, name, isAccepted]) => {
+    const row = [
+      `${name} under a CA that ${verb} ${base}`,
+      named(authority(has(ext[verb](base))), serverName, name),
+    ] as const;
+    return isAccepted ? row : ([...row, "name-constraints"] as const);
+  }),
   ["another key", { ...leaf({}), key: root.key }, "key-pair"],
   ["another name", named(root, "client.dc1.consul"), "name"],
   ["a wildcard", named(root, "*.dc1.consul")],

@@ -4,6 +4,7 @@ import { checkNames } from "../../../wire/x509/check-issued.ts";
 import type { TlsRole } from "../../../wire/x509/extensions.ts";
 import type { CertificateConstraints } from "../../../wire/x509/read-constraints.ts";
 import { parsed } from "../key-pair.ts";
+import { checkOtherNames } from "./name-rules.ts";
 import { problem, type CertificateProblem } from "./problem.ts";
 
 export interface Link extends CertificateConstraints {
@@ -61,7 +62,8 @@ function* authorityProblems(
   if (constrained.length - 1 > pathLength)
     yield problem("path-length", `${label} allows only ${pathLength} intermediate CAs below it`);
   for (const issued of constrained) {
-    const violation = checkNames(issued, link) ?? checkWildcards(issued, link);
+    const violation =
+      checkNames(issued, link) ?? checkWildcards(issued, link) ?? checkOtherNames(issued, link);
     if (violation !== undefined)
       yield problem("name-constraints", `${label} may not sign ${issued.label}: ${violation}`);
   }

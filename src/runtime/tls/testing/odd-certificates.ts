@@ -51,8 +51,14 @@ const keyId = (label: string): Uint8Array => createHash("sha1").update(label).di
 const extension = (id: string, value: Uint8Array, isCritical = false): Uint8Array =>
   sequence(oid(id), ...(isCritical ? [yes] : []), der(tag.octetString, value));
 
-/** Encodes an IPv4 address with an optional mask, a URI or a DNS name. */
+/** Encodes an IPv4 address with an optional mask, `CN=…`, `UPN=…`, `EMAIL=…`, `URI=…`, a URL or a DNS name. */
 function generalName(name: string): Uint8Array {
+  const [form, value = ""] = name.split("=");
+  if (form === "CN") return der(contextTag(4), nameOf(value));
+  if (form === "UPN")
+    return der(contextTag(0), oid("2b060104018237140203"), der(contextTag(0), der(0x0c, Buffer.from(value))));
+  if (form === "EMAIL" || form === "URI")
+    return der(contextTag(form === "URI" ? 6 : 1, false), Buffer.from(value));
   if (/^[\d./]+$/u.test(name)) return der(contextTag(7, false), Uint8Array.from(name.split(/[./]/u), Number));
   return der(contextTag(name.includes("://") ? 6 : 2, false), Buffer.from(name));
 }
