@@ -4,6 +4,7 @@ import { generateKeyPairSync, type KeyObject } from "node:crypto";
 import { Settings } from "../../config/settings.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
+import { testCertificates, type TestCertificate } from "../../runtime/testing/certificates.ts";
 import { tokenKeys, type TokenKeys } from "./token-keys.ts";
 
 const [first, second] = [1, 2].map(() => generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey) as [
@@ -18,9 +19,10 @@ interface Provider extends Disposable {
   keys: readonly KeyObject[] | undefined;
 }
 
-function provider(): Provider {
+function provider(tls?: TestCertificate): Provider {
   const server = Bun.serve({
     port: 0,
+    ...(tls === undefined ? {} : { tls: { cert: tls.cert, key: tls.key } }),
     hostname: "127.0.0.1",
     fetch: ({ url }) => {
       if (url.endsWith("/.well-known/openid-configuration")) {
@@ -30,13 +32,24 @@ function provider(): Provider {
       return Response.json({ keys: state.keys.map((key) => key.export({ format: "jwk" })) });
     },
   });
-  const url = `http://127.0.0.1:${server.port}`;
+  const url = server.url.origin;
   const state: Provider = { url, issuer: url, keys: [first], [Symbol.dispose]: () => void server.stop(true) };
   return state;
 }
 
 const keysFrom = (given: Readonly<Record<string, string>>, clock = new ManualClock()): TokenKeys =>
   tokenKeys(new Settings({ auto_config: { authorization: { static: given } } }), clock);
+
+test.each([
+  ["jwks", "/keys"],
+  ["oidc_discovery", ""],
+])("%s trusts its configured CA", async (source, path) => {
+  const { authority, leaf } = testCertificates(["127.0.0.1"]);
+  using from = provider(leaf);
+  const url = { [`${source}_url`]: from.url + path };
+  expect(await rejection(keysFrom(url).current(false))).toThrow("unknown authority");
+  expect(await keysFrom({ ...url, [`${source}_ca_cert`]: authority.cert }).current(false)).toHaveLength(1);
+});
 
 test("a JWKS is cached, and refetched for an unknown key", async () => {
   using from = provider();

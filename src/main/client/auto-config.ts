@@ -126,9 +126,16 @@ async function requestFromServers(
   const { config, clock, log } = deps;
   const net = fromBindAddress(deps.net, config);
   const { key, request } = await buildRequest(config);
+  const logFailure = (addr: string, error: unknown): readonly never[] => {
+    if (!(error instanceof ProconsulError)) throw error;
+    log.error("AutoConfig.InitialConfiguration RPC failed", { addr, error: error.message });
+    return [];
+  };
   for (const address of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
-    try {
-      for (const server of await addressesOf(deps, address)) {
+    for (const server of await addressesOf(deps, address).catch((error: unknown) =>
+      logFailure(address, error),
+    )) {
+      try {
         signal.throwIfAborted();
         log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(server) });
         const connection = await tls.connectUncertified(net, server, { timeoutMs: callTimeoutMs });
@@ -138,10 +145,9 @@ async function requestFromServers(
           throw new AutoConfigError("the server issued no certificate (connect.enabled)");
         }
         return { ...response, Certificate: { ...response.Certificate, PrivateKeyPEM: key } };
+      } catch (error) {
+        logFailure(hostPort(server), error);
       }
-    } catch (error) {
-      if (!(error instanceof ProconsulError)) throw error;
-      log.error("AutoConfig.InitialConfiguration RPC failed", { addr: address, error: error.message });
     }
   }
   throw new AutoConfigError("No server successfully responded to the auto-config request");
@@ -157,10 +163,15 @@ async function buildRequest(
 }
 
 /** Generates a private key and a CSR. The servers fill in the trust domain. */
-export async function certificateRequest(
-  { datacenter, nodeName: agent, settings }: Config,
-  names = { dns: settings.strings("auto_config.dns_sans"), ip: settings.strings("auto_config.ip_sans") },
-): Promise<{ readonly key: string; readonly request: string }> {
+export async function certificateRequest({
+  datacenter,
+  nodeName: agent,
+  settings,
+}: Config): Promise<{ readonly key: string; readonly request: string }> {
+  const names =
+    settings.bool("auto_encrypt.tls") === true
+      ? { dns: settings.strings("auto_encrypt.dns_san"), ip: settings.strings("auto_encrypt.ip_san") }
+      : { dns: settings.strings("auto_config.dns_sans"), ip: settings.strings("auto_config.ip_sans") };
   // Import lazily: the certificate library is slow to load.
   const { leafTools } = await import("../../runtime/certificates/leaf-tools.ts");
   return leafTools.request({

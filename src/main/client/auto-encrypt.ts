@@ -82,12 +82,8 @@ function identityOf(deps: AutoEncryptionDeps, first: Certified): AgentIdentity {
 async function getCertificate(deps: AutoEncryptionDeps, signal: AbortSignal): Promise<Certified> {
   const { config, tls, net, clock, log, servers, tokens } = deps;
   const server = await firstServer(deps, signal);
-  const { datacenter, settings } = config;
-  const names = {
-    dns: settings.strings("auto_encrypt.dns_san"),
-    ip: settings.strings("auto_encrypt.ip_san"),
-  };
-  const made = await certificateRequest(config, names);
+  const { datacenter } = config;
+  const made = await certificateRequest(config);
   log.debug("making AutoEncrypt.Sign RPC", { addr: hostPort(server.rpc) });
   try {
     const connection = await tls.connectUncertified(net, server.rpc, { timeoutMs: callTimeoutMs });

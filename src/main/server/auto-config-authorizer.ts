@@ -97,7 +97,7 @@ function claimRules({ settings }: Config, issuer: string): ClaimRules {
     return seconds === 0 ? fallback : Math.max(0, seconds);
   };
   return {
-    issuer: settings.text("auto_config.authorization.static.bound_issuer") ?? issuer,
+    issuer: settings.text("auto_config.authorization.static.bound_issuer") || issuer,
     audiences: settings.strings("auto_config.authorization.static.bound_audiences"),
     expirationLeeway: leeway("expiration", 150),
     notBeforeLeeway: leeway("not_before", 150),

@@ -1,0 +1,103 @@
+/** Tests the `auto_config` keys of clients and servers. */
+import { expect, test } from "bun:test";
+import { generateKeyPairSync, sign } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Settings, type SettingTree } from "../../config/settings.ts";
+import { testLoad } from "../../config/testing/kit.ts";
+import { messageOf } from "../../lib/errors.ts";
+import { silentLog } from "../../lib/log.ts";
+import type { Net } from "../../lib/net.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { AutoConfigRequest } from "../../wire/structs/auto-config.ts";
+import { readRequest } from "../../wire/x509/requests.ts";
+import { autoConfigHandler } from "../server/auto-config-authorizer.ts";
+import { certificateRequest, getConfigured } from "./auto-config.ts";
+
+const base = testLoad("").config;
+const configOf = (auto_config: SettingTree) => ({
+  ...base,
+  dataDir: undefined,
+  connectEnabled: false,
+  settings: new Settings({ auto_config }),
+});
+const shared = { clock: new ManualClock(), log: silentLog };
+
+test("a client with a token file tries each address of a name", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "intro-"));
+  writeFileSync(join(folder, "token"), "a.b.c");
+  const config = {
+    ...configOf({ intro_token_file: join(folder, "token") }),
+    join: { ...base.join, configServers: ["servers.test", "last.test"] },
+  };
+  const ending = new AbortController();
+  const dialed: string[] = [];
+  const net: Pick<Net, "resolve" | "connect"> = {
+    resolve: (host) => {
+      if (host === "last.test") ending.abort();
+      return Promise.resolve(["192.0.2.1", "192.0.2.2"]);
+    },
+    connect: ({ host }) => {
+      dialed.push(host);
+      return Promise.reject(new RpcError("connection refused"));
+    },
+  };
+  await getConfigured({ ...shared, config, net: net as Net, random: () => 0 }, ending.signal);
+  rmSync(folder, { recursive: true });
+  expect(dialed).toEqual(["192.0.2.1", "192.0.2.2"]);
+});
+
+test.each<SettingTree>([
+  { auto_config: { dns_sans: ["a.test"], ip_sans: ["192.0.2.1"] } },
+  { auto_encrypt: { tls: true, dns_san: ["a.test"], ip_san: ["192.0.2.1"] } },
+])("a client requests the names of %j", async (tree) => {
+  const { request } = await certificateRequest({ ...base, settings: new Settings(tree) });
+  expect(readRequest(request).dnsNames).toEqual(["localhost", "a.test"]);
+  expect(readRequest(request).ipAddresses).toHaveLength(3);
+});
+
+const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+const now = Math.floor(shared.clock.wallMs() / 1000);
+const exp = now + 100;
+
+function authorize(rules: SettingTree, claims: object): Promise<string> {
+  const keys = { jwt_validation_pub_keys: [String(publicKey.export({ type: "spki", format: "pem" }))] };
+  const config = configOf({ authorization: { enabled: true, static: { ...keys, ...rules } } });
+  const body = [{ alg: "ES256" }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+    .join(".");
+  const signature = sign("sha256", Buffer.from(body), { key: privateKey, dsaEncoding: "ieee-p1363" });
+  const handler = autoConfigHandler({
+    ...shared,
+    config,
+    rpc: { call: () => Promise.reject(new Error("unexpected RPC")) },
+    tls: new AgentTls(config, silentLog),
+    lan: { members: () => [] } as never,
+    secret: () => "",
+  });
+  const request = AutoConfigRequest.make({ Node: "n", JWT: `${body}.${signature.toString("base64url")}` });
+  return handler(request).then(() => "accepted", messageOf);
+}
+
+test.each<[SettingTree, object]>([
+  [{ bound_issuer: "a" }, { exp, iss: "b" }],
+  [{ bound_audiences: ["a"] }, { exp }],
+  [{ jwt_supported_algs: ["RS256"] }, { exp }],
+  [{ expiration_leeway: "1s" }, { iat: now - 100 }],
+  [{ not_before_leeway: "1s" }, { exp }],
+  [{ clock_skew_leeway: "1s" }, { exp: now - 30 }],
+  [
+    { claim_mappings: { sub: "s" }, claim_assertions: ['value.s != "x"'] },
+    { exp, sub: "x" },
+  ],
+  [
+    { list_claim_mappings: { teams: "t" }, claim_assertions: ['"x" not in list.t'] },
+    { exp, teams: ["x"] },
+  ],
+])("a server refuses a token only because of %j", async (rules, claims) => {
+  expect(await authorize({}, claims)).toBe("accepted");
+  expect(await authorize(rules, claims)).toContain("Failed JWT");
+});
