@@ -125,7 +125,7 @@ async function startCore(
     const current = { config };
     const permits = config.server ? new RepeatPermits(host.clock) : undefined;
     tokens.onUpdate(() => permits?.revokeAll());
-    const certificates = new CheckCertificates(config);
+    const certificates = new CheckCertificates(config, tls);
     const servers = new VersionGate(core.pools.lan, config.datacenter);
     const agent = createAgent({
       settings: agentSettings(config, deps.nodeId, deps.build),

@@ -21,7 +21,8 @@ export function simCheckIo(clock: Clock, healthyPorts: ReadonlySet<number>): Che
       return { status: 200, statusText: "OK", output: new TailBuffer(outputBytesMax).captured() };
     },
     udp: refuse,
-    h2ping: refuse,
+    h2ping: ({ tls }) =>
+      Promise.reject(new Error(`a simulated host has no ${tls === undefined ? "h2c" : "h2"}`)),
     grpc: refuse,
     docker: refuse,
     run: refuse,

@@ -101,7 +101,7 @@ export const agentKeys = [
   ["enable_debug", "bool", false, "reload", "EnableDebug",
     "Enables the profiling endpoints when ACLs are disabled."],
   ["enable_agent_tls_for_checks", "bool", false, "restart", "EnableAgentTLSForChecks",
-    "Uses the agent's certificate for HTTP and gRPC checks."],
+    "Applies the agent's RPC certificate, CAs and TLS limits to all TLS checks."],
   ["enable_central_service_config", "bool", true, "restart", "EnableCentralServiceConfig",
     "Merges defaults from config entries into this agent's services."],
   ["default_query_time", "duration", "300s", "restart", "DefaultQueryTime",

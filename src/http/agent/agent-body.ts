@@ -105,8 +105,21 @@ function checkMember(name: string, member: JsonValue): JsonValue {
     return withCheckDefaults(check);
   };
   const folded = fold(name);
+  if (folded === "connect") return withSidecarDefaults(name, member);
   if (folded === "check") return complete(member);
   return folded === "checks" && Array.isArray(member) ? member.map(complete) : member;
+}
+
+/** Applies check defaults below `Connect.SidecarService`. */
+function withSidecarDefaults(name: string, member: JsonValue): JsonValue {
+  const folded = fold(name);
+  if (folded === "checks" && Array.isArray(member))
+    return member.map((check: JsonValue) => withSidecarDefaults("check", check));
+  if (!isObject(member)) return member;
+  if (folded === "check") return withCheckDefaults(member);
+  return folded === "connect" || folded === "sidecarservice"
+    ? mapFields(member, withSidecarDefaults)
+    : member;
 }
 
 function mapFields(body: JsonObject, map: (name: string, member: JsonValue) => JsonValue): JsonObject {

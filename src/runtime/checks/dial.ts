@@ -1,13 +1,14 @@
 /** Opens plaintext and TLS connections for checks. Error messages match Go's. */
 import { existsSync, readFileSync } from "node:fs";
-import { connect, isIP, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { checkServerIdentity, connect as tlsConnect, type PeerCertificate } from "node:tls";
 import type { CheckTls, Restricted } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { portInServices } from "../net/host-files.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { refusedAddressText } from "../../wire/external/networks.ts";
-import { namesToVerify, type TlsMaterial } from "./tls.ts";
+import { peerNames } from "./peer-names.ts";
+import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 import { hostAddresses } from "../net/addresses.ts";
 
@@ -142,10 +143,13 @@ export function startTls(
   { material, choice, host, protocols }: SecureOptions,
   signal: AbortSignal,
 ): Promise<Secured> {
-  const { ca, cert, key } = material;
-  const names = namesToVerify(material, choice, host);
-  // SNI does not allow IP addresses (RFC 6066, section 3).
-  const servername = names.find((name) => isIP(name) === 0);
+  const { ca, cert, key, limits, context } = material;
+  const { accepted: names, sni: servername } = peerNames(material, choice, host);
+  const options = {
+    ...limits,
+    ...(ca === undefined ? {} : { ca: [...ca] }),
+    ...(cert === undefined || key === undefined ? {} : { cert, key }),
+  };
   return new Promise((resolve, reject) => {
     const secured = tlsConnect({
       socket,
@@ -155,8 +159,7 @@ export function startTls(
       allowPartialTrustChain: true,
       checkServerIdentity: (_name, certificate) => nameProblem(names, certificate),
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
-      ...(ca === undefined ? {} : { ca: [...ca] }),
-      ...(cert === undefined || key === undefined ? {} : { cert, key }),
+      ...(context === undefined ? options : { secureContext: context() }),
     });
     const giveUp = (): void => void secured.destroy(new Error("context deadline exceeded"));
     signal.addEventListener("abort", giveUp);

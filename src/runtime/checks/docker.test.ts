@@ -91,14 +91,10 @@ describe("Docker checks", () => {
     ]);
   });
 
-  test("truncates long output", async () => {
+  test("truncates long output, but not the daemon's JSON", async () => {
     const check = CheckType.make({ DockerContainerID: "web", ScriptArgs: ["exit", "0"] });
     const io = systemCheckIo({ dockerHost: `unix://${socketPath}` });
-    const docker: typeof io.docker = (request, signal) =>
-      io.docker({ ...request, outputBytesMax: request.path.endsWith("start") ? 4 : 100 }, signal);
-    expect((await dockerPoll({ ...io, docker }, check, 100)(never)).output).toBe(
-      "Captured 4 of 10 bytes\n...\n6789",
-    );
+    expect((await dockerPoll(io, check, 4)(never)).output).toBe("Captured 4 of 10 bytes\n...\n6789");
     expect(await outcome(poll("web", 5))).toBe("start exec failed for container web: invalid exec id exec5");
   });
 

@@ -10,6 +10,8 @@ import { dial, dialUnix } from "./dial.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 
 const defaultHost = "unix:///var/run/docker.sock";
+/** Limit of the daemon's JSON, which repeats the command's arguments. */
+const documentBytesMax = 4 * 1024 * 1024;
 
 interface DockerAddress {
   /** Unix socket path or TCP address. */
@@ -80,7 +82,8 @@ function overSocket(
     signal.addEventListener("abort", giveUp);
     const sent = request({ method: requested.method, path, headers, createConnection: () => socket });
     sent.on("response", (response) => {
-      const tail = new TailBuffer(requested.outputBytesMax);
+      const isDocument = requested.framed !== true && (response.statusCode ?? 0) < 300;
+      const tail = new TailBuffer(isDocument ? documentBytesMax : requested.outputBytesMax);
       const output = new CommandOutput((bytes) => tail.write(bytes));
       const isFramed = requested.framed === true && response.statusCode === 200;
       response.on("data", (chunk: Uint8Array) => (isFramed ? output.push(chunk) : tail.write(chunk)));

@@ -37,7 +37,8 @@ export async function exchange(
   const url = requestUrl(requested.url);
   const request = buildRequest(requested, url);
   if (socketPath !== "") return sendHttp1(request, await dialUnix(socketPath, signal));
-  const target = { ...targetOf(url), isAllowed: requested.isAllowed };
+  const choice = { serverName: requested.tlsServerName, skipVerify: requested.tlsSkipVerify };
+  const target = { ...targetOf(url), isAllowed: requested.isAllowed, tls: { material: tls, choice } };
   const proxy =
     fixedProxy === ""
       ? proxyOf({ protocol: `${url.scheme}:`, hostname: target.host, port: url.port }, env)
@@ -46,7 +47,7 @@ export async function exchange(
   const forwarder = url.scheme === "http" && proxy?.protocol !== "socks5:" ? proxy : undefined;
   let socket = await (forwarder === undefined
     ? dialThroughProxy(target, proxy, signal)
-    : dialProxy(forwarder, signal));
+    : dialProxy(forwarder, signal, target.tls));
   const close = (): void => void socket.destroy();
   signal.addEventListener("abort", close);
   try {
@@ -56,9 +57,8 @@ export async function exchange(
       return await sendHttp1({ ...request, target: absoluteUrl, fields }, socket);
     }
     if (url.scheme === "http") return await sendHttp1(request, socket);
-    const choice = { serverName: requested.tlsServerName, skipVerify: requested.tlsSkipVerify };
     const protocols = ["h2", "http/1.1"];
-    const secured = await startTls(socket, { material: tls, choice, host: target.host, protocols }, signal);
+    const secured = await startTls(socket, { ...target.tls, host: target.host, protocols }, signal);
     socket = secured.socket;
     if (secured.protocol !== "h2") return await sendHttp1(request, socket);
     // Loaded on demand: most agents never need it, and save its memory.

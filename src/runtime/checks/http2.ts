@@ -4,7 +4,7 @@ import type { ClientHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
 import type { GrpcProbe, Http2Probe } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { hostPort, type NetAddress } from "../../lib/net.ts";
+import type { NetAddress } from "../../lib/net.ts";
 import { proxyOf } from "../../lib/proxy-environment.ts";
 import { decodeGrpcMessage, grpcStatus } from "../../wire/grpc/framing.ts";
 import { HealthRequest, HealthResponse } from "../../wire/grpc/health.ts";
@@ -12,6 +12,7 @@ import { GrpcExchange, grpcHeaders, openSession } from "../net/http2-client.ts";
 import { Deadline } from "./deadline.ts";
 import { dialTarget, startTls } from "./dial.ts";
 import type { HttpEnvironment } from "./exchange.ts";
+import { grpcAuthority } from "./peer-names.ts";
 import { dialThroughProxy } from "./proxy.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
@@ -49,9 +50,10 @@ export function probeGrpc(
     if (stage === "session") return grpcError(unavailable, reason);
     return grpcError(unavailable, `connection error: desc = "${connectionErrorMessage(stage, reason)}"`);
   };
-  const proxy = (target: NetAddress): URL | undefined => proxyOf(new URL(`https://${hostPort(target)}`), env);
+  const proxy = ({ host, port }: NetAddress): URL | undefined =>
+    proxyOf({ protocol: "https:", hostname: host, port: String(port) }, env);
   return withSession({ probe, tls, signal, failed, proxy }, (session, settled) => {
-    callHealth(session, probe).then(
+    callHealth(session, probe, tls).then(
       (status) => settled(undefined, status),
       (error: unknown) => settled(error instanceof Error ? error : new Error(String(error))),
     );
@@ -71,10 +73,10 @@ function grpcError(code: number, description: string): Error {
 /** A gRPC status, received or synthesized. Its message is final and is not wrapped again. */
 class GrpcCallError extends Error {}
 
-async function callHealth(session: ClientHttp2Session, probe: GrpcProbe): Promise<number> {
+async function callHealth(session: ClientHttp2Session, probe: GrpcProbe, tls: TlsMaterial): Promise<number> {
   const call = new GrpcExchange(session, {
     ...grpcHeaders("/grpc.health.v1.Health/Check"),
-    ":authority": probe.address,
+    ":authority": grpcAuthority(tls, probe.tls, dialTarget("tcp", probe.address)),
     "user-agent": "Consul Health Check",
   });
   const body = await call.unary(HealthRequest.encode({ service: probe.service }), responseBytesMax);
@@ -146,7 +148,8 @@ async function withSession<T>(
     }
     stage = "preface";
     const scheme = probe.tls === undefined ? "http" : "https";
-    const session = openSession(`${scheme}://${hostPort(target)}`, socket);
+    // A call names its own authority.
+    const session = openSession(`${scheme}://localhost`, socket);
     session.on("remoteSettings", () => (stage = "session"));
     return await inSession(session, deadline.signal, use);
   } catch (error) {

@@ -3,10 +3,12 @@
  *
  * The HTTP/1 and HTTP/2 clients are loaded on first use, to save memory in agents without such checks.
  */
+import { createSecureContext } from "node:tls";
 import type { CheckIo } from "../../agent/checks/io.ts";
+import { once } from "../../lib/once.ts";
 import { runCommand } from "./command.ts";
 import { probeTcp, probeUdp } from "./sockets.ts";
-import type { TlsMaterial } from "./tls.ts";
+import { systemAuthorities, type TlsMaterial } from "./tls.ts";
 import { serviceState } from "../windows/services.ts";
 import { isWindows } from "../windows/system.ts";
 
@@ -19,8 +21,29 @@ export interface CheckIoOptions {
   readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
+/** Parses the certificates once, at the first handshake. */
+function withContext(material: TlsMaterial): TlsMaterial {
+  const { ca, cert, key, limits } = material;
+  const context = once(() =>
+    createSecureContext({
+      ...limits,
+      cert,
+      key,
+      ca: [...(ca ?? systemAuthorities())],
+      allowPartialTrustChain: true,
+    }),
+  );
+  return { ...material, context };
+}
+
 export function systemCheckIo(options: CheckIoOptions = {}): CheckIo {
-  const tls = options.tls ?? ((): TlsMaterial => ({}));
+  let cached: { readonly given: TlsMaterial | undefined; readonly material: TlsMaterial } | undefined;
+  const tls = (): TlsMaterial => {
+    const given = options.tls?.();
+    if (cached === undefined || cached.given !== given)
+      cached = { given, material: withContext(given ?? {}) };
+    return cached.material;
+  };
   const env = options.env ?? process.env;
   const dockerHost = options.dockerHost ?? "";
   return {

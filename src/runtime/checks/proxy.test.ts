@@ -93,10 +93,10 @@ test("a SOCKS proxy carries HTTP and resolves the name", async () => {
   expect(seen).toEqual(["u:p", "5 1 0 3 web.test:80", "u:p", "5 1 0 3 other.test:81"]);
 });
 
-test("gRPC uses the HTTPS proxy", async () => {
+test("gRPC uses the HTTPS proxy, also for a host that no URL can hold", async () => {
   const io = systemCheckIo({ env: { HTTPS_PROXY: `http://127.0.0.1:${portOf(tunnels)}` } });
   seen.length = 0;
-  const probe = { address: "web.test:50051", service: "", timeoutMs: 10_000, tls: undefined };
+  const probe = { address: "web.1:50051", service: "", timeoutMs: 10_000, tls: undefined };
   expect(await io.grpc(probe, never)).toBe(1);
-  expect(seen).toEqual(["web.test:50051"]);
+  expect(seen).toEqual(["web.1:50051"]);
 });

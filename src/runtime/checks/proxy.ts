@@ -1,7 +1,7 @@
 /** Tunnels check connections through a proxy, with HTTP CONNECT or SOCKS5. */
 import type { Socket } from "node:net";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
-import { dial, startTls, type DialTarget } from "./dial.ts";
+import { dial, startTls, type DialTarget, type SecureOptions } from "./dial.ts";
 
 const responseBytesMax = 16_384;
 const defaultPorts: Readonly<Record<string, number>> = { "https:": 443, "http:": 80, "socks5:": 1080 };
@@ -26,14 +26,23 @@ function credentials(url: URL): { readonly user: string; readonly password: stri
   };
 }
 
-/** Connects to the proxy itself. */
-export async function dialProxy(proxy: URL, signal: AbortSignal): Promise<Socket> {
+/** TLS settings of the request that uses a proxy. */
+type RequestTls = Pick<SecureOptions, "material" | "choice">;
+
+/** Connects to the proxy itself. An HTTPS proxy must pass the request's TLS settings, as in Go, or the system's. */
+export function dialProxy(proxy: URL, signal: AbortSignal, tls?: RequestTls): Promise<Socket> {
   const target = targetOf(proxy);
+  if (proxy.protocol !== "https:") return dial(target, signal);
+  const system = { material: {}, choice: { serverName: "", skipVerify: false } };
+  if (tls === undefined) return dialTls(target, system, signal);
+  const choice = { ...tls.choice, serverName: target.host };
+  return dialTls(target, { ...tls, choice }, signal).catch(() => dialTls(target, system, signal));
+}
+
+async function dialTls(target: NetAddress, tls: RequestTls, signal: AbortSignal): Promise<Socket> {
   const socket = await dial(target, signal);
-  if (proxy.protocol !== "https:") return socket;
   try {
-    const choice = { serverName: "", skipVerify: false };
-    return (await startTls(socket, { material: {}, choice, host: target.host }, signal)).socket;
+    return (await startTls(socket, { ...tls, host: target.host }, signal)).socket;
   } catch (error) {
     socket.destroy();
     throw error;
@@ -42,12 +51,12 @@ export async function dialProxy(proxy: URL, signal: AbortSignal): Promise<Socket
 
 /** Connects to the target, through a tunnel if there is a proxy. */
 export async function dialThroughProxy(
-  target: DialTarget,
+  target: DialTarget & { readonly tls?: RequestTls },
   proxy: URL | undefined,
   signal: AbortSignal,
 ): Promise<Socket> {
   if (proxy === undefined) return dial(target, signal);
-  const socket = await dialProxy(proxy, signal);
+  const socket = await dialProxy(proxy, signal, target.tls);
   const close = (): void => void socket.destroy();
   signal.addEventListener("abort", close);
   try {

@@ -1,14 +1,16 @@
 /** Client certificates and trusted CAs for TLS checks. */
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, type Dirent } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { CheckTls } from "../../agent/checks/io.ts";
+import { getCACertificates, type SecureContext, type SecureContextOptions } from "node:tls";
 import { must } from "../../lib/assert.ts";
 import { capture } from "../../lib/async/capture.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { isLeftoverFile } from "../../lib/leftover-file.ts";
 import { parseCertificateFile, parseKeyFile } from "../../lib/tls/pem-file.ts";
-import { keyPairProblem } from "../tls/key-pair.ts";
+import { keyPairProblem, parsed } from "../tls/key-pair.ts";
+
+const typed = { withFileTypes: true } as const;
 
 /** PEM text. Absent fields use the system defaults. */
 export interface TlsMaterial {
@@ -19,11 +21,19 @@ export interface TlsMaterial {
   readonly serverName?: string;
   /** Accepted in addition to the host, because services often present their local agent's certificate. */
   readonly nodeName?: string;
+  readonly limits?: Pick<SecureContextOptions, "minVersion" | "ciphers" | "ecdhCurve">;
+  /** Cache of `ca`, `cert`, `key` and `limits` in parsed form. */
+  readonly context?: () => SecureContext;
+}
+
+/** Returns the runtime's CAs and the host's. By default, the runtime misses some, such as in `SSL_CERT_DIR`. */
+export function systemAuthorities(): string[] {
+  return [...new Set([...getCACertificates("default"), ...getCACertificates("system")])];
 }
 
 export interface TlsFiles {
   readonly caFile: string | undefined;
-  /** Directory of CA files. All of them are read. */
+  /** Directory of CA files. All of them are read, also in subdirectories. */
   readonly caPath: string | undefined;
   readonly certFile: string | undefined;
   readonly keyFile: string | undefined;
@@ -36,23 +46,39 @@ export type TlsReader = (files: TlsFiles) => TlsMaterial;
 export function readTlsMaterial(files: TlsFiles): TlsMaterial {
   const { caFile, caPath } = files;
   const paths = caFile === undefined ? [] : [caFile];
-  if (caFile === undefined && caPath !== undefined)
-    for (const path of pathsIn(caPath, readdirSync(caPath)))
-      if (!statSync(path).isDirectory()) paths.push(path);
-  return parseMaterial(files, paths, (path) => readFileSync(path));
+  const nested: string[] = [];
+  if (caFile === undefined && caPath !== undefined) {
+    const entries = readdirSync(caPath, typed);
+    for (const path of filesIn(caPath, entries)) if (!statSync(path).isDirectory()) paths.push(path);
+    const folders = foldersIn(caPath, entries);
+    for (const folder of folders) {
+      const inner = parsed(() => readdirSync(folder, typed)) ?? [];
+      nested.push(...filesIn(folder, inner));
+      folders.push(...foldersIn(folder, inner));
+    }
+  }
+  return parseMaterial(files, { paths, nested }, (path) => readFileSync(path));
 }
 
 /** Like `readTlsMaterial`, on one thread of the pool. */
 export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
   const { caFile, caPath, certFile, keyFile } = files;
   const paths = caFile === undefined ? [] : [caFile];
-  if (caFile === undefined && caPath !== undefined)
-    for (const path of pathsIn(caPath, await readdir(caPath)))
-      if (!(await stat(path)).isDirectory()) paths.push(path);
+  const nested: string[] = [];
+  if (caFile === undefined && caPath !== undefined) {
+    const entries = await readdir(caPath, typed);
+    for (const path of filesIn(caPath, entries)) if (!(await stat(path)).isDirectory()) paths.push(path);
+    const folders = foldersIn(caPath, entries);
+    for (const folder of folders) {
+      const inner = await readdir(folder, typed).catch(() => []);
+      nested.push(...filesIn(folder, inner));
+      folders.push(...foldersIn(folder, inner));
+    }
+  }
   const contents = new Map<string, () => Uint8Array>();
-  for (const path of [...paths, certFile, keyFile])
+  for (const path of [...paths, ...nested, certFile, keyFile])
     if (path !== undefined) contents.set(path, await capture(readFile(path)));
-  return parseMaterial(files, paths, (path) => must(contents.get(path), "each file was read")());
+  return parseMaterial(files, { paths, nested }, (path) => must(contents.get(path), "each file was read")());
 }
 
 /** Returns a reader of these stanzas that does no I/O. A stanza's error surfaces only when it is read. */
@@ -67,23 +93,44 @@ export async function preloadTls(stanzas: readonly TlsFiles[]): Promise<TlsReade
 
 type ReadBytes = (path: string) => Uint8Array;
 
+/** Skips a file in a subdirectory (`nested`) that is unreadable or has no certificate, such as a private key. */
 function parseMaterial(
   { certFile, keyFile }: TlsFiles,
-  caPaths: readonly string[],
+  { paths, nested }: Readonly<Record<"paths" | "nested", readonly string[]>>,
   read: ReadBytes,
 ): TlsMaterial {
-  const ca = explained("Failed to load the CA certificates", () =>
-    caPaths.map((path) => parseCertificateFile(path, read(path))),
-  );
+  const parse = (path: string): string => parseCertificateFile(path, read(path));
+  const ca = [
+    ...explained("Failed to load the CA certificates", () => paths.map(parse)),
+    ...nested
+      .flatMap((path) => parsed(() => parse(path)) ?? [])
+      .filter((text) => text.includes("CERTIFICATE-----")),
+  ];
   return {
     ...(ca.length === 0 ? {} : { ca }),
     ...(certFile === undefined || keyFile === undefined ? {} : readPair(certFile, keyFile, read)),
   };
 }
 
-/** The result can include directories, such as `..data` in a Kubernetes volume. */
-function pathsIn(folder: string, names: readonly string[]): readonly string[] {
-  return names
+/** The result can include links to directories, such as `..data` in a Kubernetes volume. */
+function filesIn(folder: string, entries: readonly Dirent[]): readonly string[] {
+  return pathsIn(
+    folder,
+    entries.filter((one) => one.isFile() || one.isSymbolicLink()),
+  );
+}
+
+/** Skips links, which can form cycles, and the hidden versions of a Kubernetes volume. */
+function foldersIn(folder: string, entries: readonly Dirent[]): string[] {
+  return pathsIn(
+    folder,
+    entries.filter((one) => one.isDirectory() && !one.name.startsWith("..")),
+  );
+}
+
+function pathsIn(folder: string, entries: readonly Dirent[]): string[] {
+  return entries
+    .map(({ name }) => name)
     .filter((name) => !isLeftoverFile(name))
     .sort()
     .map((name) => join(folder, name));
@@ -110,15 +157,4 @@ function explained<Value>(doing: string, read: () => Value): Value {
     if (!(cause instanceof DecodeError)) throw cause;
     throw new DecodeError(`${doing}: ${cause.message}`, { cause });
   }
-}
-
-/** Returns the names of which the certificate must match one, the preferred name first. */
-export function namesToVerify(
-  { serverName, nodeName }: TlsMaterial,
-  choice: CheckTls,
-  host: string,
-): readonly string[] {
-  if (choice.serverName !== "") return [choice.serverName];
-  if (serverName !== undefined) return [serverName];
-  return [host.endsWith(".") ? host.slice(0, -1) : host, ...(nodeName === undefined ? [] : [nodeName])];
 }

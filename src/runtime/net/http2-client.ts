@@ -18,7 +18,9 @@ export function openSession(
   connection: Duplex,
   options?: ClientSessionOptions,
 ): ClientHttp2Session {
-  return connect(origin, { ...options, createConnection: () => connection });
+  // A URL cannot hold an IPv6 zone, or a name that ends in a number.
+  const url = URL.canParse(origin) ? origin : origin.replace(/\/\/.*/u, "//localhost");
+  return connect(url, { ...options, createConnection: () => connection });
 }
 
 /** Returns the headers that each gRPC request has. */
