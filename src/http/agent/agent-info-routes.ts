@@ -18,6 +18,7 @@ import { HttpError, type HttpResponse, type Route, type RoutedRequest } from "..
 import { whileAllowed } from "../while-allowed.ts";
 import { MetricsHistory } from "../../wire/api/responses.ts";
 import { acceptsPrometheus } from "./accepts-prometheus.ts";
+import { parseGoBool } from "../../lib/go/bool.ts";
 
 const goZeroTime = "0001-01-01T00:00:00Z";
 const logLevels: readonly string[] = ["TRACE", "DEBUG", "INFO", "WARN", "ERR", "ERROR"];
@@ -116,7 +117,7 @@ async function members(
   request: RoutedRequest,
   compile: FilterCompiler | undefined,
 ): Promise<HttpResponse> {
-  const wan = request.query.get("wan") !== "";
+  const wan = parseGoBool(request.query.get("wan")) === true;
   const segment = request.query.get("segment");
   if (segment !== "" && segment !== "_all") {
     if (wan) throw new HttpError(400, "Cannot provide a segment with wan=true");
