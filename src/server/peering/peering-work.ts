@@ -30,11 +30,11 @@ export function peeringWork(
   context: RootContext,
   shared: { readonly log: Log; readonly lines: GrpcStreamDialer; readonly tracker: StreamTracker },
 ): PeeringWork {
-  const { clock, consensus } = context;
+  const { clock, consensus, store, log, settings, authority } = context;
   const streams = new PeeringStreams({
     ...shared,
     clock,
-    exports: openPeerExports(context),
+    exports: openPeerExports({ store, clock, log, settings, isMeshOff: authority === undefined }),
     imports: openPeerImports(context),
     terminate: async (ID) => propose(consensus, peeringTerminate, { ID }),
   });

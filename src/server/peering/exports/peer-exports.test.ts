@@ -14,13 +14,18 @@ import { proxyOf, TestCluster } from "../testing/kit.ts";
 import { openPeerExports } from "./peer-exports.ts";
 
 /** Collects summaries of one resource type sent to a peer. */
-async function listen(cluster: TestCluster, url: string): Promise<{ told(): Promise<readonly string[]> }> {
+async function listen(
+  cluster: TestCluster,
+  url: string,
+  isMeshOff = false,
+): Promise<{ told(): Promise<readonly string[]> }> {
   const settings = { datacenter: "dc1" };
   const exports = openPeerExports({
     store: cluster.store,
     clock: new ManualClock(),
     log: silentLog,
     settings,
+    isMeshOff,
   });
   const peering = await cluster.link("east");
   let received: string[] = [];
@@ -72,6 +77,20 @@ test("a peer receives the CA roots once they exist and when they change", async 
   expect(await updates()).toEqual(["roots: 11111111-2222-4333-8444-555555555555.consul old"]);
   await cluster.trust(newRoot, oldRoot);
   expect(await updates()).toEqual(["roots: 11111111-2222-4333-8444-555555555555.consul new,old"]);
+});
+
+test.each([
+  [resourceUrl.trustBundle, []],
+  [resourceUrl.service, [expect.stringMatching(/^web: .+:80$/), "web-sidecar-proxy: "]],
+])("with the mesh off, a peer receives only plain instances: %s", async (url, expected) => {
+  const cluster = await TestCluster.open();
+  await cluster.trust(oldRoot);
+  await cluster.serve("gateway", { Kind: "mesh-gateway", Port: 8443 });
+  await cluster.serve("web", { Port: 80 });
+  await cluster.write({ Kind: "service-resolver", Name: "web" });
+  await cluster.write(exported("web"));
+  const { told } = await listen(cluster, url, true);
+  expect(await told()).toEqual(expected);
 });
 
 test("a peer receives the server addresses, or those of the mesh gateways", async () => {

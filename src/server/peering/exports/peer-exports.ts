@@ -36,6 +36,8 @@ import type { Scope } from "../../../state/store/scope.ts";
 
 export type Exporter = Pick<RootContext, "store" | "clock" | "log"> & {
   readonly settings: Pick<RootContext["settings"], "datacenter">;
+  /** Withholds the roots and the proxies, although the state may have a CA from before. */
+  readonly isMeshOff?: boolean;
 };
 
 type Sources = ReadonlyMap<string, Source>;
@@ -120,6 +122,7 @@ function sourcesOf({ server, peering }: Export, url: string, scope: Scope): Mayb
         servicesOf({ server, peering }, value),
       );
     case resourceUrl.trustBundle:
+      if (server.isMeshOff === true) return new Map();
       return one("roots", (scope) => {
         const { trustDomain: TrustDomain, rootPems: RootPEMs } = ownTrust(scope, settings.datacenter);
         const ExportedPartition = peering.Partition;
@@ -153,7 +156,7 @@ function servicesOf({ server, peering }: Export, services: readonly ExportedServ
     {
       given: chain,
       read: (scope) => {
-        if (chain === undefined) return noInstances;
+        if (chain === undefined || server.isMeshOff === true) return noInstances;
         const { gateways, trustDomain } = meshGateways(scope);
         const wanted = {
           trustDomain,
