@@ -84,12 +84,12 @@ test.each([
   expect(status === 200).toBe(isRemote);
 });
 
-test("a sidecar's H2 ping uses TLS unless it is turned off", () => {
+test("a sidecar's H2 ping uses TLS only if it has a TLS setting", () => {
   const { cluster, send, stored } = start({});
   const ping = { H2PING: "localhost:81", Interval: "1s" };
   const Checks = [
-    { ...ping, CheckID: "a" },
-    { ...ping, CheckID: "b", H2PingUseTLS: false },
+    { ...ping, CheckID: "a", TLSSkipVerify: true },
+    { ...ping, CheckID: "b" },
   ];
   send("PUT /v1/agent/service/register", { Name: "web", Port: 80, Connect: { SidecarService: { Checks } } });
   cluster.pass(5_000);

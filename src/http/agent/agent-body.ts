@@ -110,13 +110,18 @@ function checkMember(name: string, member: JsonValue): JsonValue {
   return folded === "checks" && Array.isArray(member) ? member.map(complete) : member;
 }
 
-/** Applies check defaults below `Connect.SidecarService`. */
+/** Applies check defaults below `Connect.SidecarService`. An H2 ping without TLS settings stays plaintext there. */
 function withSidecarDefaults(name: string, member: JsonValue): JsonValue {
   const folded = fold(name);
   if (folded === "checks" && Array.isArray(member))
     return member.map((check: JsonValue) => withSidecarDefaults("check", check));
   if (!isObject(member)) return member;
-  if (folded === "check") return withCheckDefaults(member);
+  if (folded === "check") {
+    const hasTls = Object.entries(member).some(
+      ([key, value]) => fold(key).startsWith("tls") && Boolean(value),
+    );
+    return hasTls ? withCheckDefaults(member) : member;
+  }
   return folded === "connect" || folded === "sidecarservice"
     ? mapFields(member, withSidecarDefaults)
     : member;

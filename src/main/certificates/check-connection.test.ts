@@ -33,6 +33,8 @@ async function serve(options: SecureServerOptions = {}) {
   const seen: { authority?: string; sni?: unknown; request?: string } = {};
   const server = createSecureServer({ ...leaf, allowHTTP1: true, ...options }, (request, response) => {
     seen.authority = request.authority;
+    const refusal = /^status-(\d+)/u.exec(request.authority)?.[1];
+    if (refusal !== undefined) return void response.writeHead(Number(refusal)).end();
     seen.request = `${request.method} ${String(request.headers["x-site"])} `;
     request.on("data", (chunk) => (seen.request += String(chunk)));
     request.on("end", () => {
@@ -129,6 +131,14 @@ test("gRPC sends the server name as SNI and as authority", async () => {
   }
   await server.run("grpc", { check: { ...skip, grpc: server.address.replace("127.0.0.1", "") } });
   expect(server.seen.authority).toBe(server.address.replace("127.0.0.1", "localhost"));
+});
+
+test("gRPC falls back to its address if the server name has no route, but not if its backend fails", async () => {
+  using server = await serve();
+  const run = (name: string) => server.run("grpc", { check: { ...skip, tls_server_name: name } });
+  expect(await run("status-404.test")).toBe("passing");
+  expect(server.seen.authority).toBe(server.address);
+  expect(await run("status-502.test")).not.toBe("passing");
 });
 
 test("names lose their zone and their final dot", () => {

@@ -73,13 +73,34 @@ function grpcError(code: number, description: string): Error {
 /** A gRPC status, received or synthesized. Its message is final and is not wrapped again. */
 class GrpcCallError extends Error {}
 
+/** Reports whether a proxy has no route for the call's authority. A failing backend does not count. */
+function isUnrouted({ outcome, headers }: GrpcExchange): boolean {
+  return (
+    outcome?.status === grpcStatus.unimplemented ||
+    [400, 403, 404, 421].includes(Number(headers?.[":status"]))
+  );
+}
+
 async function callHealth(session: ClientHttp2Session, probe: GrpcProbe, tls: TlsMaterial): Promise<number> {
-  const call = new GrpcExchange(session, {
-    ...grpcHeaders("/grpc.health.v1.Health/Check"),
-    ":authority": grpcAuthority(tls, probe.tls, dialTarget("tcp", probe.address)),
-    "user-agent": "Consul Health Check",
-  });
-  const body = await call.unary(HealthRequest.encode({ service: probe.service }), responseBytesMax);
+  const send = async (authority: string): Promise<{ call: GrpcExchange; body: Uint8Array }> => {
+    const call = new GrpcExchange(session, {
+      ...grpcHeaders("/grpc.health.v1.Health/Check"),
+      ":authority": authority,
+      "user-agent": "Consul Health Check",
+    });
+    return {
+      call,
+      body: await call.unary(HealthRequest.encode({ service: probe.service }), responseBytesMax),
+    };
+  };
+  const target = dialTarget("tcp", probe.address);
+  const named = grpcAuthority(tls, probe.tls, target);
+  const dialed = grpcAuthority(tls, undefined, target);
+  const first = await send(named);
+  // The server name may be only the certificate's, while a proxy routes by the address.
+  const second =
+    named !== dialed && isUnrouted(first.call) ? await send(dialed).catch(() => undefined) : undefined;
+  const { call, body } = second?.call.outcome?.status === grpcStatus.ok ? second : first;
   const { outcome, headers = {} } = call;
   if (outcome === undefined) throw httpError(Number(headers[":status"] ?? 0), headers["content-type"]);
   if (outcome.status !== grpcStatus.ok) throw grpcError(outcome.status, outcome.text);
