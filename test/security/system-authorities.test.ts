@@ -22,7 +22,13 @@ test.skipIf(process.platform !== "linux")(
     });
     const probe = { address: server.url.host, timeoutMs: 20_000, tls: true, tlsServerName: "" };
     const script = `const { systemCheckIo } = await import("../../src/runtime/checks/io.ts");
-    await systemCheckIo().tcp(${JSON.stringify(probe)}, new AbortController().signal);`;
+    await systemCheckIo().tcp(${JSON.stringify(probe)}, new AbortController().signal);
+    const { probeTcp } = await import("../../src/runtime/checks/sockets.ts");
+    await probeTcp(${JSON.stringify(probe)}, {}, new AbortController().signal);
+    const { nodeTransports } = await import("../../src/runtime/http/transport.ts");
+    const transport = nodeTransports.open({ kind: "tcp", secure: true, host: "127.0.0.1", port: ${server.url.port} }, { verify: true });
+    await transport.send({ method: "GET", target: "/" });
+    transport.close();`;
     const code = await Bun.spawn([process.execPath, "-e", script], {
       cwd: import.meta.dir,
       env: { SSL_CERT_DIR: folder },

@@ -131,8 +131,12 @@ export const blockingExceptions: readonly BlockingException[] = [
     },
   },
   {
-    reason: "Reads a file of the operating system: /etc/services for a named port, and the CA bundle once.",
-    functions: { "runtime/checks/dial.ts": ["portOf"], "runtime/envoy/system-roots.ts": ["readBundle"] },
+    reason: "Reads a file of the operating system: /etc/services for a named port, and CA bundles.",
+    functions: {
+      "runtime/checks/dial.ts": ["portOf"],
+      "runtime/envoy/system-roots.ts": ["readBundle"],
+      "runtime/tls/system-authorities.ts": ["listedAuthorities"],
+    },
   },
   {
     reason: "Belongs to the start of a program, for whose file the runtime's `spawn` blocks anyway.",

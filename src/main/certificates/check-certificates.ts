@@ -1,14 +1,10 @@
 /** TLS settings of health checks: those of the agent's RPC, if `enable_agent_tls_for_checks` is set. */
 import type { Config } from "../../config/config.ts";
-import {
-  readTlsMaterial,
-  systemAuthorities,
-  type TlsMaterial,
-  type TlsReader,
-} from "../../runtime/checks/tls.ts";
+import { readTlsMaterial, type TlsMaterial, type TlsReader } from "../../runtime/checks/tls.ts";
 import type { AgentTls, DynamicTls } from "../../runtime/tls/agent-tls.ts";
 import { pairOf } from "../../runtime/tls/listener-tls.ts";
 import { tlsOptions } from "../../runtime/tls/options.ts";
+import { systemAuthorities } from "../../runtime/tls/system-authorities.ts";
 
 export class CheckCertificates {
   readonly #tls: Pick<AgentTls, "given">;

@@ -1,9 +1,16 @@
 /** Opens plaintext and TLS connections for checks. Error messages match Go's. */
 import { existsSync, readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { checkServerIdentity, connect as tlsConnect, type PeerCertificate } from "node:tls";
+import {
+  checkServerIdentity,
+  connect as tlsConnect,
+  createSecureContext,
+  type PeerCertificate,
+  type SecureContext,
+} from "node:tls";
 import type { CheckTls, Restricted } from "../../agent/checks/io.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { once } from "../../lib/once.ts";
 import { portInServices } from "../net/host-files.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
 import { refusedAddressText } from "../../wire/external/networks.ts";
@@ -11,6 +18,7 @@ import { peerNames } from "./peer-names.ts";
 import type { TlsMaterial } from "./tls.ts";
 import { networkErrorMessage } from "./error-messages.ts";
 import { hostAddresses } from "../net/addresses.ts";
+import { listedAuthorities } from "../tls/system-authorities.ts";
 
 /** Happy Eyeballs delay before the next address is tried in parallel. Source: RFC 8305, section 5. */
 const attemptDelayMs = 300;
@@ -143,13 +151,7 @@ export function startTls(
   { material, choice, host, protocols }: SecureOptions,
   signal: AbortSignal,
 ): Promise<Secured> {
-  const { ca, cert, key, limits, context } = material;
   const { accepted: names, sni: servername } = peerNames(material, choice, host);
-  const options = {
-    ...limits,
-    ...(ca === undefined ? {} : { ca: [...ca] }),
-    ...(cert === undefined || key === undefined ? {} : { cert, key }),
-  };
   return new Promise((resolve, reject) => {
     const secured = tlsConnect({
       socket,
@@ -159,7 +161,7 @@ export function startTls(
       allowPartialTrustChain: true,
       checkServerIdentity: (_name, certificate) => nameProblem(names, certificate),
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
-      ...(context === undefined ? options : { secureContext: context() }),
+      secureContext: material.context?.() ?? contextOf(material),
     });
     const giveUp = (): void => void secured.destroy(new Error("context deadline exceeded"));
     signal.addEventListener("abort", giveUp);
@@ -181,4 +183,22 @@ export function startTls(
 function nameProblem(names: readonly string[], certificate: PeerCertificate): Error | undefined {
   const problems = names.map((name) => checkServerIdentity(name, certificate));
   return problems.includes(undefined) ? undefined : problems[0];
+}
+
+const systemContext = once(() => createContext({}));
+
+/** Parses the certificates. Without configured CAs, the context trusts the host's. */
+export function contextOf(material: TlsMaterial): SecureContext {
+  return (material.ca ?? material.cert ?? material.limits) === undefined
+    ? systemContext()
+    : createContext(material);
+}
+
+function createContext({ ca, cert, key, limits }: TlsMaterial): SecureContext {
+  return createSecureContext({
+    ...limits,
+    ...(cert === undefined || key === undefined ? {} : { cert, key }),
+    ca: ca === undefined ? listedAuthorities() : [...ca],
+    allowPartialTrustChain: true,
+  });
 }

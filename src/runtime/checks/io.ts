@@ -3,12 +3,12 @@
  *
  * The HTTP/1 and HTTP/2 clients are loaded on first use, to save memory in agents without such checks.
  */
-import { createSecureContext } from "node:tls";
 import type { CheckIo } from "../../agent/checks/io.ts";
 import { once } from "../../lib/once.ts";
 import { runCommand } from "./command.ts";
 import { probeTcp, probeUdp } from "./sockets.ts";
-import { systemAuthorities, type TlsMaterial } from "./tls.ts";
+import { contextOf } from "./dial.ts";
+import type { TlsMaterial } from "./tls.ts";
 import { serviceState } from "../windows/services.ts";
 import { isWindows } from "../windows/system.ts";
 
@@ -23,17 +23,7 @@ export interface CheckIoOptions {
 
 /** Parses the certificates once, at the first handshake. */
 function withContext(material: TlsMaterial): TlsMaterial {
-  const { ca, cert, key, limits } = material;
-  const context = once(() =>
-    createSecureContext({
-      ...limits,
-      cert,
-      key,
-      ca: [...(ca ?? systemAuthorities())],
-      allowPartialTrustChain: true,
-    }),
-  );
-  return { ...material, context };
+  return { ...material, context: once(() => contextOf(material)) };
 }
 
 export function systemCheckIo(options: CheckIoOptions = {}): CheckIo {

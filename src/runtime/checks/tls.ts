@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync, type Dirent } from "node:fs";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { getCACertificates, type SecureContext, type SecureContextOptions } from "node:tls";
+import type { SecureContext, SecureContextOptions } from "node:tls";
 import { must } from "../../lib/assert.ts";
 import { capture } from "../../lib/async/capture.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -24,11 +24,6 @@ export interface TlsMaterial {
   readonly limits?: Pick<SecureContextOptions, "minVersion" | "ciphers" | "ecdhCurve">;
   /** Cache of `ca`, `cert`, `key` and `limits` in parsed form. */
   readonly context?: () => SecureContext;
-}
-
-/** Returns the runtime's CAs and the host's. By default, the runtime misses some, such as in `SSL_CERT_DIR`. */
-export function systemAuthorities(): string[] {
-  return [...new Set([...getCACertificates("default"), ...getCACertificates("system")])];
 }
 
 export interface TlsFiles {

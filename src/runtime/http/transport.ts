@@ -18,16 +18,19 @@ import type {
 } from "../../client/http/transport.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
+import { listedAuthorities } from "../tls/system-authorities.ts";
 
 function tlsOptions(endpoint: HttpEndpoint, tls: TlsMaterial): https.AgentOptions {
   const serverName = tls.serverName ?? (endpoint.kind === "tcp" ? endpoint.host : "localhost");
+  // Listing the CAs would slow every command by 10 ms.
+  const ca = tls.authorities ?? (process.env["SSL_CERT_DIR"] === undefined ? undefined : listedAuthorities());
   return {
     // As in Go, an intermediate CA can be a trust anchor.
     allowPartialTrustChain: true,
     rejectUnauthorized: tls.verify,
     // SNI allows only hostnames. An IP address is verified without being sent.
     ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
-    ...(tls.authorities === undefined ? {} : { ca: [...tls.authorities] }),
+    ...(ca === undefined ? {} : { ca: [...ca] }),
     ...(tls.certificate === undefined ? {} : { cert: tls.certificate }),
     ...(tls.key === undefined ? {} : { key: tls.key }),
   };
