@@ -154,6 +154,8 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
     serf_wan_allowed_cidrs: "a pool admits only its allowed networks",
   },
   "sim/agents/settings/newer-fields.test.ts": {
+    "check.damping.reuse_threshold": "reuse_threshold ends the hold",
+    "check.namespace": "a check joins the service of its namespace",
     disable_kv_key_validation: "key validation rejects padded keys",
     "service.ai.agent.inference.specialization": "AI settings reach the catalog",
     "service.ai.agent.inference.vendor": "AI settings reach the catalog",
@@ -211,6 +213,9 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
     "service.proxy.transparent_proxy.dialed_directly": "includes the addresses of directly dialed instances",
     "service.proxy.upstreams[].datacenter": "instances come from its datacenter",
   },
+  "src/config/keys/keys-newer.test.ts": {
+    "tls.defaults.verify_server_hostname": "the default for hostname verification",
+  },
   "src/config/older-settings.test.ts": {
     "tls.grpc.use_auto_cert": "serves only TLS with",
   },
@@ -235,18 +240,6 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
     "tls.defaults.tls_cipher_suites": "versions, suites and curves",
     "tls.defaults.tls_ecdh_curves": "versions, suites and curves",
     "tls.defaults.tls_min_version": "versions, suites and curves",
-    "tls.grpc.ca_path": "ca_path includes the",
-    "tls.grpc.tls_cipher_suites": "versions, suites and curves",
-    "tls.grpc.tls_ecdh_curves": "versions, suites and curves",
-    "tls.grpc.tls_min_version": "versions, suites and curves",
-    "tls.https.ca_path": "ca_path includes the",
-    "tls.https.tls_cipher_suites": "versions, suites and curves",
-    "tls.https.tls_ecdh_curves": "versions, suites and curves",
-    "tls.https.tls_min_version": "versions, suites and curves",
-    "tls.internal_rpc.ca_path": "ca_path includes the",
-    "tls.internal_rpc.tls_cipher_suites": "versions, suites and curves",
-    "tls.internal_rpc.tls_ecdh_curves": "versions, suites and curves",
-    "tls.internal_rpc.tls_min_version": "versions, suites and curves",
   },
   "src/main/certificates/listener-certificate.test.ts": {
     "tls.https.cert_file": "configured files take precedence",
@@ -309,29 +302,17 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
   "src/runtime/checks/docker.test.ts": {
     "check.docker_container_id": "sends create, start and inspect",
   },
-  "src/runtime/http/http2.test.ts": {
-    "http_config.enable_http2": "a client that offers",
-  },
   "src/runtime/http/limits.test.ts": {
     "http_config.idle_timeout": "configured timeouts drop slow and idle clients",
     "http_config.read_header_timeout": "configured timeouts drop slow and idle clients",
-    "http_config.read_timeout": "configured timeouts drop slow and idle clients",
   },
   "src/runtime/http/listener-tls.test.ts": {
-    "limits.https_handshake_timeout": "closes a silent client after the handshake timeout",
     "tls.https.ca_file": "verify_incoming requires a client certificate",
-    "tls.https.verify_incoming": "verify_incoming requires a client certificate",
   },
   "src/runtime/http/slow-reader.test.ts": {
     "http_config.write_timeout": "drops a client that reads nothing",
   },
   "src/runtime/tls/agent-tls.test.ts": {
-    "tls.defaults.ca_file": "trusts an intermediate CA without its root",
-    "tls.defaults.cert_file": "trusts an intermediate CA without its root",
-    "tls.defaults.key_file": "trusts an intermediate CA without its root",
-    "tls.defaults.verify_incoming": "a plaintext peer",
-    "tls.defaults.verify_outgoing": "trusts an intermediate CA without its root",
-    "tls.defaults.verify_server_hostname": "servers if hostnames are verified",
     "tls.internal_rpc.ca_file": "trusts an intermediate CA without its root",
     "tls.internal_rpc.cert_file": "trusts an intermediate CA without its root",
     "tls.internal_rpc.key_file": "trusts an intermediate CA without its root",
@@ -429,6 +410,29 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
   "test/security/secrets.test.ts": {
     "acl.enable_token_persistence": "snapshots and keys are readable only by their owner",
   },
+  "test/settings/listeners.test.ts": {
+    "http_config.enable_http2": "serves only clients of its CAs",
+    "http_config.read_timeout": "slow clients are dropped",
+    "limits.https_handshake_timeout": "slow clients are dropped",
+    "tls.defaults.ca_file": "each stanza inherits from",
+    "tls.defaults.cert_file": "each stanza inherits from",
+    "tls.defaults.key_file": "each stanza inherits from",
+    "tls.defaults.verify_incoming": "each stanza inherits from",
+    "tls.defaults.verify_outgoing": "each stanza inherits from",
+    "tls.grpc.ca_path": "serves only clients of its CAs",
+    "tls.grpc.tls_cipher_suites": "negotiates within its own stanza",
+    "tls.grpc.tls_ecdh_curves": "negotiates within its own stanza",
+    "tls.grpc.tls_min_version": "a reload raises the minimum version",
+    "tls.https.ca_path": "serves only clients of its CAs",
+    "tls.https.tls_cipher_suites": "negotiates within its own stanza",
+    "tls.https.tls_ecdh_curves": "negotiates within its own stanza",
+    "tls.https.tls_min_version": "a reload raises the minimum version",
+    "tls.https.verify_incoming": "serves only clients of its CAs",
+    "tls.internal_rpc.ca_path": "negotiates within its own stanza",
+    "tls.internal_rpc.tls_cipher_suites": "negotiates within its own stanza",
+    "tls.internal_rpc.tls_ecdh_curves": "negotiates within its own stanza",
+    "tls.internal_rpc.tls_min_version": "a reload raises the minimum version",
+  },
 };
 
 /** By key: why it has no such test. */
@@ -437,8 +441,6 @@ export const untestedEffects: Readonly<Record<string, string>> = {
   "acl.tokens.managed_service_provider[].accessor_id": "It has an effect only in Consul Enterprise.",
   "acl.tokens.managed_service_provider[].secret_id": "It has an effect only in Consul Enterprise.",
   "auto_config.authorization.static.allow_reuse": "It has no effect in Consul either.",
-  "check.damping.reuse_threshold": "Consul lacks it, and the damping tests use its default.",
-  "check.namespace": "Only Consul Enterprise has it, so it was not compared.",
   "check.shell": "It has no effect in Consul either: Docker checks need args.",
   disable_anonymous_signature: "Proconsul never checks for updates.",
   disable_update_check: "Proconsul never checks for updates.",

@@ -1,4 +1,4 @@
-/** The effects of the service fields and switches that Consul added after 1.16. */
+/** The effects of the fields and switches that the community edition of Consul 1.16 lacks. */
 import { expect, test } from "bun:test";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
@@ -50,4 +50,43 @@ test("key validation rejects padded keys and traversal, also encoded and in tran
     put("txn", [{ KV: { Verb: "set", Key } }]),
   ]);
   expect(statuses).toEqual([200, 200, 400, 400, 400, 400]);
+});
+
+function start(config: object = {}) {
+  const cluster = new SimCluster({ config }).start();
+  cluster.pass(5_000);
+  const send = (line: string, body?: object) => cluster.run(() => http(cluster.client, line, { body }));
+  return { cluster, send };
+}
+
+test("reuse_threshold ends the hold of a flapping check", () => {
+  const damping = { half_life: "10s", max_hold: "2m", suppress_threshold: 2500, reuse_threshold: 2000 };
+  const { cluster, send } = start({ check: { name: "c", ttl: "1h", damping } });
+  for (const verb of ["pass", "fail", "pass", "fail", "pass"]) send(`PUT /v1/agent/check/${verb}/c`);
+  const checks = (): unknown => JSON.parse(send("GET /v1/agent/checks").text);
+  expect(checks()).toMatchObject({ c: { Status: "critical" } });
+  cluster.pass(12_000);
+  expect(checks()).toMatchObject({ c: { Status: "passing" } });
+});
+
+test("a check joins the service of its namespace", () => {
+  const { cluster, send } = start();
+  expect(send("PUT /v1/namespace", { Name: "team" })).toMatchObject({ status: 200 });
+  const check = { name: "c", ttl: "1h", service_id: "web", namespace: "team" };
+  cluster.client.setup = { config: { service: { name: "web", namespace: "team" }, check } };
+  cluster.run(() => cluster.client.reload());
+  cluster.pass(5_000);
+  expect(JSON.parse(send("GET /v1/health/checks/web?ns=team").text)).toMatchObject([{ CheckID: "c" }]);
+});
+
+test("a registration in a namespace changes the node's locality, and nothing else of it", () => {
+  const { send } = start();
+  send("PUT /v1/namespace", { Name: "team" });
+  for (const Zone of ["a", "b"]) {
+    const body = { Node: "n", Address: "10.9.0.1", Locality: { Zone }, Service: { Service: Zone } };
+    expect(send("PUT /v1/catalog/register?ns=team", body).status).toBe(200);
+  }
+  expect(JSON.parse(send("GET /v1/health/service/a?ns=team").text)).toMatchObject([
+    { Node: { Datacenter: "dc1", Locality: { Zone: "b" } } },
+  ]);
 });
