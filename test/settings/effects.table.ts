@@ -22,7 +22,7 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
     check: "output is cut or discarded",
     "check.args": "allows scripts in files",
     "check.deregister_critical_service_after": "a critical service is deregistered",
-    "check.h2ping_use_tls": "H2 ping uses TLS unless",
+    "check.h2ping_use_tls": "h2ping_use_tls turns off",
     "check.id": "fields reach the catalog with its token",
     "check.interval": "success_before_passing counts runs",
     "check.name": "fields reach the catalog with its token",

@@ -112,3 +112,10 @@ test("a gossip key excludes plaintext, unless both checks are off", () => {
   cluster.pass(5_000);
   expect(join()).toBe(500);
 });
+
+test("h2ping_use_tls turns off the TLS of a configured ping", () => {
+  const ping = { name: "a", h2ping: "localhost:81", interval: "1s" };
+  const { stored } = start({ checks: [ping, { ...ping, name: "b", h2ping_use_tls: false }] });
+  expect(stored("a")?.["Output"]).toEndWith("h2");
+  expect(stored("b")?.["Output"]).toEndWith("h2c");
+});
