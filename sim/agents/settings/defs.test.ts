@@ -181,3 +181,13 @@ test("a proxy's mesh gateway mode applies to its upstreams", () => {
   ]) as unknown;
   expect(get("agent/service/web-sidecar-proxy")).toMatchObject({ Proxy: { Upstreams } });
 });
+
+test("a transparent proxy reaches the catalog with the upstreams of its central defaults", () => {
+  const { cluster, send, get } = start();
+  const UpstreamConfig = { Defaults: { ConnectTimeoutMs: 9 }, Overrides: [{ Name: "db", Protocol: "grpc" }] };
+  send("PUT /v1/config", { Kind: "service-defaults", Name: "web", Mode: "transparent", UpstreamConfig });
+  send("PUT /v1/agent/service/register", { Name: "web", Port: 80, Connect: { SidecarService: {} } });
+  cluster.pass(5_000);
+  const Upstreams = ["*", "db"].map((DestinationName) => ({ DestinationName }));
+  expect(get("health/connect/web")).toMatchObject([{ Service: { Proxy: { Upstreams } } }]);
+});

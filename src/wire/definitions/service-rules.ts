@@ -105,7 +105,7 @@ function upstreamProblems({ Upstreams: upstreams }: ConnectProxyConfig): string[
     const problem =
       upstreamProblem(upstream) ??
       (keys.has(key) ? `upstreams cannot contain duplicates of ${key}` : undefined) ??
-      (addresses.has(address)
+      (addresses.has(address) && !upstream.CentrallyConfigured
         ? `upstreams cannot contain duplicates by local bind address and port or unix path; ${quoteGo(address)} is specified twice`
         : undefined);
     if (problem === undefined) {
@@ -122,6 +122,8 @@ function upstreamProblem(upstream: Upstream): string | undefined {
   if (!upstreamTypes.includes(upstream.DestinationType))
     return `unknown upstream destination type: ${quoteGo(upstream.DestinationType)}`;
   if (name === "") return "upstream destination name cannot be empty";
+  // It only carries defaults for a transparent proxy, and has no listener.
+  if (upstream.CentrallyConfigured) return destinationPortProblem(upstream);
   if (name === wildcard) return "upstream destination name cannot be a wildcard";
   if (upstream.DestinationPeer !== "" && upstream.Datacenter !== "")
     return "upstream cannot specify both destination peer and datacenter";
