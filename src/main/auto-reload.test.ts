@@ -20,14 +20,15 @@ test.each(["https", "internal_rpc", "grpc"])(
       ["cert_file", "key_file", "ca_file"].map((key) => [key, join(folder, `${stanza}-${key}`)]),
     );
     const ca_path = join(folder, stanza);
-    mkdirSync(ca_path);
+    mkdirSync(join(ca_path, "a/b"), { recursive: true });
+    const authorities = ["ca.pem", "a/b/ca.pem"].map((name) => join(ca_path, name));
     const clock = new ManualClock();
     let changes = 0;
     const hasChanged = (count: number) => () => changes > count;
     using watching = await AutoReload.open({ args: parseAgentArgs([]), config: load({}) }, clock);
     await watching.start(() => (changes += 1));
     await watching.follow(load({ [stanza]: { ...files, ca_path } }));
-    for (const [at, path] of [...Object.values(files), join(ca_path, "ca.pem")].entries()) {
+    for (const [at, path] of [...Object.values(files), ...authorities].entries()) {
       writeFileSync(path, "new");
       await clock.pass(12_000);
       await until("the change is noticed", hasChanged(at));

@@ -8,7 +8,7 @@ import { Semaphore } from "../lib/async/semaphore.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { TlsFiles } from "../runtime/checks/tls.ts";
 import { loadConfigPath } from "../runtime/data/config-reader.ts";
-import { watchFiles } from "../runtime/data/file-watcher.ts";
+import { watchFiles, withSubdirectories } from "../runtime/data/file-watcher.ts";
 import { preloadConfig } from "./config-host.ts";
 
 /** Inputs that determine which files to watch. */
@@ -75,9 +75,9 @@ export class AutoReload implements Disposable {
 
   async #watchPaths(): Promise<void> {
     this.#watch?.[Symbol.dispose]();
-    const paths = [...this.#args.configPaths, ...this.#certificatePaths];
+    const trees = this.#certificatePaths;
     const changed = (): void => void this.#reads.run(() => this.#compare());
-    this.#watch = await watchFiles(paths, { clock: this.#clock, changed });
+    this.#watch = await watchFiles(this.#args.configPaths, { clock: this.#clock, changed, trees });
     if (this.#changed === undefined) this.#watch[Symbol.dispose]();
   }
 
@@ -136,7 +136,7 @@ async function sourceTexts(args: AgentArgs): Promise<readonly string[]> {
 
 async function contentsOf(paths: readonly string[]): Promise<string> {
   const texts: string[] = [];
-  for (const path of paths) {
+  for (const path of await withSubdirectories(paths)) {
     const found = await loadConfigPath(path);
     texts.push(fileText(found));
     if (found.kind === "directory")

@@ -19,18 +19,27 @@ export interface FileWatch extends Disposable {
   settled(): Promise<void>;
 }
 
+interface WatchOptions {
+  readonly clock: Clock;
+  readonly changed: () => void;
+  /** Further paths, watched with their subdirectories. One that is created later is only polled. */
+  readonly trees?: readonly string[];
+}
+
 /** Calls `changed` shortly after a file or directory in `paths` changes, until disposed. */
 export async function watchFiles(
   paths: readonly string[],
-  { clock, changed }: { readonly clock: Clock; readonly changed: () => void },
+  { clock, changed, trees = [] }: WatchOptions,
 ): Promise<FileWatch> {
-  let seen = await fingerprint(paths);
+  const allPaths = async (): Promise<readonly string[]> => [...paths, ...(await withSubdirectories(trees))];
+  const initial = await allPaths();
+  let seen = await fingerprint(initial);
   let comparing = Promise.resolve();
   let settling: Disposable | undefined;
   let timer: Disposable | undefined;
   let isOver = false;
   const compare = coalesce(async () => {
-    const now = await fingerprint(paths);
+    const now = await fingerprint(await allPaths());
     if (isOver || now === seen) return;
     seen = now;
     changed();
@@ -49,7 +58,7 @@ export async function watchFiles(
     });
   };
   const folders = new Set<string>();
-  for (const path of paths) folders.add((await filesIn(path)) === undefined ? dirname(path) : path);
+  for (const path of initial) folders.add((await filesIn(path)) === undefined ? dirname(path) : path);
   const watchers = [...folders].flatMap((folder) => openWatcher(folder, onActivity));
   scheduleCheck();
   return {
@@ -78,6 +87,15 @@ function openWatcher(folder: string, onActivity: () => void): readonly FSWatcher
 async function filesIn(path: string): Promise<readonly string[] | undefined> {
   const names = await readdir(path).catch(() => undefined);
   return names?.sort().map((name) => join(path, name));
+}
+
+/** Lists `paths` and the directories below them. Follows no nested symlink. */
+export async function withSubdirectories(paths: readonly string[]): Promise<readonly string[]> {
+  const found = new Set(paths);
+  for (const path of found)
+    for (const entry of await readdir(path, { withFileTypes: true }).catch(() => []))
+      if (entry.isDirectory()) found.add(join(path, entry.name));
+  return [...found].sort();
 }
 
 /** Changes when a file is written, replaced, added or removed. Holds one thread of the pool at a time. */
