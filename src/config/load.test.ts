@@ -90,7 +90,10 @@ describe("invalid flags", () => {
     ["-ui-content-path=a!", 'ui-content-path can only contain alphanumeric, -, _, or /. received: "/a!/"'],
     ["-serf-lan-allowed-cidrs 1.2", "serf_lan_allowed_cidrs: 1 error occurred:\n\t* invalid cidr: 1.2\n\n"],
     ["-allow-write-http-from x", "1 error occurred:\n\t* allow_write_http_from: invalid cidr: x\n\n"],
-    ["-bind ::", "No public IPv6 address found"],
+    [
+      "-bind ::",
+      "No public IPv6 address found. Set 'bind_addr' or 'advertise_addr' to an address of this host.",
+    ],
     ["-log-level=foo", "Invalid log level: foo. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]"],
     ["-node-id=abc", "failed to setup node ID: specified NodeID is invalid: uuid string is wrong length"],
     [
@@ -167,7 +170,11 @@ describe("addresses", () => {
   });
 
   test.each([
-    { found: [address("8.8.8.8")], message: "No private IPv4 address found" },
+    {
+      found: [address("8.8.8.8")],
+      message:
+        "No private IPv4 address found. Set 'bind_addr' or 'advertise_addr' to an address of this host.",
+    },
     {
       found: [address("10.0.0.1"), address("10.0.0.2")],
       message: "Multiple private IPv4 addresses found. Please configure one with 'bind' and/or 'advertise'.",

@@ -10,7 +10,7 @@ import { quoteGoAscii } from "../../lib/go/quote.ts";
 import { compileTemplate } from "../../wire/template/template.ts";
 import { TemplateError } from "../../wire/template/values.ts";
 import { isIdle, type HostNetwork } from "./host-network.ts";
-import { fullScope, runningScope, type TemplateScope } from "./idle-interfaces.ts";
+import { fullScope, runningScope, withoutIdle, type TemplateScope } from "./idle-interfaces.ts";
 import { AddressTemplateError } from "./template-error.ts";
 import { addressRules } from "./template-values.ts";
 
@@ -25,6 +25,11 @@ export function expandAddressTemplate(input: string, host: HostNetwork): string 
     if (found.trim() !== "" && found !== literalText) return found;
   }
   return evaluate(input, fullScope(cached));
+}
+
+/** Evaluates a template without idle interfaces, even those that it names. Returns "" if it fails. */
+export function expandOnRunning(input: string, host: HostNetwork): string {
+  return tryEvaluate(input, fullScope(memoizeNetwork(withoutIdle(host))));
 }
 
 /** Returns "" if the template fails. */

@@ -41,3 +41,12 @@ test.each([
   const { config } = testLoad(flags, {}, { network, hostAddresses: () => [{ address, internal: false }] });
   expect(config.addresses.advertiseLan).toBe(want);
 });
+
+test.each(["bind_addr", "advertise_addr"])("%s prefers a running interface in any sort order", (key) => {
+  const chosen = (name: string): string => {
+    const template = `{{ GetAllInterfaces | include "name" "${name}" | sort "name,address" | attr "address" }}`;
+    const files = { "a.json": { [key]: template } };
+    return testLoad("-config-file a.json", files, { network }).config.addresses.advertiseLan;
+  };
+  expect([chosen("docker|eth"), chosen("docker")]).toEqual(["10.0.0.5", "172.17.0.1"]);
+});

@@ -16,9 +16,13 @@ export function fullScope(host: HostNetwork): TemplateScope {
   return { functions: templateFunctions(host), dot: allInterfaces(host) };
 }
 
+export function withoutIdle(host: HostNetwork): HostNetwork {
+  return { ...host, interfaces: () => host.interfaces().filter((one) => !isIdle(one)) };
+}
+
 export function runningScope(host: HostNetwork): TemplateScope {
   const full = fullScope(host);
-  const running = fullScope({ ...host, interfaces: () => host.interfaces().filter((one) => !isIdle(one)) });
+  const running = fullScope(withoutIdle(host));
   // Maps each list of a pipeline to its value in the full scope, for a later `include "name"`.
   const fullLists = new Map<Value, () => Value>([[running.dot, () => full.dot]]);
   const wrap = (name: string, inner: AddressFunction): AddressFunction => ({

@@ -10,6 +10,7 @@ import {
   type IpBytes,
 } from "../../lib/ip.ts";
 import { must } from "../../lib/assert.ts";
+import { expandOnRunning } from "../address/address-template.ts";
 import { isIdle } from "../address/host-network.ts";
 import type { AddressesConfig, HostPort, ListenAddress, PortsConfig } from "../config.ts";
 import type { KeyPath } from "../keys/keys.ts";
@@ -72,7 +73,11 @@ function detectAddress(
   const idle =
     running.length > 0 ? [] : network.interfaces().filter((one) => isIdle(one) && one.flags.includes("up"));
   const [address, ...more] = [...running, ...idle.flatMap((one) => one.addresses.flatMap(candidate))];
-  if (address === undefined) return { address: bound, problem: `No ${kind} address found` };
+  if (address === undefined)
+    return {
+      address: bound,
+      problem: `No ${kind} address found. Set 'bind_addr' or 'advertise_addr' to an address of this host.`,
+    };
   if (more.length === 0) return { address };
   return {
     address,
@@ -103,8 +108,12 @@ function readAddresses(context: BuildContext, path: KeyPath<"string">): readonly
 
 /** Like `readAddresses`, for a key that takes one address: a template's idle and labelled ones give way. */
 function readPreferred(context: BuildContext, path: KeyPath<"string">): readonly Address[] {
+  const text = context.settings.text(path) ?? "";
+  if (!text.includes("{{")) return readAddresses(context, path);
+  const running = parseIp(expandOnRunning(text, context.network).trim());
+  if (running !== undefined) return [{ kind: "ip", host: renderIp(running) }];
   const all = readAddresses(context, path);
-  if (all.length < 2 || context.settings.text(path)?.includes("{{") !== true) return all;
+  if (all.length < 2) return all;
   const secondary = context.network
     .interfaces()
     .flatMap((one) => (isIdle(one) ? one.addresses : Object.keys(one.labels ?? {})));

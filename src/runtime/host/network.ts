@@ -41,12 +41,15 @@ function listInterfaces(): readonly HostInterface[] {
   return listed.sort((a, b) => a.index - b.index);
 }
 
-function interfacesIn({ links, addresses }: InterfaceTable): HostInterface[] {
-  // By convention, a label begins with the name of its interface.
+/** Groups addresses by their interface. */
+export function interfacesIn({ links, addresses }: InterfaceTable): HostInterface[] {
+  // By convention, a label begins with the name of its interface. An address always has its interface's flags.
   const longestFirst = [...links].sort((a, b) => b.name.length - a.name.length);
   const byLink = new Map<InterfaceTable["links"][number], (readonly [cidr: string, label: string])[]>();
   for (const { label, address, prefixBits, flags } of addresses) {
-    const link = longestFirst.find(({ name }) => label.startsWith(name)) ?? { name: label, index: 0, flags };
+    const link = longestFirst.find(
+      (one) => one.name === label || (label.startsWith(one.name) && one.flags === flags),
+    ) ?? { name: label, index: 0, flags };
     getOrCreate(byLink, link, () => []).push([`${address}/${prefixBits}`, label]);
   }
   return [...byLink].map(([{ name, index, flags }, entries], at) => ({

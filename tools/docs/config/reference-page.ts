@@ -78,6 +78,7 @@ proconsul agent -config-dir=/etc/proconsul.d
   and [cloud auto-join](#cloud-auto-join) strings.
 - On Linux, a template sees an interface without a carrier, such as an idle \`docker0\`, if it selects it by name or would
   otherwise find nothing. An address with a label, such as \`eth0:vip\`, matches both that and its interface's name.
+  Bind and advertise addresses prefer an interface with a carrier.
 - At \`0.0.0.0\`, RPC and gossip also listen on IPv6 if any advertised address is IPv6. \`client_addr\` does so only if
   \`bind_addr\` is \`0.0.0.0\` and \`advertise_addr\` is IPv6. \`::\` always serves both families.
 - At a wildcard, DNS replies from the address that was asked, for up to 256 addresses of the host's interfaces. It
