@@ -4,8 +4,10 @@ import { collectSliced, stepsPerYield, type SlicedWork } from "../lib/async/slic
 
 export type MayRead<T> = (authorizer: Authorizer, row: T) => boolean;
 
-/** A caller's filter; `undefined` passes every row. */
-export type RowFilter<T> = (((row: T) => boolean) & { readonly isCostly?: boolean }) | undefined;
+/** A caller's filter; `undefined` passes every row. Filters with the same `text` are interchangeable. */
+export type RowFilter<T> =
+  | (((row: T) => boolean) & { readonly isCostly?: boolean; readonly text?: string })
+  | undefined;
 
 /** Returns `test`, which calls `filter`, as a filter of the same cost. */
 export function derivedFilter<T>(filter: RowFilter<never>, test: (row: T) => boolean): RowFilter<T> {

@@ -14,11 +14,12 @@ import {
 } from "../wire/rpc/error-text.ts";
 import { PairReader, readResponseHeader, writeRequest } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
-import type { ReplyDecoder } from "./reply-decoder.ts";
+import type { ReplyDecoder } from "./replies/reply-decoder.ts";
 import { frameHeadroom } from "./request-stream.ts";
 import type { YamuxStreamHandler } from "./yamux-connection.ts";
 import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
 import type { Slicer } from "../lib/scheduling/slicer.ts";
+import type { ListHeader, ListId } from "../wire/rpc/patches/headers.ts";
 
 export interface ClientCall<Q, R> {
   readonly method: RpcMethod<Q, R>;
@@ -31,6 +32,10 @@ export interface ClientCall<Q, R> {
   readonly signal: AbortSignal | undefined;
   /** Asks for a ticket, and is called before the RPC resolves if the server issues one. */
   readonly onTicket?: ((ticket: number) => void) | undefined;
+  /** Names the list that the reply may patch. */
+  readonly base?: ListId | undefined;
+  /** Gets the response's list header, before `onTicket` is called. */
+  readonly listCall?: { header: ListHeader | null } | undefined;
 }
 
 /** Shared by all streams of a pool. */
@@ -56,6 +61,7 @@ interface Pending {
   readonly method: RpcMethod<unknown, unknown>;
   readonly seq: number;
   readonly onTicket: ((ticket: number) => void) | undefined;
+  readonly listCall: ClientCall<unknown, unknown>["listCall"];
   readonly resolve: (reply: unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly timeoutMs: number;
@@ -107,6 +113,7 @@ export class ClientStream implements YamuxStreamHandler {
         method: call.method as RpcMethod<unknown, unknown>,
         seq: call.seq,
         onTicket: call.onTicket,
+        listCall: call.listCall,
         resolve,
         reject,
         remote: call.method.job?.callRemote(),
@@ -228,7 +235,7 @@ export class ClientStream implements YamuxStreamHandler {
   }
 
   #handleResponse(pair: Uint8Array): void {
-    const { method, seq, onTicket } = this.#pending ?? {};
+    const { method, seq, onTicket, listCall } = this.#pending ?? {};
     const reader = new MsgpackReader(pair);
     const header = readResponseHeader(reader);
     if (method === undefined || header.Seq !== seq) {
@@ -246,6 +253,7 @@ export class ClientStream implements YamuxStreamHandler {
         ? replies.decodeFor(method.job, method.reply, pair.subarray(reader.position))
         : this.#slicerOf(method).run(replies.decode(method.reply, pair, reader.position));
     const reply = decoded instanceof Promise ? decoded.catch(rethrowUndecodable) : decoded;
+    if (listCall !== undefined) listCall.header = header.List;
     if (header.Ticket !== 0) onTicket?.(header.Ticket);
     this.#finish(this.#reader.heldBytes === 0)?.resolve(reply);
   }

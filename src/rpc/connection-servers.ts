@@ -15,6 +15,7 @@ import { IssuedTickets } from "./tickets.ts";
 import { UnknownFieldReporter } from "./unknown-fields.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
 import { ConnectionBudget } from "./connection-budget.ts";
+import { SentLists } from "./patches/sent-lists.ts";
 
 export interface ServingLimits {
   /** Maximum concurrent requests per connection. Excess requests get an error that makes clients try another server. */
@@ -31,7 +32,7 @@ export interface ServingDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  /** Holds the tickets of retained reads, and encoded lists. Without it, no ticket is issued. */
+  /** Holds the tickets of retained reads, and encoded lists. Without it, no ticket or patch is sent. */
   readonly retention?: Retention | undefined;
   readonly healthFilterField?: HealthFilterField | undefined;
 }
@@ -54,7 +55,8 @@ export class ConnectionServers {
   serveMultiplex(service: RpcService, connection: Connection, rest: Uint8Array): void {
     const { clock, log, retention } = this.#deps;
     const tickets = retention && new IssuedTickets(retention);
-    const shared = this.#streamDeps(service, connection, tickets);
+    const lists = retention && new SentLists(retention);
+    const shared = { ...this.#streamDeps(service, connection), tickets, lists };
     const from = hostPort(connection.remote);
     new YamuxConnection(
       {
@@ -70,6 +72,7 @@ export class ConnectionServers {
           }),
         closed: (problem) => {
           tickets?.close();
+          lists?.close();
           if (problem !== undefined) log.debug("multiplex connection ended", { from, problem });
         },
       },
@@ -116,11 +119,12 @@ export class ConnectionServers {
     serveSnapshot({ connection, rest, snapshots, clock, log, archiveBytesMax });
   }
 
-  #streamDeps(service: RpcService, { remote }: Connection, tickets?: IssuedTickets): RequestStreamDeps {
+  #streamDeps(service: RpcService, { remote }: Connection): RequestStreamDeps {
     const { clock, log, metrics, retention } = this.#deps;
     return {
       service,
-      tickets,
+      tickets: undefined,
+      lists: undefined,
       clock,
       senderHost: remote.host,
       retention,

@@ -7,10 +7,13 @@ import { confirmTickets, HeldTickets } from "./tickets.ts";
 import { ClientStream, type ClientStreamDeps } from "./client-stream.ts";
 import { RoundTripEstimator, timeoutMsMin, type RoundTrip } from "./failover/round-trip.ts";
 import { YamuxConnection } from "./yamux-connection.ts";
+import type { Retention } from "../lib/retention/retention.ts";
+import { HeldLists } from "./patches/held-lists.ts";
 
 export interface PoolConnectionDeps extends ClientStreamDeps {
   readonly connection: Connection;
   readonly clock: Clock;
+  readonly retention: Retention;
   readonly yamux: YamuxOptions;
   /** See `YamuxConnectionDeps`. */
   readonly defer: ((run: () => void) => void) | undefined;
@@ -32,6 +35,7 @@ const confirmTimeoutMs = 500;
 const sampleIntervalMs = 1_000;
 
 export class PoolConnection {
+  readonly lists: HeldLists;
   readonly #deps: PoolConnectionDeps;
   readonly #yamux: YamuxConnection;
   readonly #idle: ClientStream[] = [];
@@ -48,6 +52,7 @@ export class PoolConnection {
   constructor(deps: PoolConnectionDeps) {
     this.#deps = deps;
     const { connection, clock, yamux } = deps;
+    this.lists = new HeldLists(clock, deps.retention);
     this.#usedMs = clock.monotonicMs();
     this.#yamux = new YamuxConnection({
       connection,
@@ -59,6 +64,7 @@ export class PoolConnection {
       closed: () => {
         this.#idleTimer?.[Symbol.dispose]();
         this.#trimTimer?.[Symbol.dispose]();
+        this.lists.close();
         deps.closed(this);
       },
     });

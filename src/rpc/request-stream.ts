@@ -21,18 +21,11 @@ import {
 } from "../wire/rpc/framing.ts";
 import type { RequestHeader } from "../wire/rpc/framing.ts";
 import { type RpcMethod, isRead } from "../wire/rpc/method.ts";
-import { inNamespace, asFollowUp } from "../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../wire/rpc/retained.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
-import { confineToDefault } from "./default-namespace.ts";
 import type { HealthFilter } from "./health-filter.ts";
-import { prepareLongReply, type LongReply } from "./long-lists.ts";
-import { callForOlderAgent } from "./older-agents.ts";
-import type { RpcService } from "./service.ts";
-import { confirmTickets, type IssuedTickets } from "./tickets.ts";
+import { prepareLongReply, type LongReply } from "./replies/long-lists.ts";
 import type { UnknownFieldReporter } from "./unknown-fields.ts";
-import { splitQualifiedMethod } from "../domain/qualified-name.ts";
-import { features } from "../wire/gossip/features.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import type { ConnectionBudget } from "./connection-budget.ts";
@@ -41,6 +34,9 @@ import type { Clock } from "../lib/clock.ts";
 import type { RequestTrace } from "../lib/load/request-trace.ts";
 import { beginTrace, countConfirmations, markFailed } from "./load/tracing.ts";
 import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
+import type { Dependency } from "../wire/rpc/dependency.ts";
+import type { ListRead, Outgoing, SentLists } from "./patches/sent-lists.ts";
+import { callService, methodOf, missingText, type ServiceCallDeps } from "./service-calls.ts";
 
 /** Headroom for the frame header at the start of every message. */
 export const frameHeadroom = new Uint8Array(frameHeaderBytes);
@@ -74,16 +70,15 @@ export interface RequestStreamOutput {
 }
 
 /** Shared by the streams of one connection. */
-export interface RequestStreamDeps {
-  readonly service: RpcService;
+export interface RequestStreamDeps extends ServiceCallDeps {
   readonly log: Log;
   readonly metrics: Metrics;
   readonly unknownFields: UnknownFieldReporter;
   readonly healthFilter: HealthFilter;
   readonly requestBytesMax: number;
   readonly budget: ConnectionBudget;
-  /** Absent if the connection issues none. */
-  readonly tickets: IssuedTickets | undefined;
+  /** Absent if the connection sends no patches. */
+  readonly lists: SentLists | undefined;
   readonly clock: Clock;
   readonly senderHost: string;
   /** Shares the encoding of long lists. Absent if replies are encoded at once. */
@@ -96,6 +91,7 @@ interface Reply {
   readonly method: RpcMethod<unknown, unknown>;
   readonly job: Job;
   readonly reply: unknown;
+  readonly list: Outgoing["list"];
   readonly ticket: number | undefined;
 }
 
@@ -114,6 +110,8 @@ export class RequestStream {
   #isClosed = false;
   /** The last request. It keeps its room until the peer has read the reply. */
   #job: Job | undefined;
+  /** Ends with the job. */
+  #listRead: ListRead | undefined;
   #unreadTimer: Disposable | undefined;
   /** Set while a long reply is partly sent. Resolves when the peer has read a frame, or has gone. */
   #frameRead: ReturnType<typeof Promise.withResolvers<void>> | undefined;
@@ -187,7 +185,7 @@ export class RequestStream {
     const reader = new MsgpackReader(pair);
     const header = readRequestHeader(reader);
     metrics.count("rpc.request");
-    const method = this.#methodOf(header);
+    const method = methodOf(this.#deps, header);
     if (method === undefined) return this.#refuse(header, missingText(service, header.ServiceMethod));
     const job = (this.#job = this.#deps.clock.slicer.startJob(
       originOf(header.Origin, this.#deps.senderHost),
@@ -224,8 +222,9 @@ export class RequestStream {
     this.#next();
   }
 
-  #dispatch({ pair, reader, header, method, job, run }: Received, decoded?: unknown): void {
-    const { service, budget, tickets } = this.#deps;
+  #dispatch(received: Received, decoded?: unknown): void {
+    const { pair, reader, header, method, job, run } = received;
+    const { service, budget, tickets, lists } = this.#deps;
     let request: unknown;
     let filter: ((reply: unknown) => unknown) | undefined;
     try {
@@ -240,46 +239,43 @@ export class RequestStream {
     this.#isBusy = true;
     this.#repeatable = method.kind === "read" && budget.unsent.isExempt(pair.length) ? pair : undefined;
     budget.begin();
-    const send = (reply: unknown, ticket?: number): void => {
+    const read = (this.#listRead = lists?.begin(header, method, request));
+    const send = (reply: unknown, dependency?: Dependency): void => {
       job.trace?.beginStep();
-      this.#reply(header, { method, job, reply: filter === undefined ? reply : filter(reply), ticket });
+      const full = { reply: filter === undefined ? reply : filter(reply), dependency };
+      if (read === undefined || this.#isClosed) this.#replyWith(received, full);
+      else this.#replyWithList(received, read, full);
       job.trace?.endStep();
     };
     const fail = (error: unknown): void => this.#failed(header, error);
     const retains = header.Retain && method.isRetainable === true;
-    if (!retains || tickets === undefined) return void this.#call(header, method, request).then(send, fail);
+    if (!retains || tickets === undefined)
+      return void callService(this.#deps, { header, method, request }, this.#gone.signal).then(send, fail);
     retainOrCall(service, { method, request }, this.#gone.signal).then(
-      ({ reply, dependency }) => send(reply, tickets.issue(countConfirmations(dependency, job.trace))),
+      ({ reply, dependency }) => send(reply, dependency),
       fail,
     );
   }
 
-  #methodOf(header: RequestHeader): RpcMethod<unknown, unknown> | undefined {
-    const { ServiceMethod, Tenants, FollowUp, Update: sequence } = header;
-    const { Name: name, Namespace: namespace } = splitQualifiedMethod(ServiceMethod);
-    const method = this.#methodNamed(name);
-    const addressed = method && asFollowUp(inNamespace(method, namespace ?? Tenants), FollowUp);
-    return addressed && sequence !== null ? { ...addressed, sequence } : addressed;
+  #replyWithList(received: Received, read: ListRead, full: Outgoing): void {
+    const { header, job } = received;
+    const fail = (error: unknown): void => {
+      full.dependency?.[Symbol.dispose]();
+      this.#failed(header, error);
+    };
+    let patched: Outgoing | Promise<Outgoing>;
+    try {
+      patched = job.run(this.#deps.lists?.patch(read, full) ?? full);
+    } catch (error) {
+      return fail(error);
+    }
+    if (patched instanceof Promise) patched.then((outgoing) => this.#replyWith(received, outgoing), fail);
+    else this.#replyWith(received, patched);
   }
 
-  #methodNamed(name: string): RpcMethod<unknown, unknown> | undefined {
-    const { service, tickets } = this.#deps;
-    if (tickets === undefined || name !== confirmTickets.name) return service.methodNamed(name);
-    return confirmTickets as RpcMethod<unknown, unknown>;
-  }
-
-  #call(header: RequestHeader, method: RpcMethod<unknown, unknown>, request: unknown): Promise<unknown> {
-    const { service, tickets } = this.#deps;
-    const { signal } = this.#gone;
-    if (tickets !== undefined && method.name === confirmTickets.name)
-      return tickets.confirm((request as number[] | null) ?? []);
-    if (method.carriesRestrictions !== true || header.FeatureLevel >= features.namespaces.level)
-      return service.call(method, request, signal);
-    const replying =
-      header.FeatureLevel < features.addedFields.level
-        ? callForOlderAgent(service, { method, request }, signal)
-        : service.call(method, request, signal);
-    return replying.then((reply) => confineToDefault(method, reply));
+  #replyWith({ header, method, job }: Received, { reply, list, dependency }: Outgoing): void {
+    const ticket = dependency && this.#deps.tickets?.issue(countConfirmations(dependency, job.trace));
+    this.#reply(header, { method, job, reply, list, ticket });
   }
 
   /** Returns the response filter that one of the fields asks for, and reports the others. Throws `DecodeError`. */
@@ -296,7 +292,7 @@ export class RequestStream {
   }
 
   #reply(header: RequestHeader, outcome: Reply): void {
-    const { method, job, reply, ticket = 0 } = outcome;
+    const { method, job, reply, list, ticket = 0 } = outcome;
     const { writer, retention } = this.#deps;
     if (this.#isClosed) return this.#done();
     const lists: OmittedList[] = [];
@@ -305,7 +301,7 @@ export class RequestStream {
       writer.omittedLists = retention && lists;
       writer.isSparse = acceptsSparseReply(header, method);
       writer.raw(frameHeadroom);
-      writeReply(writer, { seq: header.Seq, method, reply, ticket });
+      writeReply(writer, { seq: header.Seq, method, reply, list, ticket });
       message = writer.take();
     } catch (error) {
       // An unencodable response is our bug, but must not break the other streams.
@@ -440,6 +436,8 @@ export class RequestStream {
   }
 
   #endJob(): void {
+    if (this.#listRead !== undefined) this.#deps.lists?.end(this.#listRead);
+    this.#listRead = undefined;
     this.#unreadTimer?.[Symbol.dispose]();
     this.#unreadTimer = undefined;
     this.#job?.[Symbol.dispose]();
@@ -465,15 +463,6 @@ export class RequestStream {
     this.#endTrace();
     this.#endJob();
   }
-}
-
-/** Uses the error messages of Go's net/rpc. */
-function missingText(service: RpcService, name: string): string {
-  const dot = name.lastIndexOf(".");
-  if (dot < 0) return `rpc: service/method request ill-formed: ${name}`;
-  return service.hasService(name.slice(0, dot))
-    ? `${codes.unknownMethod.text} ${name}`
-    : `${codes.unknownRpcService.text} ${name}`;
 }
 
 /** A query that has timed out would block again, past its caller's deadline, and hold the budget meanwhile. */

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../lib/clock.ts";
 import { hostPort, type Connection, type Net, type NetAddress } from "../lib/net.ts";
-import type { Retention } from "../lib/retention/retention.ts";
+import { Retention } from "../lib/retention/retention.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import {
   dialError,
@@ -22,9 +22,12 @@ import type { ClientStream } from "./client-stream.ts";
 import type { RoundTrip } from "./failover/round-trip.ts";
 import type { OriginHeader } from "./origins.ts";
 import { PoolConnection } from "./pool-connection.ts";
-import { ReplyDecoder } from "./reply-decoder.ts";
+import { ReplyDecoder } from "./replies/reply-decoder.ts";
 import { rpcType } from "../wire/rpc/rpc-type.ts";
 import type { RpcServer } from "./service.ts";
+import type { ListCall } from "./patches/held-lists.ts";
+import type { ListRequest } from "./patches/rows.ts";
+import { makingCallPrefix } from "../domain/errors/code.ts";
 
 export interface RpcPoolOptions {
   readonly dialTimeoutMs: number;
@@ -96,6 +99,12 @@ export interface CallHandle {
   abandon: (() => void) | undefined;
 }
 
+interface Route {
+  readonly server: RpcServer;
+  readonly connection: PoolConnection;
+  readonly stream: ClientStream;
+}
+
 interface PendingDial {
   readonly made: Promise<PoolConnection>;
   /** Rejects everyone waiting for the dial. */
@@ -114,13 +123,15 @@ export class RpcPool {
   readonly #lost = new Set<string>();
   readonly #writer = new MsgpackWriter();
   readonly #replies: ReplyDecoder;
+  readonly #retention: Retention;
   #seq = 0;
   #isClosed = false;
 
   constructor(deps: RpcPoolDeps, options: RpcPoolOptions) {
     this.#deps = deps;
     this.#options = options;
-    this.#replies = new ReplyDecoder(deps.clock, deps.retention);
+    this.#retention = deps.retention ?? new Retention();
+    this.#replies = new ReplyDecoder(deps.clock, this.#retention);
   }
 
   get connectionCount(): number {
@@ -133,17 +144,43 @@ export class RpcPool {
    */
   call<Q, R>(server: RpcServer, call: PoolCall<Q, R>): Promise<R> {
     const connection = this.#connections.get(keyOf(server));
-    const ready = connection?.take();
-    if (ready !== undefined) return this.#send(ready, call, { server, connection });
+    const stream = connection?.take();
+    if (connection !== undefined && stream !== undefined)
+      return this.#callOn({ server, connection, stream }, call);
     // A read that has to dial first is not retained.
-    return this.#stream(server, call.handle).then((stream) => this.#send(stream, call, { server }));
+    return this.#route(server, call.handle).then((route) =>
+      this.#callOn(route, { ...call, onDependency: undefined }),
+    );
   }
 
-  #send<Q, R>(
-    stream: ClientStream,
-    call: PoolCall<Q, R>,
-    { server, connection }: { readonly server: RpcServer; readonly connection?: PoolConnection | undefined },
-  ): Promise<R> {
+  #callOn<Q, R>(route: Route, call: PoolCall<Q, R>): Promise<R> {
+    return call.method.list === undefined ? this.#send(route, call) : this.#readList(route, call, true);
+  }
+
+  /** Reads again, without a base and without waiting, if a patch does not fit. */
+  async #readList<Q, R>(route: Route, call: PoolCall<Q, R>, usesBase: boolean): Promise<R> {
+    const { lists } = route.connection;
+    const listCall = lists.begin(
+      call.method as RpcMethod<unknown, unknown>,
+      call.request as ListRequest,
+      usesBase,
+    );
+    try {
+      const completing = lists.complete(listCall, await this.#send(route, call, listCall));
+      const reply = completing instanceof Promise ? await completing : completing;
+      if (reply !== undefined) return reply;
+    } finally {
+      lists.end(listCall);
+    }
+    if (!usesBase)
+      throw new RpcConnectionError(`${makingCallPrefix}the list does not match its header`, {
+        mayHaveArrived: true,
+      });
+    const request = { ...call.request, MinQueryIndex: 0 };
+    return this.#readList(await this.#route(route.server, call.handle), { ...call, request }, false);
+  }
+
+  #send<Q, R>({ server, connection, stream }: Route, call: PoolCall<Q, R>, listCall?: ListCall): Promise<R> {
     const { request, onDependency, handle } = call;
     const { job } = call.method;
     const origin = this.#deps.originHeader?.(server, job?.address ?? "");
@@ -157,8 +194,14 @@ export class RpcPool {
       traceId: origin === undefined ? undefined : job?.trace?.source.traceId,
       signal: call.signal,
       timeoutMs: call.timeoutMs ?? this.#options.callTimeoutMs,
+      base: listCall?.named?.id,
+      listCall,
       onTicket:
-        connection && onDependency && ((ticket) => onDependency(connection.dependencyOf(ticket, request))),
+        onDependency &&
+        ((ticket) => {
+          const dependency = connection.dependencyOf(ticket, request);
+          onDependency(listCall === undefined ? dependency : connection.lists.keptBy(dependency, listCall));
+        }),
     });
   }
 
@@ -228,7 +271,7 @@ export class RpcPool {
     for (const connection of this.#connections.values()) connection.close();
   }
 
-  async #stream(server: RpcServer, handle: CallHandle | undefined): Promise<ClientStream> {
+  async #route(server: RpcServer, handle: CallHandle | undefined): Promise<Route> {
     const connect = (): Promise<PoolConnection> =>
       new Promise((resolve, reject) => {
         if (handle !== undefined)
@@ -237,11 +280,12 @@ export class RpcPool {
       });
     const connection = await connect();
     const stream = connection.take();
-    if (stream !== undefined) return stream;
+    if (stream !== undefined) return { server, connection, stream };
     // The connection closed right after the dial. Retry once on a new one.
     this.#forget(server, connection);
-    const again = (await connect()).take();
-    if (again !== undefined) return again;
+    const second = await connect();
+    const again = second.take();
+    if (again !== undefined) return { server, connection: second, stream: again };
     throw new RpcConnectionError(`${gettingClientPrefix}failed to start stream: session shutdown`, {
       mayHaveArrived: false,
     });
@@ -284,6 +328,7 @@ export class RpcPool {
       idleTimeoutMs,
       responseBytesMax,
       writer: this.#writer,
+      retention: this.#retention,
       replies: this.#replies,
       closed: (self) => this.#forget(server, self),
     });

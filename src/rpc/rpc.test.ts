@@ -324,7 +324,7 @@ describe("the RPC server", () => {
     await settled();
     expect(seen.events).toEqual(["ended"]);
     const header = readResponseHeader(new MsgpackReader(seen.bytes[0] ?? new Uint8Array()));
-    expect(header).toEqual({ Error: error, Seq: 4, ServiceMethod: method, Ticket: 0 });
+    expect(header).toEqual({ Error: error, Seq: 4, ServiceMethod: method, Ticket: 0, List: null });
   });
 
   test("unknown first bytes, silence and too many connections are closed", async () => {

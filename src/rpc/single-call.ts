@@ -3,7 +3,7 @@ import type { Connection } from "../lib/net.ts";
 import { MsgpackWriter } from "../wire/msgpack/writer.ts";
 import { frameHeaderBytes } from "../wire/yamux/frame.ts";
 import { ClientStream, type ClientCall } from "./client-stream.ts";
-import { ReplyDecoder } from "./reply-decoder.ts";
+import { ReplyDecoder } from "./replies/reply-decoder.ts";
 
 const responseBytesMax = 16 * 1024 * 1024;
 

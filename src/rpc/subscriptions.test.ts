@@ -20,6 +20,7 @@ import { serveGrpcCall } from "./grpc/grpc-service.ts";
 import { refuseOthers, testService } from "./testing/kit.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { tryOtherServer } from "../domain/errors/codes.ts";
+import { Retention } from "../lib/retention/retention.ts";
 
 function requestBytes(o: {
   topic?: number;
@@ -132,7 +133,7 @@ async function events(call: TestCall, rpc: Rpc, revisionOf?: () => string): Prom
     rpc,
     service: testService([]),
     others: refuseOthers,
-    datacenter: "dc1",
+    retention: new Retention(),
     clock: new ManualClock(),
     log: silentLog,
   };
@@ -147,7 +148,12 @@ describe("a subscription", () => {
   test("is refused beyond the server's read rate", async () => {
     const call = new TestCall(encodeGrpcMessage(requestBytes({ named: "web" })));
     const clock = new ManualClock();
-    const deps = { ...served([]), service: testService([]), others: refuseOthers, datacenter: "dc1" };
+    const deps = {
+      ...served([]),
+      service: testService([]),
+      others: refuseOthers,
+      retention: new Retention(),
+    };
     const admit = (): never => {
       throw new Error(tryOtherServer.text);
     };

@@ -1,11 +1,17 @@
 /**
  * Streams service health to subscribers: a snapshot, then incremental changes.
  *
- * A subscription is a loop of blocking queries. Each result is diffed against the previous one, so
- * subscribers see the same states in the same order as a blocking query. Source: Consul 1.16's subscribe service and
- * materialized views.
+ * A subscription is a loop of blocking queries, so subscribers see the same states in the same order as those do.
+ * Subscribers that go from one list to the same next one share the difference and its encoding. Source: Consul 1.16's
+ * subscribe service and materialized views.
  */
-import { isSameValue } from "../lib/collections/same-value.ts";
+import { asSliced, filterSliced, mapSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { joinBytesSliced } from "../lib/bytes/join-bytes.ts";
+import type { Clock } from "../lib/clock.ts";
+import { removedRows, type ListEdits } from "../lib/collections/list-edits.ts";
+import { sharedEdits } from "../lib/retention/list-bases.ts";
+import type { Retention } from "../lib/retention/retention.ts";
+import { instanceKey } from "../wire/rpc/patches/row-keys.ts";
 import { encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
 import type { Rpc } from "../wire/rpc/method.ts";
 import { healthServiceNodes } from "../wire/rpc/methods.ts";
@@ -22,10 +28,16 @@ import type { GrpcCall } from "./grpc/grpc-call.ts";
 
 /** Maximum changes per event; larger snapshots are split. */
 const batchMax = 256;
+/** Bounds what the transport copies for a subscriber that reads slowly. */
+const sendBytesMax = 32 * 1024;
+
+type Instances = readonly CheckServiceNode[];
+const noInstances: Instances = [];
 
 export interface SubscriptionDeps {
   readonly rpc: Rpc;
-  readonly datacenter: string;
+  readonly clock: Clock;
+  readonly retention: Retention;
   /** Returns a value that changes with the permissions of a token. Absent without ACLs. */
   readonly revisionOf?: ((token: string) => string | undefined) | undefined;
 }
@@ -56,7 +68,7 @@ function refusalOf(
 }
 
 async function subscribe(
-  { rpc, revisionOf, datacenter }: SubscriptionDeps,
+  { rpc, revisionOf, clock, retention }: SubscriptionDeps,
   call: GrpcCall,
   request: SubscribeRequest,
 ): Promise<void> {
@@ -71,9 +83,7 @@ async function subscribe(
     // Every server serves its own subscribers.
     AllowStale: true,
   });
-  // Consul agents subscribe to other datacenters at their own servers, and `rpc` forwards the queries.
-  const isSame = (request.datacenter || datacenter) === datacenter ? hasSameRows : isSameValue;
-  let sent: Instances = new Map();
+  let sent = noInstances;
   let seenRevision: string | undefined;
   for (let seenIndex = 0; ;) {
     // A blocking query notices only the changes of permissions that happen while it waits.
@@ -85,16 +95,18 @@ async function subscribe(
     const { Index: index } = reply;
     // The state was restored from a snapshot, so incremental changes cannot update the subscriber.
     if (index < seenIndex) return call.end(grpcStatus.aborted, "subscription was reset, resubscribe");
-    const present = byId(reply.Nodes ?? []);
+    const present = reply.Nodes?.length ? reply.Nodes : noInstances;
     const isFirst = seenIndex === 0;
     // A subscriber that resumes at the current index needs no snapshot.
     const isResumed = isFirst && request.index === index;
     if (isFirst && !isResumed && request.index > 0) await send({ kind: "newSnapshotToFollow", index });
     if (!isResumed) {
-      const changes = differences(sent, present, isSame);
-      for (let at = 0; at < changes.length; at += batchMax) {
-        await send({ kind: "changes", index, changes: changes.slice(at, at + batchMax) });
-      }
+      const events =
+        sent === present
+          ? undefined
+          : await clock.slicer.run(sharedEvents(retention, [sent, present], index));
+      for (let at = 0; events !== undefined && at < events.length; at += sendBytesMax)
+        await call.send(events.subarray(at, at + sendBytesMax));
       if (isFirst) await send({ kind: "endOfSnapshot", index });
     }
     sent = present;
@@ -102,34 +114,34 @@ async function subscribe(
   }
 }
 
-type Instances = ReadonlyMap<string, CheckServiceNode>;
-
-function byId(instances: readonly CheckServiceNode[]): Instances {
-  return new Map(instances.map((one) => [`${one.Node?.Node ?? ""}\0${one.Service?.ID ?? ""}`, one]));
+/** Returns the gRPC messages that turn `before` into `after`. */
+function* sharedEvents(
+  retention: Retention,
+  [before, after]: readonly [Instances, Instances],
+  index: number,
+): SlicedWork<Uint8Array> {
+  // The edits live as long as their target, and the empty list lives forever.
+  const target = after.length > 0 ? after : retention.derive(before, "emptied", (): Instances => []);
+  const edits = yield* asSliced(sharedEdits(retention, [before, target], instanceKey));
+  return yield* asSliced(retention.deriveWork(edits, index, () => encodeEvents(before, edits, index)));
 }
 
-/** Returns the changes that turn `before` into `after`. */
-function differences(
+function* encodeEvents(
   before: Instances,
-  after: Instances,
-  isSame: typeof hasSameRows,
-): readonly InstanceChange[] {
-  const changes: InstanceChange[] = [];
-  for (const [id, instance] of after) {
-    const known = before.get(id);
-    if (known === undefined || !isSame(known, instance)) changes.push({ op: "register", instance });
+  edits: ListEdits<CheckServiceNode>,
+  index: number,
+): SlicedWork<Uint8Array> {
+  const registered = new Set(yield* mapSliced(edits.added, instanceKey));
+  const gone = yield* filterSliced(removedRows(before, edits), (one) => !registered.has(instanceKey(one)));
+  const changes: readonly InstanceChange[] = [
+    ...edits.added.map((instance) => ({ op: "register", instance }) as const),
+    ...gone.map((instance) => ({ op: "deregister", instance }) as const),
+  ];
+  const messages: Uint8Array[] = [];
+  for (let at = 0; at < changes.length; at += batchMax) {
+    if (at > 0) yield;
+    const batch = changes.slice(at, at + batchMax);
+    messages.push(encodeGrpcMessage(encodeSubscribeEvent({ kind: "changes", index, changes: batch })));
   }
-  for (const [id, instance] of before) if (!after.has(id)) changes.push({ op: "deregister", instance });
-  return changes;
-}
-
-/** Local rows are immutable, so identity implies equal content. */
-function hasSameRows(a: CheckServiceNode, b: CheckServiceNode): boolean {
-  const [mine, theirs] = [a.Checks ?? [], b.Checks ?? []];
-  return (
-    a.Node === b.Node &&
-    a.Service === b.Service &&
-    mine.length === theirs.length &&
-    mine.every((check, at) => check === theirs[at])
-  );
+  return yield* joinBytesSliced(messages);
 }

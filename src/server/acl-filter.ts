@@ -14,14 +14,19 @@ import { SharedWork } from "../lib/async/shared-work.ts";
 import { getOrCreate } from "../lib/collections/get-or-create.ts";
 import type { Scope } from "../state/store/scope.ts";
 import type { Retention } from "../lib/retention/retention.ts";
+import { CheckedLists, checksPerYield, unselectedKey, type ListCheck } from "./checked-lists.ts";
 
-/** Rows that take well under a millisecond to check. */
-const checksPerYield = 512;
+/** A shorter list is checked and filtered anew for each reader. */
+const sharedRowsMin = 64;
+/** Different filters of one list whose results its readers share. */
+const sharedFiltersMax = 8;
 
 /** Selects the rows of a list. Only `may` affects `ResultsFilteredByACLs`. */
 interface Selection<T> {
   /** Readers of one list share its check if they pass the same function. */
   readonly may: MayRead<T>;
+  /** From `followList`: only the rows that have changed since the token's last read are checked. */
+  readonly list?: ListCheck<T>["list"] | undefined;
   /** Runs on readable rows only. */
   readonly filter?: RowFilter<T>;
   /**
@@ -55,11 +60,11 @@ export class AclFilter {
    * permissions are those at the call.
    */
   rows<T>(found: MaybeSliced<readonly T[]>, selection: Selection<T>): MaybeSliced<readonly T[]> {
-    const authorizer = peerAuthorizer(this.#caller.authorizer, this.#peer);
-    if (authorizer.isUnlimited && selection.filter === undefined) return found;
+    const { authorizer: own } = this.#caller;
+    if (own.isUnlimited && selection.filter === undefined) return found;
     // Read before the first pause, so that both lists are of one state.
-    const others = !authorizer.isUnlimited && this.#reportsFiltering ? selection.unselected?.() : undefined;
-    return this.#select<T>(authorizer, { found, others }, selection);
+    const others = !own.isUnlimited && this.#reportsFiltering ? selection.unselected?.() : undefined;
+    return this.#select<T>(own, { found, others }, selection);
   }
 
   *#select<T>(
@@ -68,24 +73,60 @@ export class AclFilter {
       found,
       others,
     }: { readonly found: MaybeSliced<readonly T[]>; readonly others: MaybeSliced<readonly T[]> | undefined },
-    { may, filter }: Selection<T>,
+    { may, filter, list }: Selection<T>,
   ): SlicedWork<readonly T[]> {
     const all = isSliced<readonly T[]>(found) ? yield* found : found;
-    const readable = authorizer.isUnlimited ? all : yield* this.#sharedCheck(authorizer, all, may);
+    const readable = authorizer.isUnlimited ? all : yield* this.#sharedCheck(authorizer, all, { may, list });
     this.#hides ||= readable !== all;
     if (others !== undefined && !this.#hides)
-      yield* this.#select<T>(authorizer, { found: others, others: undefined }, { may });
-    return filter === undefined ? readable : yield* filterRows(readable, filter);
+      yield* this.#select<T>(
+        authorizer,
+        { found: others, others: undefined },
+        { may, list: list && { keyOf: list.keyOf, key: unselectedKey(list.key) } },
+      );
+    return filter === undefined ? readable : yield* this.#sharedFilter(readable, filter);
   }
 
-  #sharedCheck<T>(authorizer: Authorizer, all: readonly T[], may: MayRead<T>): SlicedWork<readonly T[]> {
-    if (all.length <= checksPerYield || this.#retention === undefined) return check(authorizer, all, may);
+  /** Forgets a failure, which may come from a budget of CPU time. */
+  *#sharedFilter<T>(rows: readonly T[], filter: NonNullable<RowFilter<T>>): SlicedWork<readonly T[]> {
+    const { text } = filter;
+    if (text === undefined || rows.length < sharedRowsMin || this.#retention === undefined)
+      return yield* filterRows(rows, filter);
+    const results = this.#retention.derive(
+      rows,
+      "filters",
+      () => new Map<string, SharedWork<readonly T[]>>(),
+    );
+    const work = results.get(text) ?? new SharedWork(filterRows(rows, filter));
+    if (results.size < sharedFiltersMax) results.set(text, work);
+    try {
+      return yield* work.remaining();
+    } catch (error) {
+      results.delete(text);
+      throw error;
+    }
+  }
+
+  #sharedCheck<T>(
+    authorizer: Authorizer,
+    all: readonly T[],
+    { may, list }: Selection<T>,
+  ): SlicedWork<readonly T[]> {
+    const scoped = peerAuthorizer(authorizer, this.#peer);
+    if (all.length < sharedRowsMin || this.#retention === undefined) return check(scoped, all, may);
+    const lists = CheckedLists.of(this.#retention);
+    const checking =
+      list === undefined
+        ? check(scoped, all, may)
+        : lists.check(all, { list, authorizer, isReadable: (row) => may(scoped, row) });
+    if (all.length <= checksPerYield || (list !== undefined && lists.isKnown(list.key, authorizer)))
+      return checking;
     const byAuthorizer = this.#retention.derive(all, "ACL checks", (): ListChecks => new WeakMap());
-    const byTest = getOrCreate(byAuthorizer, authorizer, () => new WeakMap());
+    const byTest = getOrCreate(byAuthorizer, scoped, () => new WeakMap());
     const shared = getOrCreate(byTest, may, () => {
-      const work = new SharedWork<readonly unknown[]>(check(authorizer, all, may));
+      const work = new SharedWork<readonly unknown[]>(checking);
       // A copy is outside the retention budget, so only its readers may hold it.
-      work.whenComplete((readable) => void (readable !== all && byTest.delete(may)));
+      work.whenComplete((readable) => void ((readable !== all || list !== undefined) && byTest.delete(may)));
       return work;
     });
     return shared.remaining() as SlicedWork<readonly T[]>;

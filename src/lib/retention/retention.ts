@@ -32,6 +32,7 @@ interface Entry {
   readonly remove: () => void;
   bytes: number;
   usedAt: number;
+  holdCount: number;
   /** Position in `#entries`; -1 once removed. */
   at: number;
 }
@@ -46,6 +47,8 @@ export interface RetainedMap<K, V> {
   readonly size: number;
   /** Counts as a use. */
   get(key: K): V | undefined;
+  /** Counts as a continuous use of the key's present entry, until disposed. The budget can still evict it. */
+  hold(key: K): Disposable | undefined;
   /** Replaces the key's entry. `bytes` is what the value holds beyond a typical entry. May evict any other entry. */
   set(key: K, value: V, bytes?: number): void;
   /** Charges `part`, its lists, and all that is derived from them, to the entry that holds `value` under `key`. */
@@ -103,6 +106,10 @@ export class Retention {
         if (entry !== undefined) entry.usedAt = this.#useCount += 1;
         return entry?.value as V | undefined;
       },
+      hold: (key) => {
+        const entry = entries.get(key);
+        return entry && this.#hold(entry);
+      },
       set: (key, value, bytes = 0) => {
         remove(key);
         const usedAt = (this.#useCount += 1);
@@ -111,6 +118,7 @@ export class Retention {
           remove: remove.bind(undefined, key),
           bytes: 0,
           usedAt,
+          holdCount: 0,
           at: this.#entries.length,
         };
         entries.set(key, entry);
@@ -173,6 +181,7 @@ export class Retention {
       // Estimates may be fractions.
       assert(Math.abs(charged - this.#bytes) < 1, "the budget is the sum of its entries and reservations");
       this.#sweptAt.push(this.#useCount);
+      for (const entry of this.#entries) if (entry.holdCount > 0) entry.usedAt = this.#useCount += 1;
       const idleThrough = this.#sweptAt.length > idleSweepsMax ? (this.#sweptAt.shift() ?? 0) : 0;
       for (const entry of this.#entries.filter(({ usedAt }) => usedAt <= idleThrough)) entry.remove();
       timer = clock.after(sweepIntervalMs, sweep);
@@ -183,6 +192,11 @@ export class Retention {
 
   get #reservedCharge(): number {
     return Math.min(this.#reservedBytes, Math.floor(this.#bytesMax * reservedShareMax));
+  }
+
+  #hold(entry: Entry): Disposable {
+    entry.holdCount += 1;
+    return { [Symbol.dispose]: () => void (entry.holdCount -= 1) };
   }
 
   #sourceOf(object: object): Source {

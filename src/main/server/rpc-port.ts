@@ -90,16 +90,8 @@ export function openRpcPort(
     labels: internalLabels,
   });
   const revisionOf = access && ((token: string): string | undefined => resolveNow(access, token)?.revision);
-  const grpcDeps = {
-    rpc: service,
-    revisionOf,
-    service: limited,
-    admit,
-    others,
-    datacenter,
-    clock,
-    log: grpcLog,
-  };
+  const subscriptions = { rpc: service, revisionOf, retention, clock };
+  const grpcDeps = { ...subscriptions, service: limited, admit, others, log: grpcLog };
   rpcListener.register(
     rpcType.grpc,
     openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),

@@ -22,6 +22,7 @@ import {
   testService,
   type TestMethod,
 } from "../testing/kit.ts";
+import { Retention } from "../../lib/retention/retention.ts";
 
 /** Connects a caller to a service in memory, through the wire encoding. */
 function bridge(
@@ -29,7 +30,14 @@ function bridge(
   clock = new ManualClock(),
 ): { readonly caller: GrpcCaller; readonly sent: Metadata[] } {
   const service = testService(methods);
-  const deps = { rpc: service, service, others: refuseOthers, datacenter: "dc1", clock, log: silentLog };
+  const deps = {
+    rpc: service,
+    service,
+    others: refuseOthers,
+    retention: new Retention(),
+    clock,
+    log: silentLog,
+  };
   const sent: Metadata[] = [];
   const caller: GrpcCaller = {
     close: () => undefined,

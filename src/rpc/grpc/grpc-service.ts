@@ -1,7 +1,6 @@
 /** Routes gRPC calls on the server RPC port and maps errors to statuses. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import type { Clock } from "../../lib/clock.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
@@ -28,7 +27,6 @@ export interface GrpcDeps extends SubscriptionDeps {
   readonly admit?: AdmitRequest;
   /** Fallback: serves other calls forwarded by servers and rejects the rest. */
   readonly others: (call: GrpcCall) => Promise<void>;
-  readonly clock: Clock;
   readonly log: Log;
 }
 

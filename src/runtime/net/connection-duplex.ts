@@ -8,7 +8,7 @@ export function toDuplex(connection: Connection, rest: Uint8Array): Duplex {
   const duplex = new Duplex({
     read: () => connection.resume(),
     write: (chunk: Uint8Array, _encoding, done) => {
-      if (connection.write(Uint8Array.from(chunk))) done();
+      if (connection.write(new Uint8Array(chunk))) done();
       else drained = done;
     },
     final: (done) => {

@@ -50,6 +50,8 @@ import { cachedWork } from "../../state/store/cached-work.ts";
 import { withStableIndex } from "../steady-read.ts";
 import { filterRows, derivedFilter, type RowFilter } from "../../acl/visible.ts";
 import { mayReadNode } from "./visible-rows.ts";
+import { followList } from "../checked-lists.ts";
+import { nodeKey, serviceNodeKey } from "../../wire/rpc/patches/row-keys.ts";
 
 const datacenters = endpoint({
   method: methods.catalogDatacenters,
@@ -66,6 +68,7 @@ const nodes = endpoint({
     const filter = rowFilter({ server, caller }, request, Node);
     const read = (scope: Scope, wanted: MetaFilters): MaybeSliced<Node[]> =>
       cachedWork(scope.partition, ["nodes", wanted], (recording) => collectNodes(recording, wanted));
+    using list = followList<Node>(caller, `nodes ${JSON.stringify(request.NodeMetaFilters)}`, nodeKey);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
       index: scope.maxIndex(nodesIndex),
       value: read(scope, request.NodeMetaFilters),
@@ -74,6 +77,7 @@ const nodes = endpoint({
     const visible = await caller.job.run(
       aclFilter.rows(value, {
         may: mayReadNode,
+        list,
         filter,
         unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
       }),
@@ -175,6 +179,7 @@ const serviceNodes = endpoint({
     const read: Read<PendingNodes> = request.MergeCentralConfig
       ? withCentralConfig(joined, { put: mergedNodes, statesOf: ({ instances }) => instances })
       : found;
+    using list = followList(caller, `catalog ${listName(request)}`, serviceNodeKey);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     // Proxies have their own names, so check the requested service explicitly.
     const scopedAuthorizer = peerAuthorizer(caller.authorizer, request.PeerName);
@@ -185,6 +190,7 @@ const serviceNodes = endpoint({
     const visible = await caller.job.run(
       aclFilter.rows(rowsOf(value), {
         may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
+        list,
         filter,
         unselected: unfiltered && (() => rowsOf(nodesOfService(caller.scope, unfiltered).value)),
       }),
@@ -234,6 +240,17 @@ function* selectNodes(lookup: ServiceLookup, meta: MetaFilters): SlicedWork<Foun
   const all = yield* joinNodes(lookup);
   const matches = metaMatcher(meta);
   return yield* foundNodes(meta === null ? all : yield* filterSliced(all, ({ node }) => matches(node.Meta)));
+}
+
+/** Names the list that a request selects, for `followList`. */
+export function listName(request: ServiceSpecificRequest): string {
+  const { ServiceName, Connect, Ingress, MergeCentralConfig, ServiceTags, NodeMetaFilters } = request;
+  const isPlain =
+    !Connect && !Ingress && !MergeCentralConfig && ServiceTags === null && NodeMetaFilters === null;
+  const variant = isPlain
+    ? ""
+    : JSON.stringify([Connect, Ingress, MergeCentralConfig, ServiceTags, NodeMetaFilters]);
+  return `${variant} ${ServiceName}`;
 }
 
 /** Returns the request without its tags and node metadata; `undefined` if it has neither. */

@@ -20,7 +20,7 @@ import {
 } from "../blocking.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { withStableIndex } from "../steady-read.ts";
-import { instanceQuery, withoutSelectors } from "./catalog.ts";
+import { instanceQuery, listName, withoutSelectors } from "./catalog.ts";
 import { withCentralConfig, type MergeService } from "../mesh/central-config.ts";
 import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { rowFilter } from "../endpoints/filter.ts";
@@ -47,6 +47,8 @@ import {
 import { SharedWork } from "../../lib/async/shared-work.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { derivedFilter, type RowFilter } from "../../acl/visible.ts";
+import { followList } from "../checked-lists.ts";
+import { checkKey, instanceKey } from "../../wire/rpc/patches/row-keys.ts";
 
 const checksOfState = endpoint({
   method: methods.healthChecksInState,
@@ -55,7 +57,7 @@ const checksOfState = endpoint({
   readsPeers: true,
   handle: async (server, request, caller) => {
     const state = request.State;
-    return readChecks(server, { request, caller }, (scope, meta) =>
+    return readChecks(server, { request, caller, name: `state ${state}` }, (scope, meta) =>
       cachedWork(scope, ["checks in state", { state, meta }], (recording) =>
         checksInState(recording, { state, meta }),
       ),
@@ -89,7 +91,7 @@ const checksOfService = endpoint({
     // Consul rejects a tag filter here instead of ignoring it.
     if (request.TagFilter) throw new RpcError("Tag filtering is not supported");
     const service = request.ServiceName;
-    return readChecks(server, { request, caller }, (scope, meta) =>
+    return readChecks(server, { request, caller, name: `service ${service}` }, (scope, meta) =>
       cachedWork(scope, ["service checks", { service, meta }], (recording) =>
         serviceChecks(recording, { service, meta }),
       ),
@@ -103,6 +105,7 @@ const serviceNodes = endpoint({
   handle: async (server, request, caller) => {
     const read = instancesRead(request, caller);
     const filter = withGatewayMeta(request, rowFilter({ server, caller }, request, CheckServiceNode));
+    using list = followList(caller, `health ${listName(request)}`, instanceKey);
     const { value, meta } = await blockingRead({ server, caller }, request, read);
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
@@ -110,6 +113,7 @@ const serviceNodes = endpoint({
     const visible = await caller.job.run(
       aclFilter.rows(nodesOf(value), {
         may: mayReadInstance,
+        list,
         filter,
         unselected,
       }),
@@ -215,9 +219,14 @@ interface ChecksRequest extends ReadOptions {
 /** Returns the checks visible to the caller, in the requested order. */
 async function readChecks(
   server: ServerContext,
-  { request, caller }: { readonly request: ChecksRequest; readonly caller: Caller },
+  {
+    request,
+    caller,
+    name,
+  }: { readonly request: ChecksRequest; readonly caller: Caller; readonly name: string },
   read: (scope: Scope, meta: MetaFilters) => MaybeSliced<HealthCheck[]>,
 ): Promise<IndexedHealthChecks> {
+  using list = followList(caller, `checks ${name} ${JSON.stringify(request.NodeMetaFilters)}`, checkKey);
   const filter = rowFilter({ server, caller }, request, HealthCheck);
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => ({
     index:
@@ -231,6 +240,7 @@ async function readChecks(
   const visible = await caller.job.run(
     aclFilter.rows(value, {
       may: mayReadCheck,
+      list,
       filter,
       unselected,
     }),

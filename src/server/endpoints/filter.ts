@@ -15,9 +15,10 @@ export function rowFilter<T>(
   { Filter: text }: { readonly Filter: string },
   codec: Codec<T>,
 ): RowFilter<T> {
-  return text === ""
-    ? undefined
-    : compileSinglePassFilter(text, codec, { clock, tokenNamespace: caller.authorizer.tokenNamespace });
+  if (text === "") return undefined;
+  const { tokenNamespace } = caller.authorizer;
+  const test = compileSinglePassFilter(text, codec, { clock, tokenNamespace });
+  return Object.assign(test, { text: `${tokenNamespace} ${text}` });
 }
 
 /** Like `rowFilter`, for a blocking query that filters again at each wake-up. */

@@ -8,6 +8,8 @@ import {
 } from "../structs/dump.ts";
 import { read } from "./method.ts";
 import { nodeRead, serviceRead, instanceRead } from "../acl/row-checks.ts";
+import { listIn } from "./patches/reply-list.ts";
+import { instanceKey, nodeKey } from "./patches/row-keys.ts";
 
 export const internalNodeInfo = read("Internal.NodeInfo", {
   request: NodeSpecificRequest,
@@ -18,6 +20,7 @@ export const internalNodeInfo = read("Internal.NodeInfo", {
 export const internalNodeDump = read("Internal.NodeDump", {
   request: DCSpecificRequest,
   reply: IndexedNodeDump,
+  list: listIn(IndexedNodeDump, "Dump", nodeKey),
   access: { checks: [...nodeRead, ...serviceRead] },
   tenancy: "namespace",
 });
@@ -30,6 +33,7 @@ export const internalCatalogOverview = read("Internal.CatalogOverview", {
 export const internalServiceDump = read("Internal.ServiceDump", {
   request: ServiceDumpRequest,
   reply: IndexedNodesWithGateways,
+  list: listIn(IndexedNodesWithGateways, "Nodes", instanceKey),
   access: { checks: instanceRead },
   tenancy: "namespace",
 });

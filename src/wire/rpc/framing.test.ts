@@ -61,7 +61,7 @@ describe("encoding", () => {
     const header = { Error: "no", Seq: 3, ServiceMethod: "A.B" };
     const failed = written((writer) => writeErrorReply(writer, header));
     expect(hex(failed)).toBe("83a54572726f72a26e6fa353657103ad536572766963654d6574686f64a3412e4280");
-    expect(readResponseHeader(new MsgpackReader(failed))).toEqual({ ...header, Ticket: 0 });
+    expect(readResponseHeader(new MsgpackReader(failed))).toEqual({ ...header, Ticket: 0, List: null });
   });
 });
 
@@ -229,6 +229,7 @@ describe("traffic captured from Consul", () => {
       Tenants: "",
       FollowUp: false,
       Update: null,
+      Base: null,
       Origin: "",
       Trace: "",
       Seq: vector.request_header.Seq,

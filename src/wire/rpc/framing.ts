@@ -16,6 +16,7 @@ import { field, struct } from "../schema/struct.ts";
 import type { RpcMethod } from "./method.ts";
 import { wireNameOf, selectorOf } from "./namespaces.ts";
 import { ownFeatureLevel } from "../gossip/features.ts";
+import { ListHeader, ListId } from "./patches/headers.ts";
 
 const Sequence = struct("UpdateSequence", { Number: counter, Run: counter, Sender: str });
 
@@ -36,6 +37,8 @@ export const RequestHeader = struct("RequestHeader", {
   Origin: field(str, { omitEmptyWire: true }),
   /** Proconsul's addition: the trace ID of the HTTP request's `traceparent`. */
   Trace: field(str, { omitEmptyWire: true }),
+  /** Proconsul's addition: the list that the caller holds from an earlier reply. */
+  Base: field(ptr(ListId), { omitEmptyWire: true }),
 });
 export type RequestHeader = Infer<typeof RequestHeader>;
 
@@ -46,6 +49,8 @@ export const ResponseHeader = struct("ResponseHeader", {
   ServiceMethod: str,
   /** Proconsul's addition, sent only on request: names the reply's dependency on this connection. */
   Ticket: field(counter, { omitEmptyWire: true }),
+  /** Proconsul's addition, sent with a long list from feature level 14. */
+  List: field(ptr(ListHeader), { omitEmptyWire: true }),
 });
 export type ResponseHeader = Infer<typeof ResponseHeader>;
 
@@ -56,6 +61,8 @@ const wireText = (text: string): Uint8Array => {
   writer.text(text);
   return writer.take();
 };
+const baseKey = wireText("Base");
+const listKey = wireText("List");
 const errorKey = wireText("Error");
 const seqKey = wireText("Seq");
 const serviceMethodKey = wireText("ServiceMethod");
@@ -73,33 +80,35 @@ interface Exchange<Q, R> {
   readonly method: RpcMethod<Q, R>;
 }
 
+interface OutgoingRequest<Q, R> extends Exchange<Q, R> {
+  readonly request: Q;
+  readonly retains?: boolean;
+  readonly origin?: string | undefined;
+  readonly traceId?: string | undefined;
+  readonly base?: ListId | undefined;
+}
+
 export function writeRequest<Q, R>(
   writer: MsgpackWriter,
-  {
-    seq,
-    method,
-    request,
-    retains = false,
-    origin = "",
-    traceId = "",
-  }: Exchange<Q, R> & {
-    readonly request: Q;
-    readonly retains?: boolean;
-    readonly origin?: string | undefined;
-    readonly traceId?: string | undefined;
-  },
+  { seq, method, request, retains = false, origin = "", traceId = "", base }: OutgoingRequest<Q, R>,
 ): void {
   const selector = selectorOf(method);
-  const namesLevel = method.carriesRestrictions === true || method.isRetainable === true;
+  const namesLevel =
+    method.carriesRestrictions === true || method.isRetainable === true || method.list !== undefined;
   const isFollowUp = method.isFollowUp === true;
   const { sequence } = method;
   const optionCount =
+    Number(base !== undefined) +
     Number(isFollowUp) +
     Number(retains) +
     Number(namesLevel) +
     Number(origin !== "") +
     Number(traceId !== "");
   writer.mapHeader(2 + optionCount + Number(selector !== undefined) + Number(sequence !== undefined));
+  if (base !== undefined) {
+    writer.raw(baseKey);
+    ListId.encode(writer, base);
+  }
   if (namesLevel) {
     writer.raw(featureLevelKey);
     writer.int(ownFeatureLevel);
@@ -152,22 +161,41 @@ export function acceptsSparseReply(header: RequestHeader, method: { readonly isR
 /** Writes a success response. */
 export function writeReply<Q, R>(
   writer: MsgpackWriter,
-  { seq, method, reply, ticket = 0 }: Exchange<Q, R> & { readonly reply: R; readonly ticket?: number },
+  {
+    seq,
+    method,
+    reply,
+    ticket = 0,
+    list,
+  }: Exchange<Q, R> & { readonly reply: R; readonly ticket?: number; readonly list?: ListHeader | undefined },
 ): void {
-  writeResponseHeader(writer, { Error: "", Seq: seq, ServiceMethod: method.name, Ticket: ticket });
+  writeResponseHeader(writer, {
+    Error: "",
+    Seq: seq,
+    ServiceMethod: method.name,
+    Ticket: ticket,
+    List: list ?? null,
+  });
   method.reply.encode(writer, reply);
 }
 
 /** Writes an error response. `header.Error` must not be empty. */
-export function writeErrorReply(writer: MsgpackWriter, header: Omit<ResponseHeader, "Ticket">): void {
-  writeResponseHeader(writer, { ...header, Ticket: 0 });
+export function writeErrorReply(
+  writer: MsgpackWriter,
+  header: Omit<ResponseHeader, "Ticket" | "List">,
+): void {
+  writeResponseHeader(writer, { ...header, Ticket: 0, List: null });
   writer.raw(noReply);
 }
 
 function writeResponseHeader(writer: MsgpackWriter, header: ResponseHeader): void {
-  writer.mapHeader(header.Ticket === 0 ? 3 : 4);
+  writer.mapHeader(3 + Number(header.Ticket !== 0) + Number(header.List !== null));
   writer.raw(errorKey);
   writer.text(header.Error);
+  if (header.List !== null) {
+    writer.raw(listKey);
+    ListHeader.encode(writer, header.List);
+  }
   writer.raw(seqKey);
   writer.int(header.Seq);
   writer.raw(serviceMethodKey);

@@ -8,6 +8,7 @@ import { assert } from "../../lib/assert.ts";
 import type { Feature } from "../gossip/features.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
 import type { Renewal } from "../../domain/kv-verbs.ts";
+import type { ReplyList } from "./patches/reply-list.ts";
 
 /**
  * A `write` runs on the leader. So does a `read`, unless it allows stale results, and a `leader-read`, whose data only
@@ -41,6 +42,8 @@ interface Traits<Q, R> {
    * reads through its caller's scope. `Rpc.retain` then returns a dependency for it, and its routes retain responses.
    */
   readonly isRetainable?: true;
+  /** The list of a read's reply that Proconsul's agents exchange as patches. */
+  readonly list?: ReplyList;
   /** Runs in the agent's own share of the thread, and needs no room: renewals, check updates and token resolution. */
   readonly isPrioritized?: true;
   /** Successive calls must reach the same server, so they do not rotate among read replicas. */

@@ -24,6 +24,16 @@ import {
 } from "../acl/row-checks.ts";
 import { keyWriteBytes, txnBytes } from "../txn/proposal-bytes.ts";
 import { nodeTargets, txnTargets, verbTarget } from "../txn/write-targets.ts";
+import { inNodeServices, listIn } from "./patches/reply-list.ts";
+import {
+  checkKey,
+  entryKey,
+  idKey,
+  instanceKey,
+  mapKey,
+  nodeKey,
+  serviceNodeKey,
+} from "./patches/row-keys.ts";
 
 const Empty = struct("Empty", {});
 const DatacentersRequest = struct("DatacentersRequest", { ...queryOptions });
@@ -47,6 +57,10 @@ export const kvsGet = read("KVS.Get", {
 export const kvsList = read("KVS.List", {
   request: kv.KeyRequest,
   reply: kv.IndexedDirEntries,
+  list: {
+    ...listIn(kv.IndexedDirEntries, "Entries", entryKey),
+    detach: (row: kv.DirEntry) => ({ ...row, Value: row.Value && new Uint8Array(row.Value) }),
+  },
   access: { requires: "key:list", on: "Key", checks: keyRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -54,6 +68,7 @@ export const kvsList = read("KVS.List", {
 export const kvsListKeys = read("KVS.ListKeys", {
   request: kv.KeyListRequest,
   reply: kv.IndexedKeyList,
+  list: listIn(kv.IndexedKeyList, "Keys", String),
   access: { requires: "key:list", on: "Prefix", checks: keyRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -89,6 +104,7 @@ export const sessionGet = read("Session.Get", {
 export const sessionList = read("Session.List", {
   request: session.SessionSpecificRequest,
   reply: session.IndexedSessions,
+  list: listIn(session.IndexedSessions, "Sessions", idKey),
   access: { checks: sessionRead },
   tenancy: "namespace",
 });
@@ -151,6 +167,7 @@ export const catalogDatacenters = local("Catalog.ListDatacenters", {
 export const catalogNodes = read("Catalog.ListNodes", {
   request: DCSpecificRequest,
   reply: catalog.IndexedNodes,
+  list: listIn(catalog.IndexedNodes, "Nodes", nodeKey),
   access: { checks: nodeRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -158,6 +175,7 @@ export const catalogNodes = read("Catalog.ListNodes", {
 export const catalogServices = read("Catalog.ListServices", {
   request: DCSpecificRequest,
   reply: catalog.IndexedServices,
+  list: listIn(catalog.IndexedServices, "Services", mapKey),
   access: { checks: serviceRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -165,6 +183,7 @@ export const catalogServices = read("Catalog.ListServices", {
 export const catalogServiceNodes = read("Catalog.ServiceNodes", {
   request: catalog.ServiceSpecificRequest,
   reply: catalog.IndexedServiceNodes,
+  list: listIn(catalog.IndexedServiceNodes, "ServiceNodes", serviceNodeKey),
   access: { checks: serviceNodeRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -172,6 +191,7 @@ export const catalogServiceNodes = read("Catalog.ServiceNodes", {
 export const catalogNodeServices = read("Catalog.NodeServices", {
   request: NodeSpecificRequest,
   reply: catalog.IndexedNodeServices,
+  list: inNodeServices(listIn(catalog.NodeServices, "Services", mapKey)),
   access: { checks: [...nodeRead, ...serviceRead] },
   tenancy: "namespace",
   isRetainable: true,
@@ -186,6 +206,7 @@ export const catalogVirtualIp = read("Catalog.VirtualIPForService", {
 export const catalogNodeServiceList = read("Catalog.NodeServiceList", {
   request: NodeSpecificRequest,
   reply: catalog.IndexedNodeServiceList,
+  list: inNodeServices(listIn(catalog.NodeServiceList, "Services", idKey)),
   access: { checks: [...nodeRead, ...serviceRead] },
   tenancy: "namespace",
   isRetainable: true,
@@ -193,6 +214,7 @@ export const catalogNodeServiceList = read("Catalog.NodeServiceList", {
 export const healthChecksInState = read("Health.ChecksInState", {
   request: catalog.ChecksInStateRequest,
   reply: catalog.IndexedHealthChecks,
+  list: listIn(catalog.IndexedHealthChecks, "HealthChecks", checkKey),
   access: { checks: checkRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -200,6 +222,7 @@ export const healthChecksInState = read("Health.ChecksInState", {
 export const healthNodeChecks = read("Health.NodeChecks", {
   request: NodeSpecificRequest,
   reply: catalog.IndexedHealthChecks,
+  list: listIn(catalog.IndexedHealthChecks, "HealthChecks", checkKey),
   access: { checks: checkRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -207,6 +230,7 @@ export const healthNodeChecks = read("Health.NodeChecks", {
 export const healthServiceChecks = read("Health.ServiceChecks", {
   request: catalog.ServiceSpecificRequest,
   reply: catalog.IndexedHealthChecks,
+  list: listIn(catalog.IndexedHealthChecks, "HealthChecks", checkKey),
   access: { checks: checkRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -214,6 +238,7 @@ export const healthServiceChecks = read("Health.ServiceChecks", {
 export const healthServiceNodes = read("Health.ServiceNodes", {
   request: catalog.ServiceSpecificRequest,
   reply: catalog.IndexedCheckServiceNodes,
+  list: listIn(catalog.IndexedCheckServiceNodes, "Nodes", instanceKey),
   access: { checks: instanceRead },
   tenancy: "namespace",
   isRetainable: true,
@@ -222,6 +247,7 @@ export const healthServiceNodes = read("Health.ServiceNodes", {
 export const coordinateNodes = read("Coordinate.ListNodes", {
   request: DCSpecificRequest,
   reply: operator.IndexedCoordinates,
+  list: listIn(operator.IndexedCoordinates, "Coordinates", nodeKey),
   access: { checks: nodeRead },
   tenancy: "cluster",
 });

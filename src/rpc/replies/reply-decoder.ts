@@ -2,16 +2,16 @@
  * Decodes large replies in time slices, and a run of equal replies once. One change answers all watchers of a service
  * with the same bytes, and callers that get the same object also share its rendering.
  */
-import { sameBytes, sameBytesSliced } from "../lib/bytes/same-bytes.ts";
-import type { Clock } from "../lib/clock.ts";
-import { Retention, type RetainedMap } from "../lib/retention/retention.ts";
-import { MsgpackReader } from "../wire/msgpack/reader.ts";
-import type { Codec } from "../wire/schema/codec.ts";
-import { decodeSliced, slicedDecodeBytesMin } from "../wire/schema/decode-sliced.ts";
-import { SharedWork, joinWork, type MaybeShared } from "../lib/async/shared-work.ts";
-import { asSliced, type MaybeSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
-import { estimateBytes } from "../lib/retention/reply-size.ts";
-import type { Job, SharedBytes } from "../lib/scheduling/slicer.ts";
+import { sameBytes, sameBytesSliced } from "../../lib/bytes/same-bytes.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { Retention, type RetainedMap } from "../../lib/retention/retention.ts";
+import { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import type { Codec } from "../../wire/schema/codec.ts";
+import { decodeSliced, slicedDecodeBytesMin } from "../../wire/schema/decode-sliced.ts";
+import { SharedWork, joinWork, type MaybeShared } from "../../lib/async/shared-work.ts";
+import { asSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { estimateBytes } from "../../lib/retention/reply-size.ts";
+import type { Job, SharedBytes } from "../../lib/scheduling/slicer.ts";
 
 /** Smaller replies are cheap to decode, and would interrupt a run. */
 const sharedBytesMin = 2_048;

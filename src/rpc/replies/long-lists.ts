@@ -5,14 +5,14 @@ import {
   type SlicedWork,
   forEachSliced,
   type SlicedItems,
-} from "../lib/async/sliced-work.ts";
-import { joinBytesSliced, joinBytes } from "../lib/bytes/join-bytes.ts";
-import type { Retention } from "../lib/retention/retention.ts";
-import { MsgpackWriter, type OmittedList } from "../wire/msgpack/writer.ts";
-import { estimateBytes } from "../lib/retention/reply-size.ts";
-import { smallReplyBytesMax } from "../lib/scheduling/job.ts";
-import type { Job } from "../lib/scheduling/slicer.ts";
-import { frameHeaderBytes } from "../wire/yamux/frame.ts";
+} from "../../lib/async/sliced-work.ts";
+import { joinBytesSliced, joinBytes } from "../../lib/bytes/join-bytes.ts";
+import type { Retention } from "../../lib/retention/retention.ts";
+import { MsgpackWriter, type OmittedList } from "../../wire/msgpack/writer.ts";
+import { estimateBytes } from "../../lib/retention/reply-size.ts";
+import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
+import type { Job } from "../../lib/scheduling/slicer.ts";
+import { frameHeaderBytes } from "../../wire/yamux/frame.ts";
 
 const chunkBytes = 48 * 1024;
 

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import { Retention } from "../lib/retention/retention.ts";
-import type { MsgpackReader } from "../wire/msgpack/reader.ts";
-import { healthChecksInState } from "../wire/rpc/methods.ts";
-import { encodeMsgpack } from "../wire/schema/codec.ts";
-import { HealthCheck, IndexedHealthChecks } from "../wire/structs/catalog.ts";
-import { startTestRpcServer, testMethod } from "./testing/kit.ts";
+import { Retention } from "../../lib/retention/retention.ts";
+import type { MsgpackReader } from "../../wire/msgpack/reader.ts";
+import { healthChecksInState } from "../../wire/rpc/methods.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { HealthCheck, IndexedHealthChecks } from "../../wire/structs/catalog.ts";
+import { startTestRpcServer, testMethod } from "../testing/kit.ts";
 
 test.each([3, 300])(
   "of %i shared rows, Proconsul gets the sparse form and Consul the full one",
@@ -24,7 +24,7 @@ test.each([3, 300])(
       sizes.push(reader.position - start);
       return value;
     };
-    const { isRetainable: _, ...unretained } = healthChecksInState;
+    const { isRetainable: _, list: __, ...unretained } = healthChecksInState;
     const { request } = unretained;
     for (const method of [healthChecksInState, unretained]) {
       const measured = { ...method, reply: { ...IndexedHealthChecks, decode } };

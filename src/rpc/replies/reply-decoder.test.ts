@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { DecodeError } from "../lib/errors.ts";
-import { ManualClock } from "../lib/testing/manual-clock.ts";
-import { encodeMsgpack } from "../wire/schema/codec.ts";
-import { list } from "../wire/schema/collections.ts";
-import { str } from "../wire/schema/scalars.ts";
+import { DecodeError } from "../../lib/errors.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { encodeMsgpack } from "../../wire/schema/codec.ts";
+import { list } from "../../wire/schema/collections.ts";
+import { str } from "../../wire/schema/scalars.ts";
 import { ReplyDecoder } from "./reply-decoder.ts";
-import { completeWork } from "../lib/async/sliced-work.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
 
 test("shares a reply only between equal bytes of one type, and not for long", () => {
   const clock = new ManualClock();

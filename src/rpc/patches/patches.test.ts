@@ -1,0 +1,158 @@
+import { expect, spyOn, test } from "bun:test";
+import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { Retention } from "../../lib/retention/retention.ts";
+import { settled } from "../../lib/testing/manual-clock.ts";
+import { DirEntry, IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
+import type { Dependency } from "../../wire/rpc/dependency.ts";
+import { catalogServices, kvsList } from "../../wire/rpc/methods.ts";
+import { IndexedServices } from "../../wire/structs/catalog.ts";
+import { ClientStream } from "../client-stream.ts";
+import { RpcPool, serverPoolOptions } from "../rpc-pool.ts";
+import { startTestRpcServer, testMethod } from "../testing/kit.ts";
+
+const entry = (at: number, ModifyIndex = 1) =>
+  DirEntry.make({ Key: utf8ByteString(`k/${1000 + at}`), Value: new Uint8Array(100), ModifyIndex });
+
+async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
+  const state = {
+    rows: Array.from({ length: 100 }, (_, at) => entry(at)),
+    services: Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`service-${at}`, ["v1"]])),
+    changed: Promise.withResolvers<void>(),
+  };
+  const replyFor = (token: string) =>
+    IndexedDirEntries.make(
+      token === "half"
+        ? { Entries: state.rows.slice(0, 50), ResultsFilteredByACLs: true }
+        : { Entries: state.rows },
+    );
+  const budgets = [new Retention(serverBytes), new Retention(callerBytes)] as const;
+  const { net, clock, server } = await startTestRpcServer({
+    retention: budgets[0],
+    dependencyOf: () => ({ confirm: () => 0, [Symbol.dispose]: () => undefined }),
+    methods: [
+      testMethod(kvsList, async ({ Token, MinQueryIndex }) => {
+        if (MinQueryIndex > 0) await state.changed.promise;
+        return replyFor(Token);
+      }),
+      testMethod(catalogServices, async () => IndexedServices.make({ Services: state.services })),
+    ],
+  });
+  const options = { ...serverPoolOptions, callTimeoutMs: 600_000 };
+  const pool = new RpcPool({ net, clock, retention: budgets[1] }, options);
+  for (const budget of budgets) budget.sweepWith(clock);
+  const read = async (fields: Partial<KeyRequest> = {}, onDependency?: (dependency: Dependency) => void) => {
+    const request = KeyRequest.make({ Token: "all", ...fields });
+    const reply = await pool.call(server, { method: kvsList, request, onDependency });
+    expect(reply).toEqual(replyFor(request.Token));
+    return reply.Entries;
+  };
+  const change = () => {
+    state.rows = state.rows.with(7, entry(7, (state.rows[7]?.ModifyIndex ?? 0) + 1));
+    state.changed.resolve();
+    state.changed = Promise.withResolvers();
+  };
+  const pass = async (seconds: number, meanwhile?: () => unknown) => {
+    for (let at = 0; at < seconds; at += 5) {
+      await settled();
+      await meanwhile?.();
+      clock.advance(5_000);
+    }
+  };
+  return { state, budgets, pool, server, read, change, pass };
+}
+
+/** Tells by the received bytes how the replies have come. */
+async function formOf(run: () => Promise<unknown>): Promise<"patch" | "whole"> {
+  using spy = spyOn(ClientStream.prototype, "data");
+  await run();
+  return spy.mock.calls.reduce((sum, [bytes]) => sum + bytes.length, 0) < 1_000 ? "patch" : "whole";
+}
+
+test("a change comes as a patch, and an unchanged list stays the same object", async () => {
+  const { state, read, change } = await start();
+  expect(await formOf(read)).toBe("whole");
+  change();
+  state.rows = [...state.rows.slice(2), entry(100)];
+  expect(await formOf(read)).toBe("patch");
+  const held = await read();
+  state.rows = state.rows.map((row) => ({ ...row }));
+  expect(await read()).toBe(held);
+  state.rows = state.rows.slice(0, 3);
+  expect(await read()).toHaveLength(3);
+});
+
+test("a map comes as a patch", async () => {
+  const { state, pool, server } = await start();
+  const read = async () => {
+    const reply = await pool.call(server, { method: catalogServices, request: catalogServices.request.zero });
+    expect(reply.Services).toEqual(state.services);
+  };
+  expect(await formOf(read)).toBe("whole");
+  const { "service-3": _, ...rest } = state.services;
+  state.services = { ...rest, "7": [], "service-50": ["v2"] };
+  expect(await formOf(read)).toBe("patch");
+});
+
+test("tokens that see all rows share one list, and another token has its own", async () => {
+  const { read, change } = await start();
+  await read();
+  const readAll = async () => {
+    const reads = Promise.all(["all", "other", "half"].map((Token) => read({ Token, MinQueryIndex: 1 })));
+    await settled();
+    change();
+    const [all, other] = await reads;
+    expect(other).toBe(all ?? null);
+  };
+  for (let round = 0; round < 3; round += 1)
+    expect(await formOf(async () => [await read({ Token: "half" }), await read()])).toBe("patch");
+  for (let round = 0; round < 3; round += 1) await readAll();
+});
+
+test("a base lasts while a query waits or a ticket is used, and no longer", async () => {
+  const { budgets, read, change, pass } = await start();
+  await read();
+  const waiting = read({ MinQueryIndex: 1 });
+  await pass(120);
+  change();
+  expect(await formOf(() => waiting)).toBe("patch");
+  let ticket: Dependency | undefined;
+  await read({}, (issued) => (ticket = issued));
+  await pass(120, () => ticket?.confirm());
+  change();
+  expect(await formOf(read)).toBe("patch");
+  await pass(45);
+  expect(budgets.map(({ bytes }) => Math.round(bytes))).toEqual([0, 0]);
+  expect(await formOf(read)).toBe("whole");
+});
+
+test("memory does not grow with the changes, and ends with the connection", async () => {
+  const { budgets, pool, read, change, pass } = await start();
+  const bytesAfter = async (count: number) => {
+    for (let at = 0; at < count; at += 1) await read().then(change);
+    return budgets[0].bytes + budgets[1].bytes;
+  };
+  const early = await bytesAfter(3);
+  expect(await bytesAfter(100)).toBeLessThan(early * 1.2);
+  pool.close();
+  await pass(10);
+  expect(budgets.map(({ bytes }) => Math.round(bytes))).toEqual([0, 0]);
+});
+
+test.each([{ serverBytes: 1_000 }, { callerBytes: 10_000 }])(
+  "a list beyond the budget goes whole: %j",
+  async (sizes) => {
+    const { read, change } = await start(sizes);
+    await read().then(change);
+    expect(await formOf(read)).toBe("whole");
+  },
+);
+
+test("the caller reads again, without waiting, if the row count does not match", async () => {
+  const { read, change } = await start();
+  ((await read()) as DirEntry[]).pop();
+  const waiting = read({ MinQueryIndex: 1 });
+  await settled();
+  change();
+  expect(await formOf(() => waiting)).toBe("whole");
+  expect(await formOf(read)).toBe("patch");
+});

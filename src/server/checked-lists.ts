@@ -1,0 +1,144 @@
+/** Remembers which rows of a long list a token may read, so that the next version needs checks only for its changes. */
+import type { Authorizer } from "../acl/authorizer.ts";
+import { must } from "../lib/assert.ts";
+import { asSliced, type SlicedWork } from "../lib/async/sliced-work.ts";
+import { sameBytes } from "../lib/bytes/same-bytes.ts";
+import type { KeyOf, ListEdits } from "../lib/collections/list-edits.ts";
+import { ListBases, referenceBytes, sharedEdits, type Base } from "../lib/retention/list-bases.ts";
+import type { RetainedMap, Retention } from "../lib/retention/retention.ts";
+import type { Caller } from "./context.ts";
+
+/** Rows that take well under a millisecond to check. */
+export const checksPerYield = 512;
+/** Different readable parts of one list that tokens share. */
+const sharedViewsMax = 8;
+
+/** Identifies a query across the versions of its list. The same name must imply the same test of a row. */
+export interface FollowedList<T> extends Disposable {
+  readonly key: string;
+  readonly keyOf: KeyOf<T>;
+}
+
+/** The readable part of a list that has hidden rows. */
+interface View {
+  /** 1 for each hidden row. */
+  readonly hidden: Uint8Array;
+  readonly rows: readonly unknown[];
+}
+
+interface Verdict {
+  /** A change of permissions makes another object. */
+  readonly authorizer: Authorizer;
+  base: Base;
+  /** `undefined` if all rows are readable. */
+  readonly view: View | undefined;
+}
+
+export interface ListCheck<T> {
+  readonly list: Omit<FollowedList<T>, typeof Symbol.dispose>;
+  readonly authorizer: Authorizer;
+  readonly isReadable: (row: T) => boolean;
+}
+
+/** Keeps the token's last check of a list while its query waits. Returns `undefined` if it needs no checks. */
+export function followList<T>(
+  { authorizer, scope }: Pick<Caller, "authorizer" | "scope">,
+  name: string,
+  keyOf: KeyOf<T>,
+): FollowedList<T> | undefined {
+  if (authorizer.isUnlimited) return undefined;
+  const key = `${authorizer.accessor}\0${scope.namespace}\0${scope.peerName}\0${name}`;
+  const holding = CheckedLists.of(scope.retention).hold(key);
+  return { key, keyOf, [Symbol.dispose]: () => holding?.forEach((one) => one?.[Symbol.dispose]()) };
+}
+
+/** Returns the key of the list without its selectors. */
+export function unselectedKey(key: string): string {
+  return `all\0${key}`;
+}
+
+export class CheckedLists {
+  readonly #retention: Retention;
+  readonly #bases: ListBases;
+  readonly #verdicts: RetainedMap<string, Verdict>;
+
+  private constructor(retention: Retention) {
+    this.#retention = retention;
+    this.#bases = ListBases.of(retention);
+    this.#verdicts = retention.map(({ base }) => this.#bases.release(base));
+  }
+
+  /** Returns the one instance under this budget. */
+  static of(retention: Retention): CheckedLists {
+    return retention.derive(retention, CheckedLists, () => new CheckedLists(retention));
+  }
+
+  hold(key: string): readonly (Disposable | undefined)[] | undefined {
+    if (this.#verdicts.size === 0) return undefined;
+    return [this.#verdicts.hold(key), this.#verdicts.hold(unselectedKey(key))];
+  }
+
+  /** Tests whether `check` can start from an earlier version. */
+  isKnown(key: string, authorizer: Authorizer): boolean {
+    const last = this.#verdicts.get(key);
+    return last?.authorizer === authorizer && last.base.rows !== undefined;
+  }
+
+  /** Returns the readable rows: `all` itself if none is hidden. */
+  *check<T>(all: readonly T[], { list, authorizer, isReadable }: ListCheck<T>): SlicedWork<readonly T[]> {
+    const found = this.#verdicts.get(list.key);
+    const last = found?.authorizer === authorizer ? found : undefined;
+    const before = last?.base.rows as readonly T[] | undefined;
+    if (before === all) return (last?.view?.rows ?? all) as readonly T[];
+    const edits: ListEdits<T> =
+      before === undefined
+        ? { splices: [{ at: 0, removedCount: 0, addedCount: all.length }], added: all }
+        : yield* asSliced(sharedEdits(this.#retention, [before, all], list.keyOf));
+    const hidden = yield* hiddenAfter(before && last?.view?.hidden, edits, {
+      length: all.length,
+      isReadable,
+    });
+    const { view, bytes } = hidden === undefined ? { view: undefined, bytes: 0 } : this.#viewOf(all, hidden);
+    const base = this.#bases.retain(all, { rowBytes: 0, isFollowed: last !== undefined });
+    const isSame = last !== undefined && last.view === view && this.#verdicts.get(list.key) === last;
+    if (base === undefined) this.#verdicts.delete(list.key);
+    else if (isSame) {
+      const replaced = last.base;
+      last.base = base;
+      this.#bases.release(replaced);
+    } else this.#verdicts.set(list.key, { authorizer, base, view }, 2 * list.key.length + bytes);
+    return (view?.rows ?? all) as readonly T[];
+  }
+
+  /** Tokens that hide the same rows get the same list, and so share its patch. Its first user pays for it. */
+  #viewOf(all: readonly unknown[], hidden: Uint8Array): { readonly view: View; readonly bytes: number } {
+    const views = this.#retention.derive(all, "views", (): View[] => []);
+    const known = views.find((view) => sameBytes(view.hidden, hidden));
+    if (known !== undefined) return { view: known, bytes: 0 };
+    const view = { hidden, rows: all.filter((_, at) => hidden[at] === 0) };
+    if (views.length < sharedViewsMax) views.push(view);
+    return { view, bytes: hidden.length + view.rows.length * referenceBytes };
+  }
+}
+
+/** Applies the edits to the marks of the hidden rows. `undefined` stands for no hidden row. */
+function* hiddenAfter<T>(
+  before: Uint8Array | undefined,
+  { splices, added }: ListEdits<T>,
+  { length, isReadable }: { readonly length: number; readonly isReadable: (row: T) => boolean },
+): SlicedWork<Uint8Array | undefined> {
+  let hidden = before && new Uint8Array(length);
+  let [from, to, next] = [0, 0, 0];
+  for (const { at, removedCount, addedCount } of splices) {
+    if (before !== undefined) hidden?.set(before.subarray(from, at), to);
+    to += at - from;
+    from = at + removedCount;
+    for (const end = to + addedCount; to < end; to += 1) {
+      if (!isReadable(must(added[next], "the splices count the added rows")))
+        (hidden ??= new Uint8Array(length))[to] = 1;
+      if ((next += 1) % checksPerYield === 0) yield;
+    }
+  }
+  if (before !== undefined) hidden?.set(before.subarray(from), to);
+  return hidden?.includes(1) === true ? hidden : undefined;
+}
