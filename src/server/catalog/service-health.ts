@@ -1,6 +1,6 @@
 /** Joins the instances of one service with their checks, once for all readers. A large service is joined in slices. */
 import { asSliced, filterSliced, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
-import { changedNodesSince, joinHealth } from "../../state/catalog/health.ts";
+import { changedNodesSince, rejoinHealth, type HealthJoin } from "../../state/catalog/health.ts";
 import { floorPercent, proxiesMaintenance } from "../../state/catalog/health-floors.ts";
 import { metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import {
@@ -28,10 +28,8 @@ export interface Selection {
   readonly rule?: FloorRule | undefined;
 }
 
-export interface Joined extends Selection {
-  /** The instances before the node metadata filter. */
-  readonly all: readonly CheckServiceNode[];
-}
+/** `all` has the instances before the node metadata filter. */
+export type Joined = Selection & HealthJoin;
 
 export interface ServiceHealth {
   /** Holds the state at the time of the read, whenever it completes. */
@@ -58,7 +56,7 @@ export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth |
       const changed = base && changedNodesSince(base, lookup.count);
       const reused = base && changed && { instances: asSliced(joinWork<Joined>(base.value)), changed };
       const result = shareWork<Joined>(
-        readService(lookup, (rows) => select(joinHealth(rows, reused), rows, { ...query, percent })),
+        readService(lookup, (rows) => select(rejoinHealth(rows, reused), rows, { ...query, percent })),
       );
       if (!(result instanceof SharedWork)) return { result, samples: lookup.samples, base: undefined };
       const health: ServiceHealth = { result, samples: lookup.samples, base: reused && base };
@@ -69,15 +67,20 @@ export function serviceHealth(scope: Scope, query: HealthQuery): ServiceHealth |
 }
 
 function* select(
-  joining: SlicedWork<readonly CheckServiceNode[]>,
+  joining: SlicedWork<HealthJoin>,
   { view }: ServiceLookup,
   { service, meta, percent }: HealthQuery & { readonly percent: number },
 ): SlicedWork<Joined> {
-  const all = yield* joining;
+  const { all, isInNodeOrder } = yield* joining;
   const matches = metaMatcher(meta);
   const nodes = meta === null ? all : yield* filterSliced(all, ({ Node: node }) => matches(node?.Meta));
-  if (percent === 0) return { all, nodes, rule: undefined };
+  if (percent === 0) return { all, isInNodeOrder, nodes, rule: undefined };
   const drained = new Set<string>();
   yield* forEachSliced(nodes, (one) => proxiesMaintenance(view, one) && drained.add(instanceId(one)));
-  return { all, nodes, rule: { Service: foldName(service), MinHealthyPercent: percent, drained } };
+  return {
+    all,
+    isInNodeOrder,
+    nodes,
+    rule: { Service: foldName(service), MinHealthyPercent: percent, drained },
+  };
 }

@@ -5,45 +5,47 @@ import { checksOfService, checks, catalogTopics, walkChecks, nodeOfRowKey, nodes
 import { foldName } from "../store/fold-name.ts";
 import type { Earlier } from "../store/read-cache.ts";
 import type { Scope } from "../store/scope.ts";
-import { forEachRow, lookUpService, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
+import { forEachRow, lookUpService, onNode, type InstanceQuery, type ServiceLookup } from "./service-rows.ts";
 import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { RowChange } from "../store/change-log.ts";
+import { must } from "../../lib/assert.ts";
+import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
+import { applyEdits, type Splice } from "../../lib/collections/list-edits.ts";
+import { sortSliced } from "../../lib/collections/sort-sliced.ts";
 
 /** Pseudo-state that matches every check. */
 export const anyState = "any";
 
 /** Joining an instance costs about as much as inspecting this many row changes. */
 const changesPerInstance = 8;
+const nodesPerYield = 32;
 
 /** Returns a service's instances, each with its node and checks, without a break. */
 export function checkServiceNodes(scope: Scope, query: InstanceQuery): CheckServiceNode[] {
   return completeWork(joinHealth(lookUpService(scope, { ...query, health: true })));
 }
 
+export interface HealthJoin {
+  readonly all: readonly CheckServiceNode[];
+  /** False if terminating gateways follow the other instances. */
+  readonly isInNodeOrder: boolean;
+}
+
 /** An earlier join. An instance consists of rows of one node, so it holds until one of that node's rows changes. */
 interface Reused {
-  readonly instances: SlicedWork<{ readonly all: readonly CheckServiceNode[] }>;
+  readonly instances: SlicedWork<HealthJoin>;
   /** Folded names of the nodes that have changed since. */
   readonly changed: SlicedWork<ReadonlySet<string>>;
 }
 
-/**
- * Joins the rows of a lookup with their nodes and checks. Node-level checks come first. The instances on unchanged
- * nodes are the same objects as in `reused`.
- */
-export function* joinHealth(lookup: ServiceLookup, reused?: Reused): SlicedWork<CheckServiceNode[]> {
+/** Joins the rows of a lookup with their nodes and checks. Node-level checks come first. */
+export function* joinHealth(lookup: ServiceLookup): SlicedWork<CheckServiceNode[]> {
   const { view } = lookup;
-  const changed = reused && (yield* reused.changed);
-  const byRow = new Map<unknown, CheckServiceNode>();
-  if (reused !== undefined)
-    yield* forEachSliced((yield* reused.instances).all, (instance) => byRow.set(instance.Service, instance));
   const found: CheckServiceNode[] = [];
   let last:
     | { readonly name: string; readonly node: Node | undefined; readonly checks: readonly HealthCheck[] }
     | undefined;
   yield* forEachRow(lookup, ({ node: name, row }) => {
-    const known = changed?.has(name) === false ? byRow.get(row) : undefined;
-    if (known !== undefined) return void found.push(known);
     if (last?.name !== name)
       last = { name, node: nodes.get(view, name), checks: checksOfService(view, name, "") };
     if (last.node === undefined) return;
@@ -55,6 +57,30 @@ export function* joinHealth(lookup: ServiceLookup, reused?: Reused): SlicedWork<
     });
   });
   return found;
+}
+
+/** Like `joinHealth`, but joins only the changed nodes. The other instances are the same objects as in `reused`. */
+export function* rejoinHealth(lookup: ServiceLookup, reused: Reused | undefined): SlicedWork<HealthJoin> {
+  const isInNodeOrder = lookup.groups.length === 1;
+  const earlier = isInNodeOrder && reused !== undefined ? yield* reused.instances : undefined;
+  if (reused === undefined || earlier?.isInNodeOrder !== true)
+    return { all: yield* joinHealth(lookup), isInNodeOrder };
+  const { all } = earlier;
+  const nodeAt = (at: number): string => foldName(all[at]?.Node?.Node ?? "");
+  const splices: Splice[] = [];
+  const added: CheckServiceNode[] = [];
+  const names = yield* reused.changed;
+  if (names.size > lookup.count) return { all: yield* joinHealth(lookup), isInNodeOrder };
+  const changed = yield* sortSliced([...names], (a, b) => (a < b ? -1 : 1));
+  for (const [count, node] of changed.entries()) {
+    if (count > 0 && count % nodesPerYield === 0) yield;
+    const at = firstIndexWhere(all.length, (position) => nodeAt(position) >= node);
+    const end = firstIndexWhere(all.length, (position) => nodeAt(position) > node);
+    const instances = yield* joinHealth(onNode(lookup, node));
+    splices.push({ at, removedCount: end - at, addedCount: instances.length });
+    for (const instance of instances) added.push(instance);
+  }
+  return { all: must(applyEdits(all, { splices, added }), "the nodes are in order"), isInNodeOrder };
 }
 
 /** Lists the nodes that have changed up to the call; `undefined` if joining `count` instances is cheaper. */

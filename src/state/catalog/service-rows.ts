@@ -73,6 +73,14 @@ export function lookUpService(
   return { view, groups, tags, count, samples };
 }
 
+/** Narrows a lookup to one node, given by its folded name. The entries of a group continue with the row's key. */
+export function onNode(lookup: ServiceLookup, node: string): ServiceLookup {
+  return {
+    ...lookup,
+    groups: lookup.groups.map((one) => ({ ...one, value: one.value + keySeparator + node })),
+  };
+}
+
 /** Returns the first proxy or native instance of each name. */
 function proxySamples(scope: Scope, service: string): ServiceRow[] {
   const entries = services.scanIndex(scope, "byTargetAndName");

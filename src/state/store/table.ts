@@ -299,8 +299,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       const entry = entries.firstEntryFrom(prefix);
       return entry?.[0].startsWith(prefix) === true ? entry[1] : undefined;
     }
-    for (const [, row] of entries.withPrefix(prefix)) if (matches(row)) return row;
-    return undefined;
+    let found: Row | undefined;
+    entries.scanPrefix(prefix, prefix, (row) => (found = matches(row) ? row : undefined) === undefined);
+    return found;
   }
 
   find(scope: Scope, unique: Unique, value: string): Row | undefined {
