@@ -12,7 +12,10 @@ import { versioned, type SharedResources } from "./resources.ts";
 const codec = new EnvoyCodec(await readEnvoySchema());
 const none = new Map();
 
-function fixture(count: number, addressOf = (at: number): string => `10.0.${at >> 8}.${at & 255}`) {
+function fixture(
+  count: number,
+  { addressOf = (at: number): string => `10.0.${at >> 8}.${at & 255}`, isFailoverStep = false } = {},
+) {
   const shared: SharedResources = {
     assignments: new WeakMap(),
     versioned: new WeakMap(),
@@ -28,17 +31,25 @@ function fixture(count: number, addressOf = (at: number): string => `10.0.${at >
       { cluster: none, listener: none, route: none, secret: none, endpoint: new Map([["db", message]]) },
       { shared, encode: (name, json) => codec.encode(name, json) },
     );
-  return { shared, version, assignment: loadAssignment("db", { nodes, onlyPassing: false }, viewer) };
+  return {
+    shared,
+    version,
+    assignment: loadAssignment("db", { nodes, onlyPassing: false, isFailoverStep }, viewer),
+  };
 }
 
-test.each([513, 640])("%i endpoints get in slices the version and bytes that they get at once", (count) => {
-  const { shared, version, assignment } = fixture(count);
+test.each([
+  [513, false],
+  [640, true],
+])("%i endpoints get in slices the version and bytes that they get at once", (count, isFailoverStep) => {
+  const { shared, version, assignment } = fixture(count, { isFailoverStep });
   const [first, second] = [version(assignment), version(assignment)];
   expect([isSliced(first), isSliced(second)]).toEqual([true, true]);
   const sliced = must(completeWork(first).resources.endpoint.get("db"), "it was given");
   expect(completeWork(second).resources.endpoint.get("db")).toBe(sliced);
   expect(isSliced(version(assignment))).toBe(false);
   const plain = JSON.parse(sliced.json) as Message;
+  expect("policy" in plain).toBe(isFailoverStep);
   expect(plain).toHaveProperty(["endpoints", 0, "lbEndpoints", "length"], count);
   expect(completeWork(version(plain)).resources.endpoint.get("db")).toEqual(sliced);
   expect(Buffer.from(shared.encoded.get(sliced) ?? [])).toEqual(
@@ -47,7 +58,7 @@ test.each([513, 640])("%i endpoints get in slices the version and bytes that the
 });
 
 test("a long list without a usable address has no endpoints", () => {
-  const { version, assignment } = fixture(513, () => "db.example");
+  const { version, assignment } = fixture(513, { addressOf: () => "db.example" });
   const sliced = completeWork(version(assignment)).resources.endpoint.get("db");
   const empty = { clusterName: "db", endpoints: [{ lbEndpoints: [] }] };
   expect(sliced).toEqual(completeWork(version(empty)).resources.endpoint.get("db"));

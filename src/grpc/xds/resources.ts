@@ -109,7 +109,7 @@ function* prepareLong(
   assignment: LongAssignment,
   { shared, encode }: VersionDeps,
 ): SlicedWork<SizedResource> {
-  const { clusterName } = assignment;
+  const { clusterName, policy } = assignment;
   const all = yield* LongAssignment.lbEndpointsOf(assignment);
   const hash = createHash("sha256");
   let length = 0;
@@ -125,14 +125,17 @@ function* prepareLong(
     decodeProblem(() => pieces.push(encode(localityType, `{"lbEndpoints":[${items}]}`)));
     yield;
   }
-  write("]}]}");
+  write(policy === undefined ? "]}]}" : `]}],"policy":${JSON.stringify(policy)}}`);
   const resource = resourceOf(assignment, hash, length);
   // Without bytes, the stream encodes the resource itself, and logs why that fails.
   if (pieces.length > 0 && pieces.length === Math.ceil(all.length / stepsPerYield)) {
     const head = encode(resourceTypes.endpoint, JSON.stringify({ clusterName }));
+    const tail = encode(resourceTypes.endpoint, JSON.stringify({ clusterName, policy })).subarray(
+      head.length,
+    );
     shared.encoded.set(
       resource,
-      Buffer.concat([head, Localities.encode({ locality: Buffer.concat(pieces) })]),
+      Buffer.concat([head, Localities.encode({ locality: Buffer.concat(pieces) }), tail]),
     );
   }
   return resource;

@@ -30,3 +30,19 @@ test("a drained mesh gateway does not take the health of the service behind it",
   );
   expect(JSON.stringify(assignment).match(/\w*HEALTHY/gu)).toEqual(["HEALTHY", "UNHEALTHY"]);
 });
+
+test.each([
+  { count: 2, Passing: 1_800, sent: 1_800 },
+  { count: 65_538, Passing: 65_535, sent: 65_534 },
+])("weights are kept while their sum fits 32 bits: $count of $Passing", ({ count, Passing, sent }) => {
+  const node = CheckServiceNode.fromJson(
+    { Service: { Address: "192.0.2.1", Port: 80, Weights: { Passing } } },
+    "",
+  );
+  const assignment = loadAssignment(
+    "db",
+    { nodes: Array.from({ length: count }, () => node), onlyPassing: false },
+    { here: { datacenter: "dc1" }, warn: () => undefined, assignments: new WeakMap() },
+  );
+  expect(assignment).toHaveProperty(["endpoints", 0, "lbEndpoints", 0, "loadBalancingWeight"], sent);
+});

@@ -9,7 +9,14 @@ import type { CheckServiceNode } from "../../wire/structs/catalog.ts";
 import { socketAddress, type Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
 
-const weightMax = 128;
+const weightMax = 65_535;
+/** Envoy rejects an assignment whose weights add up to more. */
+const weightSumMax = 2 ** 32 - 1;
+/**
+ * Envoy gives a failover step its healthy share of endpoints times this percentage, and the next step the rest. With
+ * this factor, one healthy endpoint of 100,000 keeps all traffic. The default of 140 needs 72 % of them.
+ */
+const failoverPolicy: Message = { overprovisioningFactor: 10_000_000 };
 
 export interface Instances {
   readonly nodes: readonly CheckServiceNode[];
@@ -19,6 +26,8 @@ export interface Instances {
   readonly health?: Health;
   /** Omits drained instances, since Envoy then ignores health once less than half of the endpoints are healthy. */
   readonly hasPanicMode?: boolean;
+  /** The cluster is a member of an aggregate cluster. */
+  readonly isFailoverStep?: boolean;
 }
 
 export type Health = "HEALTHY" | "UNHEALTHY";
@@ -33,8 +42,15 @@ interface Viewer {
 }
 
 export function loadAssignment(cluster: string, instances: Instances, from: Viewer): Message {
-  const { nodes, onlyPassing, health, hasPanicMode } = instances;
-  const key = JSON.stringify([cluster, onlyPassing, health, hasPanicMode, from.here.datacenter]);
+  const { nodes, onlyPassing, health, hasPanicMode, isFailoverStep = false } = instances;
+  const key = JSON.stringify([
+    cluster,
+    onlyPassing,
+    health,
+    hasPanicMode,
+    isFailoverStep,
+    from.here.datacenter,
+  ]);
   const known = getOrCreate(from.assignments, nodes, () => new Map());
   return getOrCreate(known, key, () => assignmentOf(cluster, instances, from));
 }
@@ -44,9 +60,10 @@ export class LongAssignment {
   readonly [member: string]: Message[string];
   readonly clusterName: string;
   readonly endpoints: readonly Message[];
+  declare readonly policy?: Message;
   readonly #work: SharedWork<readonly Message[]>;
 
-  constructor(cluster: string, work: SlicedWork<readonly Message[]>) {
+  constructor(cluster: string, work: SlicedWork<readonly Message[]>, policy: Message | undefined) {
     const shared = (this.#work = new SharedWork(work));
     this.clusterName = cluster;
     this.endpoints = [
@@ -56,6 +73,7 @@ export class LongAssignment {
         },
       },
     ];
+    if (policy !== undefined) this.policy = policy;
   }
 
   static lbEndpointsOf(assignment: LongAssignment): SlicedWork<readonly Message[]> {
@@ -68,10 +86,13 @@ const unslicedEndpointsMax = 512;
 
 function assignmentOf(cluster: string, instances: Instances, from: Viewer): Message {
   const work = collectSliced(instances.nodes, (node) => lbEndpointOf(node, { cluster, instances, from }));
+  const policy = instances.isFailoverStep === true ? failoverPolicy : undefined;
   return instances.nodes.length > unslicedEndpointsMax
-    ? new LongAssignment(cluster, work)
-    : { clusterName: cluster, endpoints: [{ lbEndpoints: completeWork(work) }] };
+    ? new LongAssignment(cluster, work, policy)
+    : { clusterName: cluster, endpoints: [{ lbEndpoints: completeWork(work) }], ...(policy && { policy }) };
 }
+
+export const hasDrain = (node: CheckServiceNode): boolean => (node.Checks ?? []).some(isDrainCheck);
 
 function lbEndpointOf(
   node: CheckServiceNode,
@@ -81,7 +102,7 @@ function lbEndpointOf(
     from,
   }: { readonly cluster: string; readonly instances: Instances; readonly from: Viewer },
 ): Message | undefined {
-  const isDrained = (node.Checks ?? []).some(isDrainCheck);
+  const isDrained = hasDrain(node);
   if (isDrained && instances.hasPanicMode === true) return undefined;
   const { address, port } = addressFrom(node, from.here.datacenter);
   // EDS requires IP addresses: one host name would make Envoy reject the whole assignment.
@@ -100,7 +121,7 @@ function lbEndpointOf(
   return {
     endpoint: { address: socketAddress(address, port) },
     healthStatus: isDrained ? health : (instances.health ?? health),
-    loadBalancingWeight: weight,
+    loadBalancingWeight: Math.min(weight, Math.floor(weightSumMax / instances.nodes.length)),
   };
 }
 

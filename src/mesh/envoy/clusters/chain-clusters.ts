@@ -54,7 +54,11 @@ export function chainEndpoints(
   return resolversOf(chain).flatMap((node) =>
     stepsOf(chain, node).flatMap(({ cluster, target }) => {
       const instances = instancesOf(target, upstreamState, context);
-      return instances === undefined ? [] : [loadAssignment(cluster, instances, context)];
+      // The last step too: Envoy would round a healthy share below 1 % down to none.
+      const isFailoverStep = node.Resolver.Failover !== null;
+      return instances === undefined
+        ? []
+        : [loadAssignment(cluster, { ...instances, isFailoverStep }, context)];
     }),
   );
 }

@@ -7,16 +7,17 @@ import { gatewayCluster, gatewayContextOf } from "./clusters.ts";
 
 const addressesIn = (message: unknown): string[] => JSON.stringify(message).match(/192[.\d]+/gu) ?? [];
 
+const context = gatewayContextOf(sidecarState(), {
+  envoyVersion: undefined,
+  consulVersion: undefined,
+  warn: () => undefined,
+  systemRoots: () => "",
+  findProblem: () => undefined,
+  memo: new Memo(),
+  assignments: new WeakMap(),
+});
+
 test("a gateway omits drained instances, which Envoy would use in panic mode", () => {
-  const context = gatewayContextOf(sidecarState(), {
-    envoyVersion: undefined,
-    consulVersion: undefined,
-    warn: () => undefined,
-    systemRoots: () => "",
-    findProblem: () => undefined,
-    memo: new Memo(),
-    assignments: new WeakMap(),
-  });
   const nodes = [
     instance("db", { address: "192.0.2.1" }),
     withCriticalCheck(instance("db", { address: "192.0.2.2" }), "tcp"),
@@ -26,4 +27,17 @@ test("a gateway omits drained instances, which Envoy would use in panic mode", (
   expect(addressesIn(loadAssignment("db", { nodes, onlyPassing: false }, context))).toHaveLength(3);
   const { endpoints } = gatewayCluster({ name: "db", nodes, onlyPassing: false, isRemote: false }, context);
   expect(addressesIn(endpoints)).toEqual(["192.0.2.1", "192.0.2.2"]);
+});
+
+test("a gateway omits a drained host name, and keeps a critical one", () => {
+  const drained = withCriticalCheck(instance("db", { address: "drained.example" }), "drain");
+  const critical = withCriticalCheck(instance("db", { address: "critical.example" }), "tcp");
+  const common = { name: "db", onlyPassing: false, isRemote: false };
+  expect(gatewayCluster({ ...common, nodes: [drained] }, context)).toMatchObject({
+    cluster: { type: "EDS" },
+    endpoints: [{ endpoints: [{ lbEndpoints: [] }] }],
+  });
+  expect(JSON.stringify(gatewayCluster({ ...common, nodes: [critical, drained] }, context))).toContain(
+    "critical.example",
+  );
 });
