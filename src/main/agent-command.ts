@@ -13,6 +13,7 @@ import { ignoredKeyWarnings } from "../config/keys/ignored-keys.ts";
 import { autoConfigSettings } from "../config/auto-config-settings.ts";
 import { loadAgentConfig, type LoadedConfig } from "../config/load.ts";
 import { restartWarnings } from "../config/reload.ts";
+import { leavesAtRestart } from "../config/restart/leave.ts";
 import type { SettingTree } from "../config/settings.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
 import { FlagError, UnknownFlagError } from "../lib/go/flags.ts";
@@ -41,6 +42,7 @@ import { markDataFormat } from "../runtime/data/data-format.ts";
 import { cLibraryWarnings } from "../runtime/host/c-library.ts";
 import {
   notifyService,
+  restartsWithInterrupt,
   serviceNotifyWarnings,
   startWatchdog,
   stopExitCode,
@@ -99,6 +101,8 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
 
 /** Maximum wait for the log file to flush at exit. */
 const lastLinesMs = 2_000;
+/** Maximum wait for the configuration files at a restart. */
+const nextConfigMs = 2_000;
 const gracefulTimeoutMs = 15_000;
 
 /** Supported Consul protocol versions. */
@@ -305,6 +309,15 @@ class Session implements Disposable {
     this.#end(0);
   }
 
+  async #leavesAtInterrupt(config: Config): Promise<boolean> {
+    if (!restartsWithInterrupt(this.#host.env)) return !config.skipLeaveOnInterrupt;
+    return leavesAtRestart(this.#loaded.config, async () => {
+      const late = pause(systemClock, nextConfigMs, this.#ending.signal).then(() => undefined);
+      // The next start reports an invalid configuration.
+      return (await Promise.race([this.#load().catch(() => undefined), late]))?.config;
+    });
+  }
+
   /** A server keeps serving while its stop would cost the quorum, until `quorum_wait_time` is over. */
   async #stopAfterInterlock(leaves: boolean): Promise<void> {
     const { signal } = this.#ending;
@@ -416,7 +429,7 @@ class Session implements Disposable {
 
   #onSignals(config: Config): void {
     let isEnding = false;
-    const end = (signal: string, graceful: boolean): void => {
+    const end = (signal: string, leaves: () => Promise<boolean>): void => {
       this.#log.info("Caught signal", { signal });
       if (isEnding) {
         this.#log.info("Caught second signal, Exiting", { signal });
@@ -424,11 +437,11 @@ class Session implements Disposable {
         return;
       }
       isEnding = true;
-      void this.#stopAfterInterlock(graceful);
+      void leaves().then((graceful) => this.#stopAfterInterlock(graceful));
     };
     const listening = onSignals({
-      SIGINT: () => end("interrupt", !config.skipLeaveOnInterrupt),
-      SIGTERM: () => end("terminated", config.leaveOnTerminate),
+      SIGINT: () => end("interrupt", () => this.#leavesAtInterrupt(config)),
+      SIGTERM: () => end("terminated", () => Promise.resolve(config.leaveOnTerminate)),
       SIGQUIT: () => {
         this.#log.warn("Caught signal", { signal: "quit" });
         this.#end(2);

@@ -253,10 +253,12 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const closeListeners = async (): Promise<void> => {
     ending.abort();
     for (const part of [watches, watching, reporting, external, sweeping]) part[Symbol.dispose]();
+    using _ = agent.registrar.pauseProbes();
     await clientListeners?.close();
     await agent.stop();
   };
   try {
+    using _ = agent.registrar.pauseProbes();
     // Restore persisted registrations before the listeners open.
     await agent.start();
     clientListeners = await openClientListeners({

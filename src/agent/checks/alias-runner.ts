@@ -3,6 +3,8 @@
  *
  * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
  */
+import { noServers } from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { localOwnerId } from "../../domain/local-ids.ts";
 import { backoffMs } from "../../lib/async/backoff.ts";
 import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
@@ -166,6 +168,8 @@ class RemoteAlias implements CheckRunner {
 
   /** Tolerates a single failure. Returns the delay before the retry. */
   #failed(error: unknown, retry: number): number {
+    // An agent that has yet to join knows nothing that would replace the result from before its restart.
+    if (this.#index === 0 && hasCode(error, noServers)) return backoff.firstMs;
     const output = `Failure checking aliased node or service: ${messageOf(error)}`;
     if (retry > 0) this.#deps.state.updateCheck(this.#options.checkId, "critical", output);
     return backoffMs(backoff, retry);

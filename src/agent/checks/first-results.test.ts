@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { noServers } from "../../domain/errors/codes.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { RegisterRequest } from "../../wire/structs/catalog.ts";
 import { addService, FakeCatalog, MemoryFiles, testAgent } from "../testing/kit.ts";
@@ -73,4 +74,33 @@ test("a local change after a failed first comparison publishes no check without 
   await after.agent.synced();
   expect(after.published()).toEqual([]);
   expect(after.catalog.services.has("db")).toBe(true);
+});
+
+test("a probe that fails while the listeners close is not published", async () => {
+  const { agent, clock, probe, published } = await restarted();
+  using _ = agent.registrar.pauseProbes();
+  probe.reject(new Error("connection refused"));
+  await clock.pass(1_000);
+  await agent.stop();
+  expect(published()).toEqual([]);
+});
+
+test("no probe starts before the listeners are open", async () => {
+  let probes = 0;
+  const kit = testAgent({ io: { tcp: () => Promise.resolve(void probes++) } });
+  const pause = kit.agent.registrar.pauseProbes();
+  await addService(kit, "web", [{ TCP: "127.0.0.1:80", Interval: 1e9 }]);
+  await kit.clock.pass(2_000);
+  expect(probes).toBe(0);
+  pause[Symbol.dispose]();
+  await kit.clock.pass(1);
+  expect(probes).toBe(1);
+});
+
+test("an alias of another node does not fail while the agent has yet to join", async () => {
+  const kit = testAgent();
+  kit.catalog.failure = new RpcError(noServers.text);
+  await addService(kit, "proxy", [{ AliasNode: "n2", Status: "passing" }]);
+  await kit.clock.pass(4_000);
+  expect(kit.agent.state.check("service:proxy")?.Status).toBe("passing");
 });

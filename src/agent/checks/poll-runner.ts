@@ -18,6 +18,8 @@ export interface PollOptions {
   readonly firstMaxMs: number;
   readonly counter: StatusCounter;
   readonly poll: Poll;
+  /** Returns the end of a pause, during which no probe starts and no result counts. */
+  readonly paused?: () => Promise<void> | undefined;
 }
 
 export class PollRunner implements CheckRunner {
@@ -64,13 +66,18 @@ export class PollRunner implements CheckRunner {
 
   async #runOnce(): Promise<void> {
     const { signal } = this.#abort;
-    const { checkId, counter, intervalMs, poll } = this.#options;
+    const { checkId, counter, intervalMs, poll, paused } = this.#options;
+    if (paused?.() !== undefined) {
+      await paused();
+      if (this.#abort.signal.aborted) return;
+    }
     let result: PollResult;
     try {
       result = await poll(signal);
     } catch (error) {
       result = { status: "critical", output: messageOf(error) };
     }
+    if (paused?.() !== undefined) await paused();
     if (signal.aborted) return;
     const status = result.final === true ? result.status : counter.next(result.status);
     this.#log(result.status, status);

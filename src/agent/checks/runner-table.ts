@@ -54,6 +54,8 @@ export class RunnerTable {
   #spreadEndMs = 0;
   /** Interval checks created during startup. `undefined` afterwards. */
   #first: PollRunner[] | undefined = [];
+  #pause: Promise<void> | undefined;
+  readonly #paused = (): Promise<void> | undefined => this.#pause;
 
   constructor(deps: RunnerTableDeps) {
     const { state } = deps;
@@ -82,6 +84,18 @@ export class RunnerTable {
     this.#first = undefined;
     if (first.length === 0) return undefined;
     return Promise.all(first.map((runner) => runner.hasResult)).then(() => undefined);
+  }
+
+  /** Holds back probes and their results until disposed. Pauses must not overlap. */
+  pauseProbes(): Disposable {
+    let resume: () => void;
+    this.#pause = new Promise((resolve) => (resume = resolve));
+    return {
+      [Symbol.dispose]: () => {
+        this.#pause = undefined;
+        resume();
+      },
+    };
   }
 
   ttl(checkId: string): TtlRunner | undefined {
@@ -206,7 +220,14 @@ export class RunnerTable {
     // A healthy status that stems from another definition must be confirmed soon.
     const isUrgent = !isRequested || (this.#running.has(checkId) && status !== "critical");
     const firstMaxMs = isUrgent ? Math.min(intervalMs, this.#nextSpreadMs()) : intervalMs;
-    const runner = new PollRunner(this.#deps, { checkId, intervalMs, firstMaxMs, counter, poll });
+    const runner = new PollRunner(this.#deps, {
+      checkId,
+      intervalMs,
+      firstMaxMs,
+      counter,
+      poll,
+      paused: this.#paused,
+    });
     this.#first?.push(runner);
     return runner;
   }

@@ -128,6 +128,11 @@ export class Registrar {
     return this.#writer.runners.started();
   }
 
+  /** Pauses interval checks while the listeners are closed: one that calls this agent would fail. */
+  pauseProbes(): Disposable {
+    return this.#writer.runners.pauseProbes();
+  }
+
   /** Stops the checks and rejects further commands. Resolves when all file writes have ended. */
   stop(): Promise<void> {
     this.#queue.close();

@@ -56,6 +56,11 @@ export function stopExitCode(env: Environment): number {
   return /^\d+$/u.test(text) && Number(text) <= 255 ? Number(text) : 1;
 }
 
+/** Reports whether the supervisor reserves SIGINT for restarts. */
+export function restartsWithInterrupt(env: Environment): boolean {
+  return environmentValue(env, "PROCONSUL_RESTART_SIGNAL") === "SIGINT";
+}
+
 async function messageOf(state: ServiceState): Promise<string> {
   switch (state) {
     case "ready":
