@@ -398,3 +398,14 @@ test("client listeners that lose IPv6 are named, from the agent and from files",
   const pod = { ...settings, BindAddr: "0.0.0.0", ClientAddrs: ["0.0.0.0"], AdvertiseAddrLAN: "fd00::1" };
   expect(await items({ settings: pod })).toBeUndefined();
 });
+
+test("warns about services with 500 or more instances", async () => {
+  const instances = (Service: string, length: number): Records =>
+    Array.from({ length }, (_, at) => [
+      0,
+      { ...node, Service: { ID: `${Service}${at}`, Service, Weights: { Passing: 1n, Warning: 1n } } },
+    ]);
+  const records: Records = [[0, node], ...instances("web", 500), ...instances("db", 499)];
+  const { Findings } = await assess({ records });
+  expect(Findings.find(({ Code }) => Code === "large-services")?.Items).toEqual(["web: 500 instances"]);
+});

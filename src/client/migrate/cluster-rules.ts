@@ -1,6 +1,7 @@
 /** Rules for a migration from any version of Consul. */
 import { absentMetrics } from "./absent-metrics.ts";
 import { consulBetween } from "./cluster-facts.ts";
+import { largeServiceInstances } from "./data-facts.ts";
 import { describeMembers, type Rule } from "./finding.ts";
 
 const blockers: readonly Omit<Rule, "Severity">[] = [
@@ -124,6 +125,14 @@ const warnings: readonly Omit<Rule, "Severity">[] = [
     Fact: "Agents of Consul 1.17 and newer were never run with Proconsul.",
     Remedy: "Rehearse the switch. If your data has fields that Consul 1.16 lacks, migrate by snapshot.",
     find: ({ lan, remote }) => describeMembers(consulBetween([...lan, ...remote], { from: "1.17" })),
+  },
+  {
+    Code: "large-services",
+    Fact: `These services have ${largeServiceInstances} or more instances. On each change, Consul's servers send the whole list to every Proconsul agent that watches one.`,
+    Remedy:
+      "Replace the servers before the agents that watch them. If the clients must go first, keep that phase short, or migrate by snapshot.",
+    find: ({ lan, data }) =>
+      lan.some(({ isServer, isProconsul }) => isServer && !isProconsul) && data.largeServices,
   },
   {
     Code: "secrets-in-history",

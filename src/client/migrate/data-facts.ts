@@ -5,7 +5,12 @@ import type { JsonRecord } from "../json/shape.ts";
 import { leavesOf } from "../snapshot/fields.ts";
 import { countUnreadable, fieldsOf, kvEntryOf, type StateItems } from "../snapshot/items.ts";
 
+/** A health list of this many instances has about 250 kB. */
+export const largeServiceInstances = 500;
+
 export interface DataFacts {
+  /** Names and sizes of the services with at least `largeServiceInstances`, largest first. */
+  readonly largeServices: readonly string[];
   /** Nodes whose agent is alive, according to the catalog. */
   readonly agentNodes: readonly string[];
   /** Keys and prefixes that are known to hold secrets. */
@@ -65,6 +70,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
       .filter((check) => check["CheckID"] === "serfHealth" && check["Status"] === "passing")
       .filter((check) => textAt(check, "PeerName") === "")
       .map((check) => textAt(check, "Node")),
+    largeServices: largeServicesOf(rowsOf(items, "service")),
     secretPrefixes: secretPrefixesOf(items),
     tlsChecks: namesOf(rowsOf(items, "check"), mayUseTls),
     proxies: proxies.map(([name]) => name),
@@ -90,6 +96,19 @@ export function dataFactsOf(items: StateItems): DataFacts {
     unreadable: [...countUnreadable(items)].map(([type, count]) => `${type}: ${count}`),
     vault: textAt(ca, "Provider") === "vault" ? { hasUnsupportedLogin: hasUnsupportedLogin(ca) } : undefined,
   };
+}
+
+function largeServicesOf(instances: readonly Row[]): readonly string[] {
+  const counts = new Map<string, number>();
+  for (const [, fields] of instances) {
+    const parts = ["PeerName", "Namespace", "Service"].map((field) => textAt(fields, field));
+    const name = parts.filter((part) => part !== "").join("/");
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  return [...counts]
+    .filter(([, count]) => count >= largeServiceInstances)
+    .sort(([, a], [, b]) => b - a)
+    .map(([name, count]) => `${name}: ${count} instances`);
 }
 
 /** Agents do not store a check's target in the catalog, but the output of an HTTP check begins with its URL. */

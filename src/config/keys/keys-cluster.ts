@@ -91,7 +91,7 @@ export const clusterKeys = [
   ["rpc.health_filter.passing_values", "strings", [], "restart", "",
     "Values of that field that also drop instances in the warning state."],
   ["use_streaming_backend", "bool", true, "restart", "UseStreamingBackend",
-    "Uses streaming instead of long polling for blocking queries."],
+    "Selects streaming in Consul. Proconsul's agents always send each other only the changed rows of long lists."],
   ["config_entries.bootstrap", "objects", [], "reload", "ConfigEntryBootstrap",
     "Config entries that a new leader writes if they do not exist."],
   ["consul.coordinate.update_batch_size", "int", 128, "internal", "ConsulCoordinateUpdateBatchSize",
