@@ -128,8 +128,8 @@ export class CatalogReader {
   }
 
   /**
-   * Returns the virtual IP of a local or imported service, or "" if it has none. Always asks the leader, as Consul
-   * does.
+   * Returns the virtual IP of a local or imported service, or "" if it has none. Without `use_cache`, asks the
+   * leader, as Consul does.
    */
   virtualIp({
     service,

@@ -12,6 +12,7 @@ import type { IndexedCheckServiceNodes } from "../../wire/structs/catalog.ts";
 import { AgentCache, defaultCacheRate, type CachedReply } from "./cache.ts";
 import { datacentersCache, healthServicesCache, preparedQueryCache } from "../../wire/rpc/cache-types.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { lookupTypes } from "./lookup-types.ts";
 
 interface Call {
   readonly request: { readonly MinQueryIndex: number; readonly AllowStale: boolean };
@@ -460,4 +461,19 @@ describe("a cached prepared query", () => {
     }
     expect(world.cache.size).toBe(count);
   });
+});
+
+test("missing DNS names evict only each other", async () => {
+  const { cache, calls } = new World();
+  const type = lookupTypes.get(healthServicesCache.method.name)!;
+  const lookUp = (ServiceName: string, Nodes: readonly object[]): Promise<unknown> => {
+    calls.length = 0;
+    const result = cache.getRecent(type, ServiceSpecificRequest.make({ ServiceName }));
+    calls[0]?.resolve({ Index: 5, Nodes });
+    return result;
+  };
+  const found = await lookUp("web", [{}]);
+  for (let at = 0; at < 1_100; at += 1) await lookUp(`missing${at}`, []);
+  expect(cache.size).toBe(1_001);
+  expect(await lookUp("web", [])).toBe(found);
 });

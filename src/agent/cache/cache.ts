@@ -21,13 +21,18 @@ import { TokenRevisions, type Revision } from "./token-revisions.ts";
  * when names churn. A late caller pays one miss.
  */
 const idleMs = 600_000;
+/** Idle TTL of a DNS name: one that was in use when an outage began lasts for ten minutes of it. */
+const lookupIdleMs = 2 * idleMs;
 /** Interval of the eviction sweep. */
 const sweepMs = 60_000;
 /** Age above which `getRecent` fetches again. */
-const recentMs = 1_000;
+export const recentMs = 1_000;
 /** Time that `getRecent` waits for that fetch. A DNS client retries after about a second. */
 const revalidateMaxMs = 500;
+/** The same while the servers fail or are slow. One DNS answer may need several reads. */
+const revalidateInOutageMs = 100;
 const entriesMax = 10_000;
+const missingMax = 1_000;
 /** Share of the budget for the entries that are not watched. */
 const budgetShare = 3 / 4;
 
@@ -36,7 +41,7 @@ export const defaultCacheRate: BucketOptions = { burst: 2, rate: undefined };
 
 export type QueryTimes = Pick<QueryTimesConfig, "defaultMs" | "maxMs">;
 
-export interface CacheDeps extends Omit<EntryDeps, "rate" | "resized"> {
+export interface CacheDeps extends Omit<EntryDeps, "rate" | "resized" | "settled"> {
   readonly rate: BucketOptions;
   /** Without them, only a request limits its wait. */
   readonly queryTimes?: QueryTimes;
@@ -79,6 +84,10 @@ export class AgentCache {
   readonly #entries = new Map<string, CacheSlot>();
   /** Watched entries, which are never evicted. */
   readonly #followed = new Map<string, CacheSlot>();
+  /** DNS lookups that have found nothing so far, in LRU order. They displace only each other. */
+  readonly #missing = new Map<string, CacheSlot>();
+  /** The last wait of `getRecent` that timed out. */
+  #timeout: { readonly datacenter: string | undefined; readonly atMs: number } | undefined;
   #sweeping: Disposable | undefined;
   /** Upper bound on the bytes of `#entries`: their last sum, plus all growth since. */
   #bytesBound = 0;
@@ -99,7 +108,7 @@ export class AgentCache {
   }
 
   get size(): number {
-    return this.#entries.size + this.#followed.size;
+    return this.#entries.size + this.#followed.size + this.#missing.size;
   }
 
   /** Applies a new rate limit, also to existing entries. */
@@ -146,7 +155,7 @@ export class AgentCache {
   }
 
   /**
-   * Like `get`, for a type without background refresh. A response that is not recent is served only while the servers
+   * Like `get`, for DNS. Without background refresh, a response that is not recent is served only while the servers
    * fail or are slow.
    */
   async getRecent<Q extends CacheableRequest, R>(
@@ -155,10 +164,44 @@ export class AgentCache {
     signal?: AbortSignal,
   ): Promise<R> {
     const { reply, ageMs } = await this.get(type, request, signal);
-    if (ageMs <= recentMs) return reply;
+    if (ageMs <= recentMs || isWatched(type, reply)) return reply;
+    const { clock } = this.#deps;
     const entry = this.#entryFor(type, request);
-    await this.#fetched(entry as unknown as AnyEntry, entry.isRetrying ? 0 : revalidateMaxMs, signal);
+    const last = this.#timeout;
+    const datacenter = request.Datacenter;
+    const isSlow =
+      last !== undefined && last.datacenter === datacenter && clock.monotonicMs() - last.atMs < recentMs;
+    const waitMs = isSlow || entry.error !== undefined ? revalidateInOutageMs : revalidateMaxMs;
+    const hasEnded = await this.#fetched(entry as unknown as AnyEntry, entry.isRetrying ? 0 : waitMs, signal);
+    if (!hasEnded && !isSlow) this.#timeout = { datacenter, atMs: clock.monotonicMs() };
     return entry.value ?? (await this.get(type, request, signal)).reply;
+  }
+
+  /** Like `getRecent`, but replaces a follower's response with the leader's, unless the leader fails or is slow. */
+  async getFromLeader<Q extends CacheableRequest, R>(
+    type: CacheType<Q, R>,
+    request: Q,
+    signal?: AbortSignal,
+  ): Promise<R> {
+    const { rpc, clock } = this.#deps;
+    const cached = await this.getRecent(type, request, signal);
+    if (lastContactMsOf(cached) === 0) return cached;
+    const entry = this.#entryFor(type, request);
+    const waitMs = entry.error === undefined ? revalidateMaxMs : revalidateInOutageMs;
+    const calling = new AbortController();
+    const fallback = Promise.withResolvers<R>();
+    const timer = clock.after(waitMs, () => {
+      fallback.resolve(cached);
+      calling.abort();
+    });
+    try {
+      return await Promise.race([fallback.promise, rpc.call(type.method, request, calling.signal)]);
+    } catch (error) {
+      if (entry.isVoidedBy(error)) throw error;
+      return cached;
+    } finally {
+      timer[Symbol.dispose]();
+    }
   }
 
   /**
@@ -175,8 +218,7 @@ export class AgentCache {
     const source = this.#use(key);
     // The closures must not hold the reply, which would then outlive its eviction.
     const valueId = source?.value === reply ? source?.valueId : undefined;
-    const lastContactMs =
-      ((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0) / millisecondNs;
+    const lastContactMs = lastContactMsOf(reply);
     const confirmAt = (revision: Revision): Confirmation => {
       const entry = this.#use(key) as CacheEntry<Q, R> | undefined;
       entry?.recordRevision(revision);
@@ -229,9 +271,10 @@ export class AgentCache {
   close(): void {
     this.#isClosed = true;
     this.#sweeping?.[Symbol.dispose]();
-    for (const { entry } of [...this.#entries.values(), ...this.#followed.values()]) entry.end();
-    this.#entries.clear();
-    this.#followed.clear();
+    for (const slots of [this.#entries, this.#followed, this.#missing]) {
+      for (const { entry } of slots.values()) entry.end();
+      slots.clear();
+    }
     this.#reservation.resize(0);
   }
 
@@ -243,8 +286,8 @@ export class AgentCache {
       : Infinity;
   }
 
-  #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q): CacheSlot {
-    const entry = new CacheEntry(this.#deps, type, request);
+  #newSlot<Q extends CacheableRequest, R>(type: CacheType<Q, R>, request: Q, deps = this.#deps): CacheSlot {
+    const entry = new CacheEntry(deps, type, request);
     return { entry: entry as unknown as AnyEntry, requestedAtMs: Number.NEGATIVE_INFINITY };
   }
 
@@ -261,11 +304,12 @@ export class AgentCache {
 
   /** Returns an existing entry, and records the request. */
   #use(key: string): AnyEntry | undefined {
-    const slot = this.#entries.get(key) ?? this.#followed.get(key);
+    const slot = this.#entries.get(key) ?? this.#followed.get(key) ?? this.#missing.get(key);
     if (slot === undefined) return undefined;
     slot.requestedAtMs = this.#deps.clock.monotonicMs();
     // Reinserts to keep the map in LRU order.
     if (this.#entries.delete(key)) this.#entries.set(key, slot);
+    else if (this.#missing.delete(key)) this.#missing.set(key, slot);
     return slot.entry;
   }
 
@@ -273,12 +317,35 @@ export class AgentCache {
     const key = keyOf(type, request);
     const known = this.#use(key);
     if (known !== undefined) return known as unknown as CacheEntry<Q, R>;
-    const slot = this.#newSlot(type, request);
+    const deps =
+      type.isMissing === undefined ? this.#deps : { ...this.#deps, settled: () => this.#reclassify(key) };
+    const slot = this.#newSlot(type, request, deps);
     slot.requestedAtMs = this.#deps.clock.monotonicMs();
-    this.#entries.set(key, slot);
-    this.#evict();
-    this.#sweepLater();
+    this.#insert(key, slot);
     return slot.entry as unknown as CacheEntry<Q, R>;
+  }
+
+  /** Evicts in LRU order to make room. A request would at once fetch a missing name again, so its entry stays. */
+  #insert(key: string, slot: CacheSlot): void {
+    const { isMissing } = slot.entry;
+    const slots = isMissing ? this.#missing : this.#entries;
+    for (const [oldKey, { entry }] of slots) {
+      if (slots.size < (isMissing ? missingMax : entriesMax)) break;
+      if (!isMissing || !entry.isAwaited) this.#remove(oldKey, entry);
+    }
+    slots.set(key, slot);
+    this.#deps.metrics.gauge("cache.entries_count", this.size);
+    this.#sweepLater();
+  }
+
+  /** Moves a DNS lookup whose name has appeared or vanished. */
+  #reclassify(key: string): void {
+    const slot = this.#entries.get(key) ?? this.#missing.get(key);
+    if (slot === undefined) return;
+    const { isMissing, bytes } = slot.entry;
+    if (!(isMissing ? this.#entries : this.#missing).delete(key)) return;
+    this.#insert(key, slot);
+    if (!isMissing) this.#resized(bytes);
   }
 
   /** Resolves to true when a fetch ends, and to false when the caller times out or aborts. */
@@ -294,12 +361,11 @@ export class AgentCache {
     return hasEnded;
   }
 
-  #evict(): void {
-    const oldestMs = this.#deps.clock.monotonicMs() - idleMs;
-    for (const [key, { entry, requestedAtMs }] of this.#entries) {
-      if (this.#entries.size <= entriesMax && requestedAtMs > oldestMs) break;
-      this.#remove(key, entry);
-    }
+  #evictIdle(): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    for (const slots of [this.#entries, this.#missing])
+      for (const [key, { entry, requestedAtMs }] of slots)
+        if (nowMs - requestedAtMs >= (entry.isLookup ? lookupIdleMs : idleMs)) this.#remove(key, entry);
     this.#deps.metrics.gauge("cache.entries_count", this.size);
   }
 
@@ -332,6 +398,7 @@ export class AgentCache {
 
   #remove(key: string, entry: AnyEntry): void {
     this.#entries.delete(key);
+    this.#missing.delete(key);
     entry.end();
     this.#deps.metrics.count("cache.evict_expired");
   }
@@ -340,15 +407,24 @@ export class AgentCache {
     if (this.#isClosed) return;
     this.#sweeping ??= this.#deps.clock.after(sweepMs, () => {
       this.#sweeping = undefined;
-      this.#evict();
+      this.#evictIdle();
       this.#reservation.resize((this.#bytesBound = this.#sumBytes()));
-      if (this.#entries.size > 0) this.#sweepLater();
+      if (this.#entries.size + this.#missing.size > 0) this.#sweepLater();
     });
   }
 
   #count(type: { readonly name: string }, outcome: string): void {
     this.#deps.metrics.count(metricOf(type, outcome));
   }
+}
+
+/** Reports whether a blocking query keeps this response current. */
+export function isWatched<Q extends CacheableRequest, R>(type: CacheType<Q, R>, reply: R): boolean {
+  return type.isRefreshed && type.isMissing?.(reply) !== true;
+}
+
+function lastContactMsOf(reply: unknown): number {
+  return ((reply as { readonly LastContact?: number } | null)?.LastContact ?? 0) / millisecondNs;
 }
 
 function metricOf({ name }: { readonly name: string }, outcome: string): string {
@@ -360,6 +436,7 @@ export function keyOf<Q extends CacheableRequest, R>(type: CacheType<Q, R>, requ
   const { Datacenter = "", PeerName = "", Token } = request;
   return JSON.stringify([
     type.name,
+    type.isMissing !== undefined,
     type.method.namespace ?? "",
     Datacenter,
     PeerName.toLowerCase(),

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { catalogNodes, catalogNodeServices, healthServiceNodes } from "../../wire/rpc/methods.ts";
+import { healthServiceNodes } from "../../wire/rpc/methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import type { AgentCache } from "./cache.ts";
 import { CachedRpc } from "./cached-rpc.ts";
@@ -14,28 +14,28 @@ function world(useCache: boolean): { readonly requests: string[]; readonly rpc: 
   } as unknown as Rpc;
   const cache = {
     dependencyOf: ({ name }: { name: string }) => void requests.push(`dependency ${name}`),
-    get: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) => {
+    getRecent: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) => {
       requests.push(`cache ${name} ${MaxAge}`);
-      return Promise.resolve({ reply: undefined, isHit: true, ageMs: 0 });
+      return Promise.resolve(healthServiceNodes.reply.zero);
+    },
+    getFromLeader: ({ name }: { name: string }, { MaxAge }: { MaxAge: number }) => {
+      requests.push(`leader ${name} ${MaxAge}`);
+      return Promise.resolve(healthServiceNodes.reply.zero);
     },
   } as unknown as AgentCache;
   return { requests, rpc: new CachedRpc(direct, cache, () => ({ useCache, cacheMaxAgeMs: 5 })) };
 }
 
-test("serves cacheable RPCs from the cache if the caller allows stale reads", async () => {
+test("serves cacheable RPCs from the cache", async () => {
   const { requests, rpc } = world(true);
   await rpc.retain(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, stale);
   await rpc.call(healthServiceNodes, { ...stale, AllowStale: false });
-  await rpc.call(catalogNodeServices, { ...catalogNodeServices.request.zero, AllowStale: true });
-  await rpc.call(catalogNodes, { ...catalogNodes.request.zero, AllowStale: true });
   expect(requests).toEqual([
     "cache health-services 5000000",
     "dependency health-services",
     "cache health-services 5000000",
-    "server Health.ServiceNodes",
-    "cache node-services 5000000",
-    "server Catalog.ListNodes",
+    "leader health-services 5000000",
   ]);
 });
 

@@ -1,17 +1,12 @@
-/** An `Rpc` that serves some reads from the agent cache, for listeners that repeat the same queries. */
+/** An `Rpc` that serves the reads of DNS from the agent cache. */
 import { millisecondNs } from "../../lib/duration.ts";
-import {
-  healthServicesCache,
-  nodeServicesCache,
-  preparedQueryCache,
-  type CacheableRequest,
-  type CacheType,
-} from "../../wire/rpc/cache-types.ts";
+import type { CacheableRequest } from "../../wire/rpc/cache-types.ts";
 import type { Rpc, RpcMethod } from "../../wire/rpc/method.ts";
 import type { RetainedReply } from "../../wire/rpc/dependency.ts";
 import { cacheTypeIn } from "../../wire/rpc/namespaces.ts";
 import { retainOrCall } from "../../wire/rpc/retained.ts";
-import type { AgentCache } from "./cache.ts";
+import { isWatched, recentMs, type AgentCache } from "./cache.ts";
+import { lookupTypes, type LookupType } from "./lookup-types.ts";
 
 /** Current cache settings. */
 export interface CacheUse {
@@ -20,43 +15,38 @@ export interface CacheUse {
   readonly cacheMaxAgeMs: number | undefined;
 }
 
-type AnyType = CacheType<CacheableRequest, unknown>;
+type LookupCache = Pick<AgentCache, "getRecent" | "getFromLeader" | "dependencyOf">;
 
-const types: ReadonlyMap<string, AnyType> = new Map(
-  [healthServicesCache, nodeServicesCache, preparedQueryCache].map((type) => [
-    type.method.name,
-    type as unknown as AnyType,
-  ]),
-);
-
-/** Caches service health, node services and prepared query results, if the request allows stale reads. */
 export class CachedRpc implements Rpc {
   readonly #rpc: Rpc;
-  readonly #cache: Pick<AgentCache, "get" | "getRecent" | "dependencyOf">;
+  readonly #cache: LookupCache;
   readonly #use: () => CacheUse;
 
-  constructor(rpc: Rpc, cache: Pick<AgentCache, "get" | "getRecent" | "dependencyOf">, use: () => CacheUse) {
+  constructor(rpc: Rpc, cache: LookupCache, use: () => CacheUse) {
     this.#rpc = rpc;
     this.#cache = cache;
     this.#use = use;
   }
 
   async call<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<R> {
-    const type = this.#typeFor(method, request);
+    const type = this.#typeFor(method);
     if (type === undefined) return this.#rpc.call(method, request, signal);
-    if (!type.isRefreshed)
-      return (await this.#cache.getRecent(type, this.#toCacheable(request), signal)) as R;
-    const { reply } = await this.#cache.get(type, this.#toCacheable(request), signal);
-    return reply as R;
+    return (await this.#get(type, this.#toCacheable(request), signal)) as R;
   }
 
   async retain<Q, R>(method: RpcMethod<Q, R>, request: Q, signal?: AbortSignal): Promise<RetainedReply<R>> {
-    const type = this.#typeFor(method, request);
+    const type = this.#typeFor(method);
     if (type === undefined) return retainOrCall(this.#rpc, { method, request }, signal);
-    if (!type.isRefreshed) return { reply: await this.call(method, request, signal), dependency: undefined };
     const cacheable = this.#toCacheable(request);
-    const { reply } = await this.#cache.get(type, cacheable, signal);
-    return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, { reply }) };
+    const reply = await this.#get(type, cacheable, signal);
+    const ageMsMax = isWatched(type, reply) ? Infinity : recentMs;
+    return { reply: reply as R, dependency: this.#cache.dependencyOf(type, cacheable, { reply, ageMsMax }) };
+  }
+
+  #get(type: LookupType, request: CacheableRequest, signal: AbortSignal | undefined): Promise<unknown> {
+    return request.AllowStale
+      ? this.#cache.getRecent(type, request, signal)
+      : this.#cache.getFromLeader(type, request, signal);
   }
 
   #toCacheable(request: unknown): CacheableRequest {
@@ -64,9 +54,9 @@ export class CachedRpc implements Rpc {
     return { ...(request as CacheableRequest), MaxAge };
   }
 
-  #typeFor<Q, R>({ name, namespace }: RpcMethod<Q, R>, request: Q): AnyType | undefined {
+  #typeFor<Q, R>({ name, namespace }: RpcMethod<Q, R>): LookupType | undefined {
     if (!this.#use().useCache) return undefined;
-    const type = (request as Partial<CacheableRequest>).AllowStale === true ? types.get(name) : undefined;
+    const type = lookupTypes.get(name);
     return type && cacheTypeIn(type, namespace);
   }
 }

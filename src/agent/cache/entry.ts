@@ -5,6 +5,7 @@
  * repeated failures it backs off exponentially, until a request cuts the delay short. If both a value and an error are
  * set, the error is newer. Source: Consul 1.16's agent/cache.
  */
+import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
@@ -27,6 +28,8 @@ const connectedAfterMs = 31_000;
 const failuresBeforeBackoff = 3;
 const backoff = { firstMs: 1_000, maxMs: 60_000 };
 const waitAfterRestoreMs = 1000;
+/** A restarted server knows no other datacenter at first, so DNS believes that one is gone only after this time. */
+const datacenterGoneMs = 900_000;
 
 export interface EntryDeps {
   readonly rpc: Rpc;
@@ -37,6 +40,8 @@ export interface EntryDeps {
   rate(): BucketOptions;
   /** Called after a fetch has changed the `bytes` of an entry by `deltaBytes`, and before its waiters wake. */
   resized(deltaBytes: number): void;
+  /** Called after each fetch, before its waiters wake. */
+  settled?(): void;
 }
 
 export class CacheEntry<Q extends CacheableRequest, R> {
@@ -100,6 +105,17 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #withhold(): void {
     this.#isWithheld = true;
     this.#index = 0;
+    if (this.isLookup) this.#value = undefined;
+  }
+
+  /** True for a DNS lookup, which has neither watchers nor blocking readers. */
+  get isLookup(): boolean {
+    return this.#type.isMissing !== undefined;
+  }
+
+  /** True for a DNS lookup whose name is not known to exist. It fetches only on request. */
+  get isMissing(): boolean {
+    return this.isLookup && this.#index === 0;
   }
 
   /** Estimated size of the last value. */
@@ -113,7 +129,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   /** True during a fetch that follows a failed one. */
   get isRetrying(): boolean {
-    return this.#isRunning && this.#error !== undefined;
+    return this.#fetching !== undefined && this.#error !== undefined;
   }
 
   get index(): number {
@@ -140,7 +156,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
 
   /** Time since contact was lost for a background-refreshed entry, else since the last fetch. */
   get ageMs(): number {
-    const sinceMs = this.#type.isRefreshed ? this.#lostContactAtMs : this.#fetchedAtMs;
+    const sinceMs = this.#type.isRefreshed && !this.isMissing ? this.#lostContactAtMs : this.#fetchedAtMs;
     return sinceMs === undefined ? 0 : this.#deps.clock.monotonicMs() - sinceMs;
   }
 
@@ -192,7 +208,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
         // Waiters wake as the pause begins, so that their next request can end it.
         wait: (delayMs) => {
           this.#wake();
-          return this.#pause(delayMs);
+          return this.#pause(this.isMissing ? undefined : delayMs);
         },
       });
     }
@@ -205,7 +221,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   /** Returns `superseded` if the token's permissions changed during the fetch, which voids its result. */
   async #fetch(): Promise<"done" | "superseded"> {
     const { rpc, clock, metrics } = this.#deps;
-    const { method, name, isRefreshed, goneCode } = this.#type;
+    const { method, name, isRefreshed } = this.#type;
     this.#limit.configure(this.#deps.rate());
     const waitMs = this.#limit.reserve(clock.monotonicMs());
     if (waitMs > 0) await this.#pause(waitMs, { mayEnd: false });
@@ -229,8 +245,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       metrics.count(`cache.${name}.fetch_success`);
     } catch (error) {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
-      const isGone = goneCode !== undefined && hasCode(error, goneCode);
-      if (isGone || error instanceof PermissionDeniedError) this.#withhold();
+      if (this.isVoidedBy(error)) this.#withhold();
       this.#error = error;
       this.#lostContactAtMs ??= clock.monotonicMs();
       metrics.count("cache.fetch_error");
@@ -243,20 +258,31 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     return "done";
   }
 
+  /** Reports whether an error says that the subject is deleted or forbidden, as opposed to an outage. */
+  isVoidedBy(error: unknown): boolean {
+    const { goneCode } = this.#type;
+    if (error instanceof PermissionDeniedError || (goneCode !== undefined && hasCode(error, goneCode)))
+      return true;
+    if (!this.isLookup) return false;
+    if (hasCode(error, codes.noPathToDatacenter)) return this.ageMs > datacenterGoneMs;
+    return hasCode(error, codes.missingNamespace);
+  }
+
   #store(value: R): void {
     // An index of 0 would make every following query return immediately.
     const index = Math.max(1, this.#type.indexOf(value));
     const isRestored =
-      index === this.#index ? contentOf(value) !== contentOf(this.#value) : index < this.#index;
+      !this.isLookup &&
+      (index === this.#index ? contentOf(value) !== contentOf(this.#value) : index < this.#index);
     if (isRestored) {
       this.#epoch += 1;
       this.#restoredAtMs = this.#deps.clock.monotonicMs();
     }
     this.#value = value;
     this.#valueId = Symbol("value");
-    this.#index = index;
+    this.#index = this.#type.isMissing?.(value) === true ? 0 : index;
     const before = this.#bytes;
-    this.#bytes = estimateBytes(value);
+    this.#bytes = this.isMissing ? 0 : estimateBytes(value);
     this.#deps.resized(this.#bytes - before);
   }
 
@@ -276,9 +302,9 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     return beyond <= 0 ? 0 : backoffMs(backoff, beyond, addedJitter(this.#deps.random));
   }
 
-  /** `fetchNow` cuts the delay short unless `mayEnd` is false. */
-  #pause(delayMs: number, { mayEnd = true }: { readonly mayEnd?: boolean } = {}): Promise<void> {
-    if (delayMs <= 0) return Promise.resolve();
+  /** `fetchNow` cuts the delay short unless `mayEnd` is false. `undefined` sets no timer. */
+  #pause(delayMs: number | undefined, { mayEnd = true }: { readonly mayEnd?: boolean } = {}): Promise<void> {
+    if (delayMs !== undefined && delayMs <= 0) return Promise.resolve();
     const watch = (done: () => void): Disposable => {
       if (mayEnd) this.#endPause = done;
       return { [Symbol.dispose]: () => (this.#endPause = undefined) };
@@ -287,6 +313,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   }
 
   #wake(): void {
+    this.#deps.settled?.();
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const done of waiting) done();

@@ -57,6 +57,8 @@ export interface CacheType<Q extends CacheableRequest, R> {
   toCached(reply: R): R;
   /** Part of the error with which a server reports that the subject is deleted. `stale-if-error` does not cover it. */
   readonly goneCode?: ErrorCode;
+  /** Set for DNS lookups. Reports whether a response found nothing. Such an entry holds no watch. */
+  isMissing?(reply: R): boolean;
 }
 
 /** Includes the `near` source node, which Consul omits from its key. */
