@@ -77,6 +77,8 @@ service:
 
 dns:
   enabled: true
+  # Sets `dns_config.use_cache`. With `client.enabled`, the client agents then serve DNS, also without servers.
+  useCache: false
   # A fixed address from the cluster's service range. CoreDNS forwards only to addresses.
   clusterIP: ""
   # Writes the forwarding rule to the ConfigMap that CoreDNS imports on k3s and AKS. Needs `clusterIP`.

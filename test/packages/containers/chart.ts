@@ -15,7 +15,7 @@ const validatorVersion = "1.37.0";
 const kubernetesVersions = ["1.26", "1.37"];
 const everything = [
   "--set=client.enabled=true,backup.enabled=true,metrics.podMonitor.enabled=true,server.antiAffinity=required",
-  "--set=dns.coreDNS.enabled=true,dns.clusterIP=10.43.0.53,image.pullSecrets={pull},server.configSecrets={more}",
+  "--set=dns.useCache=true,dns.coreDNS.enabled=true,dns.clusterIP=10.43.0.53,image.pullSecrets={pull},server.configSecrets={more}",
   "--set=jobs.nodeSelector.pool=a,jobs.podAnnotations.a=b,server.podLabels.a=b,server.tolerations[0].operator=Exists",
   "--set=server.storage.className=fast,server.priorityClassName=high,service.annotations.a=b",
 ];

@@ -19,6 +19,9 @@ retry_join:
   - {{ $name }}-server-{{ . }}.{{ $name }}-server.{{ include "proconsul.zone" $ }}
   {{- end }}
 http_config: { reject_kv_path_traversal: true }
+{{- if $.Values.dns.useCache }}
+dns_config: { use_cache: true }
+{{- end }}
 {{- if $isServer }}
 server: true
 bootstrap_expect: {{ int $.Values.server.replicas }}
@@ -131,6 +134,15 @@ spec:
       # A server is ready once it votes and has caught up, and stays so without a leader, for DNS and stale reads.
       # There is no liveness probe: a restart does not bring back a quorum.
       readinessProbe:
+      {{- if and $.Values.dns.useCache (not $isServer) }}
+        # A client that serves DNS needs a leader only at its start.
+        exec:
+          command: [curl, -sS, --max-time, "4", "http://127.0.0.1:8500/"]
+        periodSeconds: 5
+        timeoutSeconds: 5
+      startupProbe:
+        failureThreshold: 100000
+      {{- end }}
         exec:
           command: [curl, -sS, --fail-with-body, --max-time, "4", "http://127.0.0.1:8500/v1/agent/ready"]
         periodSeconds: 5

@@ -15,7 +15,13 @@ spec:
   {{- with $address }}
   clusterIP: {{ quote . }}
   {{- end }}
+  {{- if and $.Values.dns.useCache $.Values.client.enabled }}
+  # Each agent has its own cache, so a resolver stays with one.
+  sessionAffinity: ClientIP
+  selector: {{- include "proconsul.selector" (list $ "client") | nindent 4 }}
+  {{- else }}
   selector: {{- include "proconsul.selector" (list $ "server") | nindent 4 }}
+  {{- end }}
   ports:
     - { name: dns-tcp, port: 53, targetPort: dns-tcp }
     - { name: dns-udp, port: 53, targetPort: dns-udp, protocol: UDP }
