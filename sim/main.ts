@@ -6,7 +6,7 @@
  * - `bun sim/main.ts federation …` freezes servers of several datacenters (cluster/federation/main.ts).
  * - `bun sim/main.ts mirrors …` runs a chain of mirrors under faults (cluster/mirrors/main.ts).
  * - `bun sim/main.ts quorum …` runs rolling restarts and recoveries (quorum/main.ts).
- * - `bun sim/main.ts agents …`, `registry …` and `load …` run applications on whole agents (agents/main.ts).
+ * - `bun sim/main.ts agents …`, `registry …`, `load …` and `patches …` run whole agents (agents/main.ts).
  * - `bun sim/main.ts rollouts …` runs roll-outs to many sites (rollouts/main.ts).
  *
  * A failing seed is rerun with its event log printed, and the exit code is 1.
@@ -31,7 +31,8 @@ function main(): number | Promise<number> {
   if (area === "mirrors") return runMirrors(rest);
   if (area === "quorum") return runQuorum(rest);
   if (area === "rollouts") return runRollouts(rest);
-  if (area === "agents" || area === "registry" || area === "load") return runAgents(area, rest);
+  if (area === "agents" || area === "registry" || area === "load" || area === "patches")
+    return runAgents(area, rest);
   const { values } = parseArgs({
     options: { seed: { type: "string", default: "1" }, count: { type: "string", default: "1000" } },
   });

@@ -1,6 +1,6 @@
 /**
  * `npm run sim -- agents [--seed N] [--count K] [--keep-going] [--log]`: runs K seeds of whole agents from N on.
- * `load`, `registry`, `registry --damping` and `registry --overrides` run the other scenarios.
+ * `load`, `patches`, `registry`, `registry --damping` and `registry --overrides` run the other scenarios.
  *
  * A failing seed is run again with its log printed; the exit code is then 1.
  */
@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { runApplicationSeed } from "./applications/run.ts";
 import { runLoadSeed } from "./load/run.ts";
 import { runOverrideSeed } from "./overrides/run.ts";
+import { runPatchSeed } from "./patches/run.ts";
 import { runDampingSeed } from "./registry/damping.ts";
 import { runRegistrySeed } from "./registry/run.ts";
 import { sumCounts, type RunSeed, type Verdict } from "./scenario.ts";
@@ -16,6 +17,7 @@ const logLinesMax = 600;
 const scenarios: Readonly<Record<string, RunSeed>> = {
   agents: runApplicationSeed,
   load: runLoadSeed,
+  patches: runPatchSeed,
   registry: runRegistrySeed,
   "registry --damping": runDampingSeed,
   "registry --overrides": runOverrideSeed,
