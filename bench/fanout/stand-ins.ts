@@ -1,0 +1,120 @@
+/** The rows with simulated agents. Each has an address, a connection and a token of its own, and does not gossip. */
+import { connect, type Socket } from "node:net";
+import { memoryMibOf } from "../../tools/harness/process-usage.ts";
+import { forEachConcurrently } from "../support/http-client.ts";
+import type { Figure } from "../support/rounds.ts";
+import { median } from "../support/table.ts";
+import type { Datacenter } from "./datacenter.ts";
+import { cpuMeter, readMeters } from "./meters.ts";
+import { options } from "./options.ts";
+import { followPatches } from "./patch-watcher.ts";
+import { subscribe } from "./subscriber.ts";
+
+interface Row {
+  readonly name: string;
+  readonly needsPatches: boolean;
+  /** Reports the index of each complete list or change. Destroys the socket on a failure. */
+  follow(socket: Socket, token: string, onIndex: (index: number) => void): void;
+}
+
+export const standInRows: readonly Row[] = [
+  { name: "stand-ins, patches", needsPatches: true, follow: followPatches },
+  { name: "stand-ins, subscriptions", needsPatches: false, follow: subscribe },
+];
+
+const network = "127.1.0.0/16";
+const count = Number(options["stand-ins"]);
+const intervalMs = 1_000;
+
+class StandIn implements Disposable {
+  readonly #arrivals: { readonly index: number; readonly atMs: number }[] = [];
+  readonly failures: string[] = [];
+  #socket: Socket | undefined;
+  #retry: ReturnType<typeof setTimeout> | undefined;
+
+  start(row: Row, route: { readonly port: number; readonly localAddress: string }, token: string): void {
+    let failure = "the server closed the connection";
+    this.#socket = connect({ ...route, host: "127.0.0.1", noDelay: true })
+      .on("error", ({ message }) => (failure = message))
+      .on("close", () => {
+        if (this.#socket === undefined) return;
+        this.failures.push(failure);
+        this.#retry = setTimeout(() => this.start(row, route, token), intervalMs);
+      });
+    row.follow(this.#socket, token, (index) => this.#arrivals.push({ index, atMs: performance.now() }));
+  }
+
+  /** Throws if the index has not arrived. */
+  arrivalMs(index: number): number {
+    const arrival = this.#arrivals.find((one) => one.index >= index);
+    if (arrival === undefined) throw new Error(this.failures.at(-1) ?? `a stand-in lacks index ${index}`);
+    return arrival.atMs;
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#retry);
+    this.#socket?.destroy();
+    this.#socket = undefined;
+  }
+}
+
+/** Changes an instance each second, even if the stand-ins lag. */
+async function makeChanges(datacenter: Datacenter): Promise<readonly { index: number; atMs: number }[]> {
+  const changes = [];
+  while (changes.length < Number(options.seconds)) {
+    const [atMs, interval] = [performance.now(), Bun.sleep(intervalMs)];
+    await datacenter.change("instances");
+    changes.push({ atMs, index: await datacenter.changedIndex() });
+    await interval;
+  }
+  return changes;
+}
+
+/** Rejects if a stand-in misses the last change. */
+export async function measureStandIns(datacenter: Datacenter, row: Row): Promise<readonly Figure[]> {
+  const { cluster, entry } = datacenter;
+  using stack = new DisposableStack();
+  const tokens: string[] = [];
+  await forEachConcurrently({ count, concurrency: 16 }, async (at) =>
+    tokens.push(await datacenter.createToken(`stand-in-${at}`)),
+  );
+  await Bun.sleep(Number(options.idle) * 1_000);
+  const [firstTerm, startMs] = [await cluster.term(), performance.now()];
+  const standIns: StandIn[] = [];
+  await forEachConcurrently({ count, concurrency: Number(options.arrivals) }, (at) => {
+    const standIn = stack.use(new StandIn());
+    standIns.push(standIn);
+    const localAddress = `127.1.${Math.floor(at / 250)}.${1 + (at % 250)}`;
+    standIn.start(row, { port: entry.host.port("server"), localAddress }, tokens[at] ?? "");
+    return entry.agent.until("the first list", async () => standIn.arrivalMs(1) > 0, { pollMs: 50 });
+  });
+  const lastArrivalMs = (index: number): number => Math.max(...standIns.map((one) => one.arrivalMs(index)));
+  const meters = {
+    ...datacenter.meters(network, count),
+    "CPU ms of the load generator": cpuMeter([process.pid]),
+  };
+  const changes = await makeChanges(datacenter);
+  await entry.agent.until("the last change", async () => lastArrivalMs(changes.at(-1)?.index ?? 1) > 0);
+  const costs = [...readMeters(meters, changes.length)].map(
+    ([what, value]) => [`${what} per change`, value] as const,
+  );
+  const delays = changes.map(({ index, atMs }) => lastArrivalMs(index) - atMs);
+  const failures = standIns.flatMap((one) => one.failures);
+  for (const failure of new Set(failures)) console.error(`${row.name}: reconnected after: ${failure}`);
+  const results = {
+    "Initial load, s": (lastArrivalMs(1) - startMs) / 1_000,
+    "Median delay until all have a change, ms": median(delays),
+    "Longest delay until all have a change, ms": Math.max(...delays),
+    "Peak RSS of a server, MiB": Math.max(
+      ...cluster.servers.map(({ agent }) => memoryMibOf(agent.pid, "peak")),
+    ),
+    Elections: (await cluster.term()) - firstTerm,
+    Reconnections: failures.length,
+  };
+  return [...costs, ...Object.entries(results)].map(([name, value]) => ({
+    table: row.name,
+    name,
+    value,
+    lessIsBetter: true,
+  }));
+}
