@@ -88,10 +88,14 @@ async function sendToReplica<Q, R>(
   const { replicas, timeouts } = deps;
   const aborting = new AbortController();
   const abort = (): void => aborting.abort();
-  using replica = replicas.acquire(abort, method);
+  const isBlocking = ((request as ReadRequest).MinQueryIndex ?? 0) > 0;
+  // Only the replica that has sent a list can patch it.
+  using replica = replicas.acquire(
+    abort,
+    isBlocking && method.list !== undefined ? { isSticky: true } : method,
+  );
   if (replica === undefined) return undefined;
   const { server } = replica;
-  const isBlocking = ((request as ReadRequest).MinQueryIndex ?? 0) > 0;
   const timeoutMs = Math.min(callTimeoutMs(request, timeouts), isBlocking ? Infinity : replicaTimeoutMs);
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);

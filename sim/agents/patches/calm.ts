@@ -7,6 +7,7 @@ import { pick } from "../scenario.ts";
 import { calmTags, headers, secrets, type Data } from "./data.ts";
 import type { Oracle } from "./oracle.ts";
 import { routes } from "./readers.ts";
+import { must } from "../../../src/lib/assert.ts";
 
 const quietMs = 120_000;
 const lookupIntervalMs = 10_000;
@@ -17,11 +18,12 @@ interface Deps {
   readonly data: Data;
 }
 
-/** Reads every list before and after a change. */
+/** Reads every list from the other datacenter, before and after a change. */
 export async function checkMethods({ context, data }: Deps): Promise<void> {
+  const remote = must(context.cluster.hosts[3], "the fourth server is in dc2");
   const readAll = async (): Promise<void> => {
     for (const [path] of Object.values(routes))
-      await context.require(context.cluster.client, `GET /v1/${path}`, { headers });
+      await context.require(remote, `GET /v1/${path}&dc=dc1`, { headers });
   };
   await readAll();
   await data.changeVisible(context.cluster.client);

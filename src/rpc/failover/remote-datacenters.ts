@@ -20,6 +20,8 @@ const initialRoundTripMs = 1_000;
 /** Least wait for a datacenter: less than the 2 s of an impatient DNS client. */
 const datacenterTimeoutMsMin = 1_500;
 const failingTimeoutMsMin = 200;
+/** Reads of lists stay with one healthy server for this long, since another would send them whole. */
+const listServerMs = 300_000;
 
 export interface RemoteDatacentersDeps extends ServerCaller {
   readonly clock: Clock;
@@ -40,6 +42,7 @@ export class RemoteDatacenters {
   readonly #monitor: ServerMonitor;
   /** Last known round trip by datacenter. It outlasts the connections, since gossip may measure nothing. */
   readonly #roundTripsMs = new Map<string, number>();
+  readonly #listServers = new Map<string, { readonly name: string; readonly untilMs: number }>();
 
   constructor(deps: RemoteDatacentersDeps) {
     this.#deps = deps;
@@ -74,7 +77,7 @@ export class RemoteDatacenters {
   rpc(datacenter: string): Rpc {
     return {
       call: (method, original, signal) =>
-        tryEach(this.#choiceIn(datacenter), {
+        tryEach(this.#choiceIn(datacenter, method.list !== undefined), {
           isIdempotent: isIdempotent(method),
           signal,
           send: (server, spentMs) => {
@@ -105,14 +108,26 @@ export class RemoteDatacenters {
     return this.#roundTripsMs.get(datacenter);
   }
 
-  #choiceIn(datacenter: string): ServerChoice {
+  #choiceIn(datacenter: string, readsList = false): ServerChoice {
     const { clock, serversOf } = this.#deps;
     return {
       clock,
       monitor: this.#monitor,
       servers: () => serversOf(datacenter),
-      choose: (servers) => this.#choose(datacenter, servers),
+      choose: (servers) =>
+        readsList ? this.#chooseForList(datacenter, servers) : this.#choose(datacenter, servers),
     };
+  }
+
+  #chooseForList(datacenter: string, servers: readonly RpcServer[]): RpcServer {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const { name, untilMs = 0 } = this.#listServers.get(datacenter) ?? {};
+    const kept =
+      nowMs < untilMs ? this.#monitor.healthy(servers).find((one) => one.name === name) : undefined;
+    if (kept !== undefined) return kept;
+    const chosen = this.#choose(datacenter, servers);
+    this.#listServers.set(datacenter, { name: chosen.name, untilMs: nowMs + listServerMs });
+    return chosen;
   }
 
   /** Picks a random server, and a failed one only if there is no other. */
