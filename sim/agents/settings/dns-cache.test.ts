@@ -121,3 +121,20 @@ test("a missing name holds no watch, and is found a second after its registratio
   expect(watchCount()).toBe(before);
   expect(unresolved(names)).toEqual(names);
 });
+
+test("names in use are current soon after an outage", () => {
+  const { cluster, send, register, unresolved } = start();
+  const removed = ["A api.service.consul", "A v1.api.service.consul"];
+  const names = [...removed, "A api.connect.consul", "A consul.service.consul"];
+  register();
+  expect(unresolved(names)).toEqual([]);
+  const { leader } = cluster;
+  leader.crash(true);
+  cluster.pass(600_000);
+  for (let count = 0; count < 3; count += 1) unresolved(names);
+  leader.start();
+  send("PUT /v1/catalog/deregister", { Node: "box", ServiceID: "api" });
+  unresolved(names);
+  cluster.pass(2_000);
+  expect(unresolved(names)).toEqual(removed);
+});

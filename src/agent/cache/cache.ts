@@ -307,6 +307,7 @@ export class AgentCache {
     const slot = this.#entries.get(key) ?? this.#followed.get(key) ?? this.#missing.get(key);
     if (slot === undefined) return undefined;
     slot.requestedAtMs = this.#deps.clock.monotonicMs();
+    slot.entry.shortenBackoff(slot.requestedAtMs);
     // Reinserts to keep the map in LRU order.
     if (this.#entries.delete(key)) this.#entries.set(key, slot);
     else if (this.#missing.delete(key)) this.#missing.set(key, slot);

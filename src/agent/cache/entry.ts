@@ -63,6 +63,7 @@ export class CacheEntry<Q extends CacheableRequest, R> {
   #restoredAtMs = Number.NEGATIVE_INFINITY;
   #error: unknown;
   #fetchedAtMs = 0;
+  #failedAtMs = 0;
   #lostContactAtMs: number | undefined;
   /** Callbacks waiting for the current fetch. */
   #waiting: (() => void)[] = [];
@@ -184,6 +185,12 @@ export class CacheEntry<Q extends CacheableRequest, R> {
     else if (!this.#isRunning) void this.#run();
   }
 
+  /** Limits the backoff of a DNS watch that is in use, since its readers cannot see that an answer is old. */
+  shortenBackoff(nowMs: number): void {
+    if (this.#endPause === undefined || !this.isLookup || this.isMissing) return;
+    if (nowMs - this.#failedAtMs >= backoff.firstMs) this.#endPause();
+  }
+
   /** Cancels fetching and wakes the waiters, which then retry. */
   end(): void {
     this.#ended.abort();
@@ -247,7 +254,8 @@ export class CacheEntry<Q extends CacheableRequest, R> {
       if (signal.aborted) return this.#ended.signal.aborted ? "done" : "superseded";
       if (this.isVoidedBy(error)) this.#withhold();
       this.#error = error;
-      this.#lostContactAtMs ??= clock.monotonicMs();
+      this.#failedAtMs = clock.monotonicMs();
+      this.#lostContactAtMs ??= this.#failedAtMs;
       metrics.count("cache.fetch_error");
       metrics.count(`cache.${name}.fetch_error`);
       throw error;
