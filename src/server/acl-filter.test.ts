@@ -157,3 +157,25 @@ test("pinned permissions outlast a change of the caller's", () => {
   caller.authorizer = { ...allowAll, isUnlimited: false };
   expect([pinned, following].map((one) => one.keeps(1, () => false))).toEqual([true, false]);
 });
+
+const list = { key: "a", keyOf: String };
+const hundred = Array.from({ length: 100 }, (_, at) => at);
+
+test("a followed list that becomes short releases its deleted rows", () => {
+  const scope = new StateStore();
+  for (const all of [hundred, []])
+    completeWork(new AclFilter({ authorizer: limited, scope }).rows(all, { may: () => true, list }));
+  expect(scope.retention.bytes).toBe(0);
+});
+
+test("a followed map has its new values, and only new names are checked", () => {
+  const scope = new StateStore();
+  let checkCount = 0;
+  const may = (_: Authorizer, name: string) => (checkCount += 1) > 0 && name === "7";
+  for (const value of ["old", "new"]) {
+    const rows = Object.fromEntries(hundred.map((at) => [at, value]));
+    const work = new AclFilter({ authorizer: limited, scope }).map(rows, { may, list });
+    expect(completeWork(work)).toEqual({ 7: value });
+  }
+  expect(checkCount).toBe(hundred.length);
+});

@@ -84,7 +84,12 @@ export class AclFilter {
         { found: others, others: undefined },
         { may, list: list && { keyOf: list.keyOf, key: unselectedKey(list.key) } },
       );
+    else if (others !== undefined && list !== undefined) this.#forget(unselectedKey(list.key));
     return filter === undefined ? readable : yield* this.#sharedFilter(readable, filter);
+  }
+
+  #forget(key: string): void {
+    if (this.#retention !== undefined) CheckedLists.of(this.#retention).forget(key);
   }
 
   /** Forgets a failure, which may come from a budget of CPU time. */
@@ -113,7 +118,10 @@ export class AclFilter {
     { may, list }: Selection<T>,
   ): SlicedWork<readonly T[]> {
     const scoped = peerAuthorizer(authorizer, this.#peer);
-    if (all.length < sharedRowsMin || this.#retention === undefined) return check(scoped, all, may);
+    if (all.length < sharedRowsMin || this.#retention === undefined) {
+      if (list !== undefined) this.#forget(list.key);
+      return check(scoped, all, may);
+    }
     const lists = CheckedLists.of(this.#retention);
     const checking =
       list === undefined
@@ -135,16 +143,16 @@ export class AclFilter {
   /** Like `rows`, for a map. `may` gets the names, and `filter` the values. */
   *map<T>(
     rows: Readonly<Record<string, T>>,
-    { may, filter }: { readonly may: MayRead<string>; readonly filter?: RowFilter<T> },
+    { may, list, filter }: Pick<Selection<string>, "may" | "list"> & { readonly filter?: RowFilter<T> },
   ): SlicedWork<Readonly<Record<string, T>>> {
     if (this.#caller.authorizer.isUnlimited && filter === undefined) return rows;
-    const all = Object.keys(rows);
+    const retention = list && this.#retention;
+    const all = retention?.derive(rows, "names", () => Object.keys(rows)) ?? Object.keys(rows);
     const byName = filter && derivedFilter(filter, (name: string) => filter(rows[name] as T));
-    const visible = yield* asSliced(this.rows(all, { may, filter: byName }));
+    const visible = yield* asSliced(this.rows(all, { may, list, filter: byName }));
     if (visible === all) return rows;
-    const shown = Object.create(null) as Record<string, T>;
-    yield* forEachSliced(visible, (name) => (shown[name] = rows[name] as T));
-    return shown;
+    const pick = () => picked(rows, visible);
+    return yield* asSliced(retention?.deriveWork(visible, "picked", pick) ?? pick());
   }
 
   /** Tests one row of a list that the caller walks itself. */
@@ -175,6 +183,15 @@ export class AclFilter {
   get #reportsFiltering(): boolean {
     return this.#caller.secret !== "";
   }
+}
+
+function* picked<T>(
+  rows: Readonly<Record<string, T>>,
+  names: readonly string[],
+): SlicedWork<Readonly<Record<string, T>>> {
+  const shown = Object.create(null) as Record<string, T>;
+  yield* forEachSliced(names, (name) => (shown[name] = rows[name] as T));
+  return shown;
 }
 
 /** Returns the readable rows. Copies the list only if one is hidden. */

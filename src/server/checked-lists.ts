@@ -78,6 +78,11 @@ export class CheckedLists {
     return [this.#verdicts.hold(key), this.#verdicts.hold(unselectedKey(key))];
   }
 
+  /** Drops a check that no later one will replace. Waiting queries would hold its deleted rows without end. */
+  forget(key: string): void {
+    if (this.#verdicts.size > 0) this.#verdicts.delete(key);
+  }
+
   /** Tests whether `check` can start from an earlier version. */
   isKnown(key: string, authorizer: Authorizer): boolean {
     const last = this.#verdicts.get(key);

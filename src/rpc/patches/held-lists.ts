@@ -3,14 +3,13 @@ import { asSliced, mapSliced, type SlicedWork } from "../../lib/async/sliced-wor
 import type { Clock } from "../../lib/clock.ts";
 import { applyEdits, removedRows } from "../../lib/collections/list-edits.ts";
 import { ListBases, type Base } from "../../lib/retention/list-bases.ts";
-import { estimateBytes } from "../../lib/retention/reply-size.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
 import type { RpcMethod } from "../../wire/rpc/method.ts";
 import type { ListHeader, ListId } from "../../wire/rpc/patches/headers.ts";
 import type { ReplyList } from "../../wire/rpc/patches/reply-list.ts";
 import { queryOptions } from "../../wire/structs/common.ts";
-import { audienceOf, collectionOf, onEachUse, rowsOf, type ListRequest, type Rows } from "./rows.ts";
+import { audienceOf, bytesOf, collectionOf, onEachUse, rowsOf, type ListRequest, type Rows } from "./rows.ts";
 import { must } from "../../lib/assert.ts";
 
 interface Held {
@@ -44,6 +43,8 @@ export class HeldLists {
   readonly #retention: Retention;
   readonly #bases: ListBases;
   readonly #lists: RetainedMap<string, Held>;
+  /** The lists of all open connections under this budget. */
+  readonly #siblings: Set<RetainedMap<string, Held>>;
   #isClosed = false;
 
   constructor(clock: Clock, retention: Retention) {
@@ -51,6 +52,8 @@ export class HeldLists {
     this.#retention = retention;
     this.#bases = ListBases.of(retention);
     this.#lists = retention.map(({ base }) => this.#bases.release(base));
+    this.#siblings = retention.derive(retention, HeldLists, () => new Set<RetainedMap<string, Held>>());
+    this.#siblings.add(this.#lists);
   }
 
   /** Chooses the list that a request names. The caller must `end` the call. */
@@ -77,7 +80,9 @@ export class HeldLists {
     const list = must(method.list, "only the reader of a list begins a call");
     if (header !== null)
       return (method.job ?? this.#clock.slicer).run(this.#complete(call, { header, list, reply }));
-    if (named !== undefined) this.#lists.delete(keyOf(query, audienceOf(request, reply)));
+    if (named === undefined) return reply;
+    this.#lists.delete(keyOf(query, request.Token ?? ""));
+    if (audienceOf(request, reply) === undefined) this.#lists.delete(query);
     return reply;
   }
 
@@ -93,6 +98,7 @@ export class HeldLists {
 
   close(): void {
     this.#isClosed = true;
+    this.#siblings.delete(this.#lists);
     this.#lists.clear();
   }
 
@@ -108,7 +114,9 @@ export class HeldLists {
     let sent = yield* asSliced(rowsOf(this.#retention, collection));
     if (header.Base !== null && list.detach !== undefined)
       sent = yield* mapSliced(sent, (row) => list.detach?.(row));
-    const whole = this.#known(key, header) ?? this.#rebuild(call, header, sent);
+    const built = this.#known(key, header) ?? (yield* this.#rebuild({ named, list }, header, sent));
+    // Another call may have stored the list during a pause.
+    const whole = this.#known(key, header) ?? built;
     if (whole?.rows.length !== header.Count) {
       this.#lists.delete(key);
       return undefined;
@@ -127,19 +135,26 @@ export class HeldLists {
     return held && rows && isSameId(held.id, ID) ? { rows, rowBytes: held.rowBytes } : undefined;
   }
 
-  #rebuild({ named, method }: ListCall, { Base, ID, Splices }: ListHeader, sent: Rows): Whole | undefined {
-    if (Base === null) return { rows: sent, rowBytes: method.job?.source?.bytes ?? estimateBytes(sent) };
+  *#rebuild(
+    { named, list }: Pick<ListCall, "named"> & { readonly list: ReplyList },
+    { Base, ID, Splices }: ListHeader,
+    sent: Rows,
+  ): SlicedWork<Whole | undefined> {
+    if (Base === null) {
+      const measuring = this.#retention.deriveWork<number>(sent, "bytes", () => bytesOf(list, sent));
+      return { rows: sent, rowBytes: yield* asSliced(measuring) };
+    }
     const before = named?.base.rows;
     if (named === undefined || before === undefined || !isSameId(named.id, Base)) return undefined;
     const edits = { splices: Splices ?? [], added: sent };
     const rows = applyEdits(before, edits);
     if (rows === undefined || rows === before) return rows && { rows, rowBytes: named.rowBytes };
-    const removedBytes = estimateBytes(removedRows(before, edits));
+    const removedBytes = yield* bytesOf(list, removedRows(before, edits));
     if (ID?.Series === Base.Series) this.#bases.supersede(named.base, removedBytes);
     const keptBytes = named.rowBytes - removedBytes;
     // Estimates drift if they are only added up.
     const isDue = keptBytes <= 0 || (ID?.Version ?? 0) % estimateInterval === 0;
-    return { rows, rowBytes: isDue ? estimateBytes(rows) : keptBytes + estimateBytes(sent) };
+    return { rows, rowBytes: isDue ? yield* bytesOf(list, rows) : keptBytes + (yield* bytesOf(list, sent)) };
   }
 
   #store(
@@ -148,7 +163,13 @@ export class HeldLists {
     { id, named }: { readonly id: ListId; readonly named: ListId | undefined },
   ): void {
     if (this.#isClosed || !isNewer(this.#lists.get(key), id, named)) return;
-    const base = this.#bases.retain(rows, { rowBytes, isFollowed: named !== undefined });
+    const cost = { rowBytes, isFollowed: named !== undefined };
+    let base = this.#bases.retain(rows, cost);
+    if (base === undefined) {
+      // After a change of servers, the copy from the former one gives way, unless a call uses it.
+      for (const lists of this.#siblings) if (lists.get(key)?.base.userCount === 1) lists.delete(key);
+      base = this.#bases.retain(rows, cost);
+    }
     if (base === undefined) return this.#lists.delete(key);
     // The new base may have evicted the entry. It changes in place, so that waiting calls still hold it.
     const held = this.#lists.get(key);

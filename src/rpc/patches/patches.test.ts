@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
+import { estimateOwnBytes } from "../../lib/retention/reply-size.ts";
 import { Retention } from "../../lib/retention/retention.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { DirEntry, IndexedDirEntries, KeyRequest } from "../../wire/kv/structs.ts";
@@ -21,7 +22,7 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
   };
   const replyFor = (token: string) =>
     IndexedDirEntries.make(
-      token === "half"
+      token === "half" && state.rows.length > 50
         ? { Entries: state.rows.slice(0, 50), ResultsFilteredByACLs: true }
         : { Entries: state.rows },
     );
@@ -39,6 +40,7 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
   });
   const options = { ...serverPoolOptions, callTimeoutMs: 600_000 };
   const pool = new RpcPool({ net, clock, retention: budgets[1] }, options);
+  const other = new RpcPool({ net, clock, retention: budgets[1] }, options);
   for (const budget of budgets) budget.sweepWith(clock);
   const read = async (fields: Partial<KeyRequest> = {}, onDependency?: (dependency: Dependency) => void) => {
     const request = KeyRequest.make({ Token: "all", ...fields });
@@ -58,7 +60,9 @@ async function start({ serverBytes = 1 << 24, callerBytes = 1 << 24 } = {}) {
       clock.advance(5_000);
     }
   };
-  return { state, budgets, pool, server, read, change, pass };
+  const readElsewhere = () =>
+    other.call(server, { method: kvsList, request: KeyRequest.make({ Token: "all" }) });
+  return { readElsewhere, state, budgets, pool, server, read, change, pass };
 }
 
 /** Tells by the received bytes how the replies have come. */
@@ -90,6 +94,8 @@ test("a map comes as a patch", async () => {
   expect(await formOf(read)).toBe("whole");
   const { "service-3": _, ...rest } = state.services;
   state.services = { ...rest, "7": [], "service-50": ["v2"] };
+  expect(await formOf(read)).toBe("patch");
+  state.services = Object.fromEntries(Object.entries(state.services).slice(1));
   expect(await formOf(read)).toBe("patch");
 });
 
@@ -123,6 +129,35 @@ test("a base lasts while a query waits or a ticket is used, and no longer", asyn
   await pass(45);
   expect(budgets.map(({ bytes }) => Math.round(bytes))).toEqual([0, 0]);
   expect(await formOf(read)).toBe("whole");
+});
+
+test("a token's own list ends when it becomes short and hides nothing", async () => {
+  const { state, budgets, read, pass } = await start();
+  await read({ Token: "half" });
+  state.rows = state.rows.slice(0, 3);
+  await pass(60, () => read({ Token: "half" }));
+  expect(budgets.map(({ bytes }) => Math.round(bytes))).toEqual([0, 0]);
+});
+
+test("a list that fits the budget only once moves to another connection", async () => {
+  const { read, readElsewhere, change } = await start({ callerBytes: 70_000 });
+  await read().then(change);
+  expect(await formOf(read)).toBe("patch");
+  change();
+  await readElsewhere().then(change);
+  expect(await formOf(readElsewhere)).toBe("patch");
+});
+
+test.each([0, 1])("one large value at position %d is charged at its size", async (at) => {
+  const { state, budgets, read, pass } = await start();
+  state.rows = state.rows.with(at, { ...entry(at), Value: new Uint8Array(100_000) });
+  await read();
+  await pass(5);
+  expect(Math.floor(budgets[1].bytes / 100_000)).toBe(1);
+});
+
+test("rows are not charged for the zero structs that they share", () => {
+  expect(estimateOwnBytes({ entry: DirEntry.zero })).toBe(estimateOwnBytes({ entry: null }));
 });
 
 test("memory does not grow with the changes, and ends with the connection", async () => {

@@ -1,8 +1,9 @@
 /** Rules and conversions that both ends of a patch share. */
 import { forEachSliced, mapSliced, type MaybeSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
+import { estimateOwnBytes } from "../../lib/retention/reply-size.ts";
 import type { Retention } from "../../lib/retention/retention.ts";
 import type { Dependency } from "../../wire/rpc/dependency.ts";
-import type { Collection, MapEntry } from "../../wire/rpc/patches/reply-list.ts";
+import type { Collection, MapEntry, ReplyList } from "../../wire/rpc/patches/reply-list.ts";
 import { emptyRecord } from "../../wire/schema/codec.ts";
 import { sortKeys } from "../../wire/schema/json-sliced.ts";
 
@@ -25,6 +26,14 @@ export function rowsOf(retention: Retention, collection: Collection): MaybeSlice
   return retention.deriveWork<Rows>(collection, "entries", () =>
     mapSliced(sortKeys(Object.keys(collection)), (key): MapEntry => [key, collection[key]]),
   );
+}
+
+/** Estimates the memory of rows. Those with raw bytes differ too much in size for a sample. */
+export function* bytesOf(list: ReplyList, rows: Rows): SlicedWork<number> {
+  if (list.detach === undefined) return estimateOwnBytes(rows);
+  let bytes = 0;
+  yield* forEachSliced(rows, (row) => (bytes += estimateOwnBytes(row)));
+  return bytes;
 }
 
 /** Converts rows back into a collection of the same kind as `like`. */

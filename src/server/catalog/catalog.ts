@@ -110,6 +110,7 @@ const services = endpoint({
       const Services = await caller.job.run(tagsByName(value, aclFilter, derivedFilter(filter, passes)));
       return { Services, ...aclFilter.markFiltered(meta) };
     }
+    using list = followList<string>(caller, `services ${request.PeerName}`, String);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       withIndex(
         index(scope),
@@ -119,6 +120,7 @@ const services = endpoint({
     const Services = await caller.job.run(
       aclFilter.map(value, {
         may: (authorizer, name) => permits(authorizer, serviceRead, name),
+        list,
       }),
     );
     return { Services, ...aclFilter.markFiltered(meta) };

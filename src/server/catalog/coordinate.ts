@@ -10,6 +10,7 @@ import * as methods from "../../wire/rpc/methods.ts";
 import { coordinateDatacenters, coordinateUpdate } from "../../wire/rpc/operator-methods.ts";
 import type { Coordinate } from "../../wire/structs/operator.ts";
 import { blockingRead, withIndex } from "../blocking.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { proposeCoordinates } from "./coordinate-batch.ts";
 import { storedNodeName } from "../catalog-authorization.ts";
@@ -30,7 +31,9 @@ const nodes = endpoint({
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       withIndex(
         scope.maxIndex(coordinates.index),
-        collectSliced(coordinates.walk(scope), (row) => row),
+        cachedWork(scope, ["coordinates"], (recording) =>
+          collectSliced(coordinates.walk(recording), (row) => row),
+        ),
       ),
     );
     const aclFilter = new AclFilter(caller);

@@ -21,6 +21,8 @@ import { endpoint, type AnyEndpoint } from "../context.ts";
 import { ownGatewayServices } from "../mesh/gateway-services.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { rowFilter } from "../endpoints/filter.ts";
+import { followList } from "../checked-lists.ts";
+import { instanceKey } from "../../wire/rpc/patches/row-keys.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { mayReadInstance, visibleNodes } from "./visible-rows.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -96,13 +98,15 @@ const allServices = endpoint({
   merge: concatLists,
   handle: async (server, request, caller) => {
     const filter = rowFilter({ server, caller }, request, CheckServiceNode);
+    const name = JSON.stringify([request.PeerName, request.UseServiceKind, request.ServiceKind]);
+    using list = followList(caller, `dump ${name}`, instanceKey);
     const { value, meta } = await blockingRead({ server, caller }, request, (scope) =>
       servicesRead(scope, request),
     );
     const local = new AclFilter(caller);
     const others = new AclFilter(caller, anyPeer);
     for (const one of [local, others]) one.pinPermissions();
-    const Nodes = await caller.job.run(local.rows(value.instances, { may: mayReadInstance, filter }));
+    const Nodes = await caller.job.run(local.rows(value.instances, { may: mayReadInstance, list, filter }));
     const ImportedNodes = orNull(
       await caller.job.run(others.rows(value.imported, { may: mayReadInstance, filter })),
     );

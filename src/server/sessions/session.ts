@@ -31,6 +31,9 @@ import {
   type ScopedContext,
   type Tenant,
 } from "../context.ts";
+import { followList } from "../checked-lists.ts";
+import { idKey } from "../../wire/rpc/patches/row-keys.ts";
+import { cachedWork } from "../../state/store/cached-work.ts";
 import { AclFilter } from "../acl-filter.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
@@ -40,7 +43,6 @@ import { enforce, permits } from "../../acl/declared-checks.ts";
 import { sessionRead, sessionWrite } from "../../wire/acl/row-checks.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
 import type { Authorizer } from "../../acl/authorizer.ts";
-import { Scope } from "../../state/store/scope.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
@@ -169,7 +171,7 @@ async function list(
   request: SessionSpecificRequest,
   caller: Caller,
 ): Promise<IndexedSessions> {
-  return listSessions({ server, caller }, request, (scope) => sessions.walk(scope));
+  return listSessions({ server, caller }, request, undefined);
 }
 
 async function ofNode(
@@ -177,9 +179,7 @@ async function ofNode(
   request: NodeSpecificRequest,
   caller: Caller,
 ): Promise<IndexedSessions> {
-  return listSessions({ server, caller }, request, (scope) =>
-    sessions.walkGroup(scope, "byNode", foldName(request.Node)),
-  );
+  return listSessions({ server, caller }, request, foldName(request.Node));
 }
 
 /** Resets the session's TTL timer. Returns no sessions if it does not exist. */
@@ -214,16 +214,21 @@ function idOf({ SessionID, Session }: SessionSpecificRequest): string {
 async function listSessions(
   { server, caller }: Tenant,
   options: ReadOptions,
-  rowsOf: (scope: Scope) => Iterable<Session>,
+  node: string | undefined,
 ): Promise<IndexedSessions> {
+  using followed = node === undefined ? followList<Session>(caller, "sessions", idKey) : undefined;
   const { value, meta } = await blockingRead({ server, caller }, options, (scope) =>
     withIndex(
       sessionMaxIndex(scope),
-      collectSliced(rowsOf(scope), (session) => session),
+      node === undefined
+        ? cachedWork(scope, ["sessions"], (recording) =>
+            collectSliced(sessions.walk(recording), (session) => session),
+          )
+        : collectSliced(sessions.walkGroup(scope, "byNode", node), (session) => session),
     ),
   );
   const aclFilter = new AclFilter(caller);
-  const seen = await caller.job.run(aclFilter.rows(value, { may: mayReadSession }));
+  const seen = await caller.job.run(aclFilter.rows(value, { may: mayReadSession, list: followed }));
   return { Sessions: seen.length === 0 ? null : seen, ...aclFilter.markFiltered(meta) };
 }
 
