@@ -1,5 +1,7 @@
 /** Restarts and stops a client agent with the signals and variables of the systemd unit. */
 import { expect, test } from "bun:test";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
@@ -73,3 +75,16 @@ test("a restart during a script check keeps services and locks; a new name and a
   expect(await agent.end("SIGTERM")).toBe(0);
   await until("the deregistration", async () => !(await server.listsNode("second")));
 }, 180_000);
+
+test.skipIf(process.platform !== "linux").each([
+  { by: "an older unit", variables: {}, signal: "SIGTERM" },
+  { by: "this unit", variables: env, signal: "SIGINT" },
+])("a restart sends $signal to a process that $by started", async ({ variables, signal }) => {
+  const main = spawn("/bin/sh", ["-c", "echo; read line"], { env: variables });
+  const ended = once(main, "exit");
+  await once(main.stdout, "data");
+  const stop = /^ExecStop=-\/bin\/sh -c '(.*)'$/mu.exec(unit)?.[1]?.replaceAll("$$", "$") ?? "";
+  await once(spawn("/bin/sh", ["-c", stop], { env: { MAINPID: String(main.pid) } }), "exit");
+  main.kill("SIGINT");
+  expect(await ended).toEqual([null, signal]);
+});
