@@ -104,3 +104,15 @@ test("an alias of another node does not fail while the agent has yet to join", a
   await kit.clock.pass(4_000);
   expect(kit.agent.state.check("service:proxy")?.Status).toBe("passing");
 });
+
+test("a failure counts only once the agent has had a second to rejoin", async () => {
+  const kit = testAgent({ io: { tcp: () => Promise.reject(new Error("no servers")) } });
+  const pause = kit.agent.registrar.pauseProbes();
+  await addService(kit, "web", [{ TCP: "127.0.0.1:80", Interval: 60e9, Status: "passing" }]);
+  await kit.clock.pass(60_000);
+  pause[Symbol.dispose]();
+  await kit.clock.pass(900);
+  expect(kit.agent.state.check("service:web")?.Status).toBe("passing");
+  await kit.clock.pass(200);
+  expect(kit.agent.state.check("service:web")?.Status).toBe("critical");
+});

@@ -20,6 +20,8 @@ export interface PollOptions {
   readonly poll: Poll;
   /** Returns the end of a pause, during which no probe starts and no result counts. */
   readonly paused?: () => Promise<void> | undefined;
+  /** Returns the rest of a grace period. A probe that fails within it does not count, and repeats at its end. */
+  readonly graceMs?: (() => number) | undefined;
 }
 
 export class PollRunner implements CheckRunner {
@@ -79,6 +81,12 @@ export class PollRunner implements CheckRunner {
     }
     if (paused?.() !== undefined) await paused();
     if (signal.aborted) return;
+    const graceMs =
+      result.status === "passing" || result.final === true ? 0 : (this.#options.graceMs?.() ?? 0);
+    if (graceMs > 0) {
+      this.#timer = this.#deps.clock.after(graceMs, () => void this.#runOnce());
+      return;
+    }
     const status = result.final === true ? result.status : counter.next(result.status);
     this.#log(result.status, status);
     if (status !== undefined) this.#deps.state.updateCheck(checkId, status, result.output);

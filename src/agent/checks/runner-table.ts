@@ -19,6 +19,8 @@ const intervalMinMs = 1_000;
 /** First runs that must not wait for an interval are spread over one second, plus a little for each further check. */
 const firstSpreadMs = 1_000;
 const firstSpreadOfEachMs = 10;
+/** Time for the agent to rejoin after its listeners open. Until then, a check that needs the servers fails. */
+const rejoinMs = 1_000;
 
 export interface RunnerTableDeps extends RunnerDeps {
   readonly settings: AgentSettings;
@@ -56,6 +58,8 @@ export class RunnerTable {
   #first: PollRunner[] | undefined = [];
   #pause: Promise<void> | undefined;
   readonly #paused = (): Promise<void> | undefined => this.#pause;
+  #graceEndMs = -Infinity;
+  readonly #graceMs = (): number => Math.ceil(this.#graceEndMs - this.#deps.clock.monotonicMs());
 
   constructor(deps: RunnerTableDeps) {
     const { state } = deps;
@@ -93,6 +97,7 @@ export class RunnerTable {
     return {
       [Symbol.dispose]: () => {
         this.#pause = undefined;
+        this.#graceEndMs = this.#deps.clock.monotonicMs() + rejoinMs;
         resume();
       },
     };
@@ -227,6 +232,7 @@ export class RunnerTable {
       counter,
       poll,
       paused: this.#paused,
+      graceMs: this.#first === undefined ? undefined : this.#graceMs,
     });
     this.#first?.push(runner);
     return runner;
