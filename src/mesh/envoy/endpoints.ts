@@ -10,6 +10,8 @@ import { socketAddress, type Message } from "./proto.ts";
 import type { Warn } from "./settings.ts";
 
 const weightMax = 65_535;
+/** A ring has (sum of weights / least weight) entries, up to 8 million, and Envoy rebuilds it at each change. */
+const ringWeightMax = 128;
 /** Envoy rejects an assignment whose weights add up to more. */
 const weightSumMax = 2 ** 32 - 1;
 /**
@@ -28,6 +30,7 @@ export interface Instances {
   readonly hasPanicMode?: boolean;
   /** The cluster is a member of an aggregate cluster. */
   readonly isFailoverStep?: boolean;
+  readonly isRingHash?: boolean;
 }
 
 export type Health = "HEALTHY" | "UNHEALTHY";
@@ -42,13 +45,14 @@ interface Viewer {
 }
 
 export function loadAssignment(cluster: string, instances: Instances, from: Viewer): Message {
-  const { nodes, onlyPassing, health, hasPanicMode, isFailoverStep = false } = instances;
+  const { nodes, onlyPassing, health, hasPanicMode, isFailoverStep = false, isRingHash = false } = instances;
   const key = JSON.stringify([
     cluster,
     onlyPassing,
     health,
     hasPanicMode,
     isFailoverStep,
+    isRingHash,
     from.here.datacenter,
   ]);
   const known = getOrCreate(from.assignments, nodes, () => new Map());
@@ -121,7 +125,10 @@ function lbEndpointOf(
   return {
     endpoint: { address: socketAddress(address, port) },
     healthStatus: isDrained ? health : (instances.health ?? health),
-    loadBalancingWeight: Math.min(weight, Math.floor(weightSumMax / instances.nodes.length)),
+    loadBalancingWeight: Math.min(
+      weight,
+      instances.isRingHash === true ? ringWeightMax : Math.floor(weightSumMax / instances.nodes.length),
+    ),
   };
 }
 

@@ -56,9 +56,10 @@ export function chainEndpoints(
       const instances = instancesOf(target, upstreamState, context);
       // The last step too: Envoy would round a healthy share below 1 % down to none.
       const isFailoverStep = node.Resolver.Failover !== null;
+      const isRingHash = node.LoadBalancer?.Policy === "ring_hash";
       return instances === undefined
         ? []
-        : [loadAssignment(cluster, { ...instances, isFailoverStep }, context)];
+        : [loadAssignment(cluster, { ...instances, isFailoverStep, isRingHash }, context)];
     }),
   );
 }

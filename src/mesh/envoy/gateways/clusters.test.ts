@@ -3,6 +3,7 @@ import { loadAssignment } from "../endpoints.ts";
 import { Memo } from "../memo.ts";
 import { withCriticalCheck } from "../testing/critical-check.ts";
 import { instance, sidecarState } from "../testing/states.ts";
+import { CheckServiceNode } from "../../../wire/structs/catalog.ts";
 import { gatewayCluster, gatewayContextOf } from "./clusters.ts";
 
 const addressesIn = (message: unknown): string[] => JSON.stringify(message).match(/192[.\d]+/gu) ?? [];
@@ -40,4 +41,18 @@ test("a gateway omits a drained host name, and keeps a critical one", () => {
   expect(JSON.stringify(gatewayCluster({ ...common, nodes: [critical, drained] }, context))).toContain(
     "critical.example",
   );
+});
+
+test("only a hash ring caps weights at 128", () => {
+  const Service = { Address: "192.0.2.1", Port: 80, Weights: { Passing: 10_000 } };
+  const common = {
+    name: "db",
+    nodes: [CheckServiceNode.fromJson({ Service }, "")],
+    onlyPassing: false,
+    isRemote: false,
+  };
+  const sent = (lbPolicy: string): string =>
+    JSON.stringify(gatewayCluster({ ...common, more: { lbPolicy } }, context));
+  expect(sent("MAGLEV")).toContain('"loadBalancingWeight":10000');
+  expect(sent("RING_HASH")).toContain('"loadBalancingWeight":128');
 });

@@ -53,5 +53,9 @@ export function gatewayCluster(
     ...more,
   };
   if (named.length > 0) return { cluster, endpoints: [] };
-  return { cluster, endpoints: [loadAssignment(name, { ...instances, hasPanicMode: true }, context)] };
+  const isRingHash = more["lbPolicy"] === "RING_HASH";
+  return {
+    cluster,
+    endpoints: [loadAssignment(name, { ...instances, hasPanicMode: true, isRingHash }, context)],
+  };
 }
