@@ -21,6 +21,7 @@ import { refuseOthers, testService } from "./testing/kit.ts";
 import { ManualClock, settled } from "../lib/testing/manual-clock.ts";
 import { tryOtherServer } from "../domain/errors/codes.ts";
 import { Retention } from "../lib/retention/retention.ts";
+import { healthServiceNodes } from "../wire/rpc/methods.ts";
 
 function requestBytes(o: {
   topic?: number;
@@ -127,10 +128,14 @@ function served(
   return { rpc, requests };
 }
 
-async function events(call: TestCall, rpc: Rpc, revisionOf?: () => string): Promise<string[]> {
+const queriesOf = (rpc: Rpc) => (request: ServiceSpecificRequest, signal: AbortSignal) => ({
+  next: () => rpc.call(healthServiceNodes, request, signal),
+  [Symbol.dispose]: () => undefined,
+});
+
+async function events(call: TestCall, rpc: Rpc): Promise<string[]> {
   const deps = {
-    revisionOf,
-    rpc,
+    openQueries: queriesOf(rpc),
     service: testService([]),
     others: refuseOthers,
     retention: new Retention(),
@@ -149,7 +154,7 @@ describe("a subscription", () => {
     const call = new TestCall(encodeGrpcMessage(requestBytes({ named: "web" })));
     const clock = new ManualClock();
     const deps = {
-      ...served([]),
+      openQueries: queriesOf(served([]).rpc),
       service: testService([]),
       others: refuseOthers,
       retention: new Retention(),
@@ -178,19 +183,17 @@ describe("a subscription", () => {
       "9 -a(1) -b(1)",
       "end 0 ",
     ]);
-    expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 5, 7, 7, 9]);
     expect(requests[0]).toMatchObject({ ServiceName: "web", Connect: false, AllowStale: true });
   });
 
-  test("reads again at once if the permissions changed between two queries", async () => {
-    const { rpc, requests } = served([
-      { index: 5, nodes: [instance("a")] },
-      { index: 5, nodes: [] },
-    ]);
-    const call = new TestCall(encodeGrpcMessage(requestBytes({})));
-    const revisionOf = (): string => (call.events.length === 0 ? "granted" : "revoked");
-    expect(await events(call, rpc, revisionOf)).toContain("5 -a(1)");
-    expect(requests.map(({ MinQueryIndex }) => MinQueryIndex)).toEqual([0, 0, 5]);
+  test("sends a change as one event, or ends if it is too large", async () => {
+    const many = Array.from({ length: 1_400 }, (_, at) => instance(`i${at}`));
+    const { rpc } = served(
+      [0, 300, 1_400].map((count, at) => ({ index: at + 1, nodes: many.slice(0, count) })),
+    );
+    const [, change, end] = await events(new TestCall(encodeGrpcMessage(requestBytes({}))), rpc);
+    expect(change?.match(/\+/gu)).toHaveLength(300);
+    expect(end).toStartWith(`end ${grpcStatus.aborted} `);
   });
 
   test("to an imported service passes the peer name", async () => {

@@ -13,9 +13,11 @@ import { sharedEdits } from "../lib/retention/list-bases.ts";
 import type { Retention } from "../lib/retention/retention.ts";
 import { instanceKey } from "../wire/rpc/patches/row-keys.ts";
 import { encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
-import type { Rpc } from "../wire/rpc/method.ts";
-import { healthServiceNodes } from "../wire/rpc/methods.ts";
-import { ServiceSpecificRequest, type CheckServiceNode } from "../wire/structs/catalog.ts";
+import {
+  ServiceSpecificRequest,
+  type CheckServiceNode,
+  type IndexedCheckServiceNodes,
+} from "../wire/structs/catalog.ts";
 import {
   decodeSubscribeRequest,
   encodeSubscribeEvent,
@@ -26,8 +28,13 @@ import {
 } from "../wire/subscribe/messages.ts";
 import type { GrpcCall } from "./grpc/grpc-call.ts";
 
-/** Maximum changes per event; larger snapshots are split. */
+/** Instances in one event of a snapshot. */
 const batchMax = 256;
+/** A subscriber shows each later event at once, so a change must fit into one. A larger one needs a new snapshot. */
+const changeRowsMax = 1_024;
+/** The default limit of a gRPC client. */
+const changeBytesMax = 4 * 1024 * 1024;
+const resetText = "subscription was reset, resubscribe";
 /** Bounds what the transport copies for a subscriber that reads slowly. */
 const sendBytesMax = 32 * 1024;
 
@@ -35,11 +42,13 @@ type Instances = readonly CheckServiceNode[];
 const noInstances: Instances = [];
 
 export interface SubscriptionDeps {
-  readonly rpc: Rpc;
   readonly clock: Clock;
   readonly retention: Retention;
-  /** Returns a value that changes with the permissions of a token. Absent without ACLs. */
-  readonly revisionOf?: ((token: string) => string | undefined) | undefined;
+  /** Opens the queries of a subscription. `next` returns the present list at first, and then waits for a change. */
+  openQueries(
+    request: ServiceSpecificRequest,
+    signal: AbortSignal,
+  ): Disposable & { next(): Promise<IndexedCheckServiceNodes> };
 }
 
 /** Serves a `subscribePath` call until the subscriber disconnects. Rejects like `Rpc`, or with `DecodeError`. */
@@ -68,7 +77,7 @@ function refusalOf(
 }
 
 async function subscribe(
-  { rpc, revisionOf, clock, retention }: SubscriptionDeps,
+  { openQueries, clock, retention }: SubscriptionDeps,
   call: GrpcCall,
   request: SubscribeRequest,
 ): Promise<void> {
@@ -84,64 +93,69 @@ async function subscribe(
     AllowStale: true,
   });
   let sent = noInstances;
-  let seenRevision: string | undefined;
+  using queries = openQueries(read, call.signal);
   for (let seenIndex = 0; ;) {
-    // A blocking query notices only the changes of permissions that happen while it waits.
-    const revision = revisionOf?.(request.token);
-    const MinQueryIndex = revision === seenRevision ? seenIndex : 0;
-    seenRevision = revision;
-    const reply = await rpc.call(healthServiceNodes, { ...read, MinQueryIndex }, call.signal);
+    const reply = await queries.next();
     if (call.signal.aborted) return call.end(grpcStatus.ok, "");
     const { Index: index } = reply;
     // The state was restored from a snapshot, so incremental changes cannot update the subscriber.
-    if (index < seenIndex) return call.end(grpcStatus.aborted, "subscription was reset, resubscribe");
+    if (index < seenIndex) return call.end(grpcStatus.aborted, resetText);
     const present = reply.Nodes?.length ? reply.Nodes : noInstances;
     const isFirst = seenIndex === 0;
     // A subscriber that resumes at the current index needs no snapshot.
     const isResumed = isFirst && request.index === index;
     if (isFirst && !isResumed && request.index > 0) await send({ kind: "newSnapshotToFollow", index });
-    if (!isResumed) {
-      const events =
-        sent === present
-          ? undefined
-          : await clock.slicer.run(sharedEvents(retention, [sent, present], index));
-      for (let at = 0; events !== undefined && at < events.length; at += sendBytesMax)
+    if (!isResumed && sent !== present) {
+      const events = await clock.slicer.run(
+        sharedEvents(retention, [sent, present], { index, isSnapshot: isFirst }),
+      );
+      if (events === undefined) return call.end(grpcStatus.aborted, resetText);
+      for (let at = 0; at < events.length; at += sendBytesMax)
         await call.send(events.subarray(at, at + sendBytesMax));
-      if (isFirst) await send({ kind: "endOfSnapshot", index });
     }
+    if (isFirst && !isResumed) await send({ kind: "endOfSnapshot", index });
     sent = present;
     seenIndex = index;
   }
 }
 
-/** Returns the gRPC messages that turn `before` into `after`. */
+interface EventForm {
+  readonly index: number;
+  readonly isSnapshot: boolean;
+}
+
+/** Returns the gRPC messages that turn `before` into `after`, or `undefined` for too large a change. */
 function* sharedEvents(
   retention: Retention,
   [before, after]: readonly [Instances, Instances],
-  index: number,
-): SlicedWork<Uint8Array> {
+  form: EventForm,
+): SlicedWork<Uint8Array | undefined> {
   // The edits live as long as their target, and the empty list lives forever.
   const target = after.length > 0 ? after : retention.derive(before, "emptied", (): Instances => []);
   const edits = yield* asSliced(sharedEdits(retention, [before, target], instanceKey));
-  return yield* asSliced(retention.deriveWork(edits, index, () => encodeEvents(before, edits, index)));
+  const variant = form.isSnapshot ? `snapshot ${form.index}` : form.index;
+  return yield* asSliced(retention.deriveWork(edits, variant, () => encodeEvents(before, edits, form)));
 }
 
 function* encodeEvents(
   before: Instances,
   edits: ListEdits<CheckServiceNode>,
-  index: number,
-): SlicedWork<Uint8Array> {
+  { index, isSnapshot }: EventForm,
+): SlicedWork<Uint8Array | undefined> {
   const registered = new Set(yield* mapSliced(edits.added, instanceKey));
   const gone = yield* filterSliced(removedRows(before, edits), (one) => !registered.has(instanceKey(one)));
   const changes: readonly InstanceChange[] = [
     ...edits.added.map((instance) => ({ op: "register", instance }) as const),
     ...gone.map((instance) => ({ op: "deregister", instance }) as const),
   ];
+  if (!isSnapshot && changes.length > changeRowsMax) return undefined;
+  const step = isSnapshot ? batchMax : changeRowsMax;
   const messages: Uint8Array[] = [];
-  for (let at = 0; at < changes.length; at += batchMax) {
+  for (let at = 0; at < changes.length; at += step) {
     if (at > 0) yield;
-    const batch = changes.slice(at, at + batchMax);
+    const batch = changes.slice(at, at + step);
     messages.push(encodeGrpcMessage(encodeSubscribeEvent({ kind: "changes", index, changes: batch })));
   }
-  return yield* joinBytesSliced(messages);
+  const bytes = yield* joinBytesSliced(messages);
+  return isSnapshot || bytes.length <= changeBytesMax ? bytes : undefined;
 }

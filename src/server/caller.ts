@@ -12,6 +12,7 @@ import { aclTokens, aclPolicies, aclRoles } from "../state/acl/tables.ts";
 import type { UpdateSequence } from "../wire/rpc/method.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { Wait } from "../lib/load/stopwatch.ts";
+import type { WatchTopic } from "../state/store/watch.ts";
 
 /** The state of a token at one moment. A `pending` one needs a leader, a remote call or a compilation of its rules. */
 export type Resolution =
@@ -39,6 +40,23 @@ interface CallerDeps {
 /** Reads `Token`, which some request types lack, such as those for a server's own status. */
 function secretOfRequest(request: unknown): string {
   return (request as { readonly Token?: string }).Token ?? "";
+}
+
+interface TokenTopics {
+  readonly token: WatchTopic;
+  readonly namespace: WatchTopic;
+  readonly links: readonly WatchTopic[];
+}
+
+function topicsOf({ accessor, links, tokenNamespace }: Authorizer): TokenTopics {
+  return {
+    token: aclTokens.table.rowTopic(accessor),
+    namespace: namespaces.rowTopic(namespaceText(tokenNamespace)),
+    links: [
+      ...(links?.policies ?? []).map((id) => aclPolicies.table.rowTopic(id)),
+      ...(links?.roles ?? []).map((id) => aclRoles.table.rowTopic(id)),
+    ],
+  };
 }
 
 export class TokenCaller implements Caller {
@@ -87,14 +105,16 @@ export class TokenCaller implements Caller {
     const latest = this.latestAuthorizer();
     const authorizer = (this.#firstAuthorizer ??= latest);
     if (authorizer === undefined) return;
-    const { accessor, links, tokenNamespace } = latest ?? authorizer;
+    const watched = latest ?? authorizer;
+    const { tokenNamespace } = watched;
+    const { token, namespace, links } = scope.retention.derive(watched, "topics", () => topicsOf(watched));
     const home = scope.in(tokenNamespace);
-    home.dependOn(aclTokens.table.rowTopic(accessor));
-    scope.dependOn(namespaces.rowTopic(namespaceText(tokenNamespace)));
-    // The defaults of a namespace are in the default one.
-    for (const holder of tokenNamespace === "" ? [home] : [home, scope.cluster]) {
-      for (const id of links?.policies ?? []) holder.dependOn(aclPolicies.table.rowTopic(id));
-      for (const id of links?.roles ?? []) holder.dependOn(aclRoles.table.rowTopic(id));
+    home.dependOn(token);
+    scope.dependOn(namespace);
+    for (const link of links) {
+      home.dependOn(link);
+      // The defaults of a namespace are in the default one.
+      if (tokenNamespace !== "") scope.cluster.dependOn(link);
     }
   }
 

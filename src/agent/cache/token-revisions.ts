@@ -50,7 +50,7 @@ export class TokenRevisions {
 }
 
 /** Returns `undefined` if the servers must resolve the token. */
-export function resolveNow(access: Access, secret: string): { readonly revision?: Revision } | undefined {
+function resolveNow(access: Access, secret: string): { readonly revision?: Revision } | undefined {
   try {
     return access.authorizerNow(secret);
   } catch (error) {

@@ -116,7 +116,7 @@ export const networkKeys = [
   ["dns_config.use_cache", "bool", false, "reload", "DNSUseCache",
     "Serves DNS lookups from the agent cache. Implies `allow_stale`."],
   ["dns_config.cache_max_age", "duration", unset, "reload", "DNSCacheMaxAge",
-    "Maximum age of a cached result of a prepared query; 0s accepts any age."],
+    "Maximum age of a cached result that no watch keeps current, such as a prepared query's; 0s accepts any age."],
   ["dns_config.prefer_namespace", "bool", unset, "reload", "",
     "Reads `X` in `web.service.X.consul` as a namespace instead of a datacenter."],
   ["http_config.block_endpoints", "strings", [], "restart", "HTTPBlockEndpoints",

@@ -1,16 +1,16 @@
 /** Connects the protocols of a server's RPC port to their handlers. */
-import { resolveNow } from "../../agent/cache/token-revisions.ts";
+import { SubscriberQueries } from "../../server/catalog/subscriber-queries.ts";
 import type { Access } from "../../acl/access.ts";
 import { aclService } from "../../grpc/acl.ts";
 import { connectCaService } from "../../grpc/connect-ca.ts";
 import { createGrpcDispatcher, internalLabels } from "../../grpc/dispatcher.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
 import { NetTransport, raftLeadingByte } from "../../raft/node/transport/net-transport.ts";
-import { serveGrpcCall } from "../../rpc/grpc/grpc-service.ts";
+import { serveGrpcCall, type GrpcDeps } from "../../rpc/grpc/grpc-service.ts";
 import { defaultRpcListenerOptions, RpcListener } from "../../rpc/rpc-server.ts";
 import { rpcType } from "../../wire/rpc/rpc-type.ts";
 import { openGrpcAcceptor } from "../../runtime/net/grpc-acceptor.ts";
-import type { Retention } from "../../lib/retention/retention.ts";
+import type { Scope } from "../../state/store/scope.ts";
 import type { RpcService } from "../../rpc/service.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { limitedService, RequestLimiter } from "../../server/request-limits.ts";
@@ -29,14 +29,16 @@ export interface RpcPortDeps {
   readonly lan: GossipNode;
   readonly secret: () => string;
   readonly access: Access | undefined;
-  readonly retention: Retention;
+  readonly store: Scope;
 }
 
 /** Builds the RPC port's handler: RPCs, Raft, snapshots and streaming subscriptions of Consul clients. */
 export function openRpcPort(
-  { config, clock, log, metrics, tls }: Pick<PoolDeps, "config" | "clock" | "log" | "metrics" | "tls">,
-  { service, limiter, snapshots, transport, lan, secret, access, retention }: RpcPortDeps,
+  deps: Pick<PoolDeps, "config" | "clock" | "log" | "metrics" | "tls">,
+  { service, limiter, snapshots, transport, lan, secret, access, store }: RpcPortDeps,
 ): RpcListener {
+  const { config, clock, log, metrics, tls } = deps;
+  const { retention } = store;
   const introduce = (agentTls: AgentTls): AutoConfigHandler =>
     autoConfigHandler({
       config,
@@ -78,6 +80,16 @@ export function openRpcPort(
   );
   if (config.etcd === undefined)
     rpcListener.register(raftLeadingByte, transport.accept, { isForServers: true });
+  rpcListener.register(rpcType.grpc, grpcAcceptor(deps, { service, limiter, access, store }));
+  return rpcListener;
+}
+
+function grpcAcceptor(
+  { config, clock, log, metrics }: Pick<PoolDeps, "config" | "clock" | "log" | "metrics">,
+  { service, limiter, access, store }: Pick<RpcPortDeps, "service" | "limiter" | "access" | "store">,
+): ReturnType<typeof openGrpcAcceptor> {
+  const { retention } = store;
+  const limited = limitedService(service, limiter);
   const grpcLog = log.named("server.grpc-api");
   const { datacenter } = config;
   const { admit } = limiter;
@@ -89,12 +101,8 @@ export function openRpcPort(
     metrics,
     labels: internalLabels,
   });
-  const revisionOf = access && ((token: string): string | undefined => resolveNow(access, token)?.revision);
-  const subscriptions = { rpc: service, revisionOf, retention, clock };
-  const grpcDeps = { ...subscriptions, service: limited, admit, others, log: grpcLog };
-  rpcListener.register(
-    rpcType.grpc,
-    openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog),
-  );
-  return rpcListener;
+  const openQueries: GrpcDeps["openQueries"] = (request, signal) =>
+    new SubscriberQueries({ ...calls, store, clock }, request, signal);
+  const grpcDeps = { openQueries, retention, clock, service: limited, admit, others, log: grpcLog };
+  return openGrpcAcceptor((call) => serveGrpcCall(grpcDeps, call), grpcLog);
 }

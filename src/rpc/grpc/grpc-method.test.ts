@@ -31,7 +31,9 @@ function bridge(
 ): { readonly caller: GrpcCaller; readonly sent: Metadata[] } {
   const service = testService(methods);
   const deps = {
-    rpc: service,
+    openQueries: (): never => {
+      throw new Error("this test has no subscriptions");
+    },
     service,
     others: refuseOthers,
     retention: new Retention(),
