@@ -15,9 +15,11 @@ import { kvCommands } from "./commands/kv/registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
 import { queueCommands } from "./commands/queues/registry.ts";
 import { lockCommands } from "./commands/locks/registry.ts";
+import { clusterCommands } from "./commands/joining/registry.ts";
 
 const commands: readonly RegistryEntry[] = [
   ...aclCommands,
+  ...clusterCommands,
   ...sitesCommands(findEntry),
   { name: "agent", synopsis: "Runs an agent", load: async () => undefined },
   {

@@ -10,6 +10,7 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   "acl templated-policy": "Shows templated policies",
   "acl token": "Manages tokens",
   catalog: "Queries the catalog",
+  cluster: "Creates a secure cluster and adds machines to it",
   config: "Manages config entries",
   connect: "Manages the service mesh",
   "connect ca": "Manages the mesh's certificate authority",

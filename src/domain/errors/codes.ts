@@ -198,3 +198,7 @@ export const programNotFound: ErrorCode = { text: "executable file not found" };
 // Raft
 /** Response to an unknown RPC type. Counts as a granted pre-vote, so that a mixed cluster can elect a leader. */
 export const unexpectedCommand: ErrorCode = { text: "unexpected command", at: "anywhere" };
+
+export const invalidInvitation: StatusCode = { text: "Cannot invite", status: 400 };
+export const noInvitation: StatusCode = { text: "No such invitation", status: 404 };
+export const joinRefused: StatusCode = { text: "Join refused", status: 403 };

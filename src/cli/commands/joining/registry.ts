@@ -1,0 +1,3 @@
+import type { RegistryEntry } from "../../registry-entry.ts";
+
+export const clusterCommands: readonly RegistryEntry[] = [];

@@ -1,0 +1,53 @@
+/** Structs that a joining machine exchanges with a server. Proconsul extensions. */
+import type { Codec, Infer } from "../schema/codec.ts";
+import { list } from "../schema/collections.ts";
+import { bool, str, uint } from "../schema/scalars.ts";
+import { struct } from "../schema/struct.ts";
+
+export type JoinRole = "client" | "server";
+export const JoinRole = str as Codec<JoinRole>;
+
+export const DescribeRequest = struct("ClusterDescribeRequest", {});
+
+export const ClusterDescription = struct("ClusterDescription", {
+  /** PEM, one certificate each. */
+  CAs: list(str),
+  /** The server's wall clock. */
+  TimeMs: uint,
+});
+export type ClusterDescription = Infer<typeof ClusterDescription>;
+
+export const JoinRequest = struct("ClusterJoinRequest", {
+  Datacenter: str,
+  ID: str,
+  Secret: str,
+  Role: JoinRole,
+  Node: str,
+  NodeID: str,
+  /** Random text of 32 to 256 characters, which the machine has saved. With it, a repeat spends no use. */
+  MachineKey: str,
+});
+export type JoinRequest = Infer<typeof JoinRequest>;
+
+export const JoinReply = struct("ClusterJoinReply", {
+  /** PEM, one certificate each. */
+  CAs: list(str),
+  /** PEM; "" for a client. */
+  CAKey: str,
+  /** The primary key in base64; "" without gossip encryption. */
+  GossipKey: str,
+  /** Gossip addresses of the live servers, with ports. */
+  RetryJoin: list(str),
+  Datacenter: str,
+  PrimaryDatacenter: str,
+  /** Without the final dot. */
+  Domain: str,
+  ACLDefaultPolicy: str,
+  ACLDownPolicy: str,
+  ACLKeyListPolicy: bool,
+  ConnectEnabled: bool,
+  /** Secrets of the node's tokens. */
+  AgentToken: str,
+  DNSToken: str,
+});
+export type JoinReply = Infer<typeof JoinReply>;
