@@ -67,6 +67,8 @@ export interface PortsConfig {
 export interface TlsProtocolConfig {
   readonly caFile: string | undefined;
   readonly caPath: string | undefined;
+  /** Key of the CA with which a server signs its own certificate. Only for internal RPC. */
+  readonly caKeyFile?: string;
   readonly certFile: string | undefined;
   readonly keyFile: string | undefined;
   readonly minVersion: "TLSv1_0" | "TLSv1_1" | "TLSv1_2" | "TLSv1_3" | "TLS_AUTO";

@@ -86,6 +86,8 @@ const agentFiles: ReadonlySet<string> = new Set([
   "proconsul.lock",
   "server_metadata.json",
   "update-sequence",
+  "known-servers",
+  "server-certificate.pem",
 ]);
 
 /** Skips the agent's state files if the directory is also a data directory. Every agent writes `node-id` first. */

@@ -37,6 +37,7 @@ import { issuedTls } from "./client/auto-config.ts";
 import { createAgentWatches } from "./agent-watches.ts";
 import { CertificateExpiry } from "./certificates/expiry.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
+import { ServerCertificate } from "./certificates/server-certificate.ts";
 import { CheckCertificates } from "./certificates/check-certificates.ts";
 import { ExternalChecks } from "./external-checks.ts";
 import { cacheRate } from "./cache-rate.ts";
@@ -95,9 +96,15 @@ export async function startAgentProcess(deps: AgentProcessDeps): Promise<AgentPr
   const { config, logs, host } = deps;
   const log = logs.logger("agent");
   const telemetry = await openTelemetry({ net: host.net, clock: host.clock, log }, config);
+  let renewal: ServerCertificate | undefined;
   try {
-    return await startCore(deps, { log, telemetry });
+    const tls = new AgentTls(config, log.named("tlsutil"));
+    const file = host.openPrivateFile("server-certificate.pem");
+    renewal = new ServerCertificate({ config, tls, file, clock: host.clock, log });
+    await renewal.start();
+    return await startCore(deps, { log, telemetry, tls, renewal });
   } catch (error) {
+    renewal?.[Symbol.dispose]();
     telemetry[Symbol.dispose]();
     throw error;
   }
@@ -105,12 +112,11 @@ export async function startAgentProcess(deps: AgentProcessDeps): Promise<AgentPr
 
 async function startCore(
   deps: AgentProcessDeps,
-  { log, telemetry }: { readonly log: Log; readonly telemetry: Telemetry },
+  { log, telemetry, tls, renewal }: Pick<Assembly, "log" | "telemetry" | "tls" | "renewal">,
 ): Promise<AgentProcess> {
   const { config, logs, host } = deps;
   const { registry } = telemetry;
   const { rng } = host;
-  const tls = new AgentTls(config, log.named("tlsutil"));
   const { configured, tokens } = deps;
   if (configured !== undefined) tls.use(issuedTls(configured));
   const files = host.openFiles(log);
@@ -118,7 +124,7 @@ async function startCore(
   await files?.replayJournal();
   const retention = new Retention(Math.min(retainedBytesDefault, host.memoryLimitBytes / 8));
   const isUnsynced = await startsUnsynced(config, files);
-  const shared = { log, rng, tls, retention, ownCertificates: new OwnCertificates(config, tls) };
+  const shared = { log, rng, tls, renewal, retention, ownCertificates: new OwnCertificates(config, tls) };
   const core = await openCore(deps, { ...shared, registry, isUnsynced });
   try {
     const { access } = core;
@@ -218,7 +224,7 @@ export function levelOf(name: string): Level {
   return lower === "err" ? "error" : (levels.find((level) => level === lower) ?? "info");
 }
 
-interface Assembly extends Pick<Reloadable, "current"> {
+interface Assembly extends Pick<Reloadable, "current" | "renewal"> {
   readonly deps: AgentProcessDeps;
   readonly log: Log;
   readonly core: AgentCore;
@@ -234,7 +240,7 @@ interface Assembly extends Pick<Reloadable, "current"> {
 }
 
 async function assemble(assembly: Assembly): Promise<AgentProcess> {
-  const { deps, log, core, agent, telemetry, rng } = assembly;
+  const { deps, log, core, agent, telemetry, rng, renewal } = assembly;
   const { config, host } = deps;
   const profiles = new ProcessProfiles(config, host.clock);
   const app = openApp(assembly, profiles);
@@ -252,7 +258,7 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   let clientListeners: ClientListeners | undefined;
   const closeListeners = async (): Promise<void> => {
     ending.abort();
-    for (const part of [watches, watching, reporting, external, sweeping]) part[Symbol.dispose]();
+    for (const part of [watches, watching, reporting, external, sweeping, renewal]) part[Symbol.dispose]();
     using _ = agent.registrar.pauseProbes();
     await clientListeners?.close();
     await agent.stop();
@@ -278,8 +284,8 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   }
   const joined = (): void => void serving.then(() => ending.signal.aborted || deps.joined());
   const random = (limit: number): number => rng.below(limit);
-  joinPools({ config, core, log, clock: host.clock, joined, random, signal: ending.signal }).catch(
-    (error: unknown) => deps.failed(error),
+  joinPools({ config, core, log, host, joined, random, signal: ending.signal }).catch((error: unknown) =>
+    deps.failed(error),
   );
   const running: Reloadable = {
     ...assembly,
@@ -311,6 +317,7 @@ function leaveCluster({ agent, core }: Assembly): Promise<void> {
 
 /** Components affected by a reload. */
 interface Reloadable {
+  readonly renewal: ServerCertificate;
   readonly tls: AgentTls;
   /** The latest configuration, for components that read it per request. */
   readonly current: { config: Config };
@@ -352,6 +359,7 @@ async function applyReload(loaded: ReloadInput, running: Reloadable, applied: ()
     agent.cache.reload(cacheRate(next));
     running.current.config = next;
   });
+  await running.renewal.check();
 }
 
 /** Builds the HTTP handler, without listeners. */

@@ -97,7 +97,9 @@ export async function secretFilesOf({
   config: { tls, etcd },
 }: ConfigFiles): Promise<readonly string[]> {
   const stanzas = [tls.https, tls.internalRpc, tls.grpc, etcd?.tls];
-  const keys = [...stanzas.map((one) => one?.keyFile), etcd?.passwordFile].flatMap((file) => file ?? []);
+  const keys = [...stanzas.map((one) => one?.keyFile), tls.internalRpc.caKeyFile, etcd?.passwordFile].flatMap(
+    (file) => file ?? [],
+  );
   try {
     return [...new Set([...(await sourcesOf(args)).map(({ name }) => name), ...keys])];
   } catch (error) {
@@ -114,8 +116,8 @@ export function tlsStanzasOf({ tls, externalChecks }: Config): readonly TlsFiles
 
 /** Lists the files and directories that a reload reads certificates from. */
 function certificatesOf(config: Config): readonly string[] {
-  return tlsStanzasOf(config).flatMap(({ certFile, keyFile, caFile, caPath }) =>
-    [certFile, keyFile, caFile, caPath].filter((path) => path !== undefined),
+  return tlsStanzasOf(config).flatMap(({ certFile, keyFile, caFile, caPath, caKeyFile }) =>
+    [certFile, keyFile, caFile, caPath, caKeyFile].filter((path) => path !== undefined),
   );
 }
 

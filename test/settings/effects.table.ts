@@ -312,6 +312,9 @@ export const effectTests: Readonly<Record<string, Readonly<Record<string, string
   "src/runtime/http/slow-reader.test.ts": {
     "http_config.write_timeout": "drops a client that reads nothing",
   },
+  "src/main/certificates/server-certificate.test.ts": {
+    "tls.internal_rpc.ca_key_file": "a reload with another CA's key",
+  },
   "src/runtime/tls/agent-tls.test.ts": {
     "tls.internal_rpc.ca_file": "trusts an intermediate CA without its root",
     "tls.internal_rpc.cert_file": "trusts an intermediate CA without its root",

@@ -276,3 +276,13 @@ test("a certificate from a removed root is not served when signing fails", async
   world.failure = new RpcError("Permission denied");
   expect(await rejection(world.get())).toThrow("Permission denied");
 });
+
+test("a certificate from a clock that was ahead is replaced", async () => {
+  const world = new World();
+  await world.get();
+  world.clock.stepWall(-48 * hourMs);
+  await world.get();
+  await world.get();
+  expect(world.signed).toBe(2);
+  expect(renewalWindow({ fromMs: 48 * hourMs, toMs: 120 * hourMs }, 0).toMs).toBeLessThan(hourMs);
+});

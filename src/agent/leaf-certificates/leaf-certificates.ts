@@ -21,7 +21,7 @@ import { DCSpecificRequest } from "../../wire/structs/common.ts";
 import { CaSignRequest, IndexedCaRoots, type IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { AgentCache } from "../cache/cache.ts";
 import { reportLeaves, type LeafStatus, type RenewalFailure } from "./leaf-metrics.ts";
-import { renewalWindow, rotationSpreadMs } from "./renewal.ts";
+import { isInFuture, renewalWindow, rotationSpreadMs } from "./renewal.ts";
 
 /** A SPIFFE ID without its trust domain, which the cluster supplies. */
 export type LeafSubject = SpiffeId extends infer Id
@@ -251,8 +251,11 @@ export class LeafCertificates {
     return this.#lastRoots;
   }
 
-  #isDue({ leaf, dueMs }: Entry): boolean {
-    return leaf === undefined || this.#deps.clock.wallMs() >= dueMs;
+  #isDue({ leaf, dueMs, signedAtMs }: Entry): boolean {
+    const nowMs = this.#deps.clock.wallMs();
+    // After a failure, `dueMs` is the time of the retry.
+    const wasClockSetBack = isInFuture(Math.min(signedAtMs, dueMs), nowMs);
+    return leaf === undefined || nowMs >= dueMs || wasClockSetBack;
   }
 
   /**

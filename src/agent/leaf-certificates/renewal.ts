@@ -10,6 +10,12 @@ export interface Window {
 const shares = { from: 0.6, to: 0.9 } as const;
 /** A certificate with a shorter lifetime is always due. */
 const lifetimeMinMs = 600_000;
+const skewMaxMs = 600_000;
+
+/** Reports whether a past event seems to lie ahead: its clock was wrong, or ours has been set back since. */
+export function isInFuture(eventMs: number, nowMs: number): boolean {
+  return eventMs > nowMs + skewMaxMs;
+}
 
 /**
  * Returns the window from which to pick a random renewal time. It collapses to now if it has passed.
@@ -18,6 +24,8 @@ const lifetimeMinMs = 600_000;
  *     issued ------------|=============|!!!!!| expires
  */
 export function renewalWindow({ fromMs, toMs }: Window, nowMs: number): Window {
+  // Not at once, because the signer's clock may still be wrong.
+  if (isInFuture(fromMs, nowMs)) return { fromMs: nowMs + skewMaxMs / 2, toMs: nowMs + skewMaxMs };
   const livesMs = toMs - fromMs;
   const lastMs = fromMs + livesMs * shares.to;
   if (livesMs < lifetimeMinMs || nowMs >= lastMs) return { fromMs: nowMs, toMs: nowMs };

@@ -115,8 +115,14 @@ export function buildTls(context: BuildContext): TlsConfig {
   checkStanzas(context);
   const version = minVersion(context, "defaults") ?? "TLS_AUTO";
   const defaults: Defaults = { version, suites: suites(context, "defaults", version) ?? [] };
+  const caKeyFile = nonEmpty(settings.text("tls.internal_rpc.ca_key_file"));
+  if (caKeyFile !== undefined && settings.bool("server") !== true)
+    context.problems.stop("tls.internal_rpc.ca_key_file is only valid on servers: its holder can act as one");
   return {
-    internalRpc: buildProtocol(context, "internal_rpc", defaults),
+    internalRpc: {
+      ...buildProtocol(context, "internal_rpc", defaults),
+      ...(caKeyFile !== undefined && { caKeyFile }),
+    },
     https: buildProtocol(context, "https", defaults),
     grpc: buildProtocol(context, "grpc", defaults),
     serverName: nonEmpty(settings.text("server_name")),

@@ -44,7 +44,7 @@ function clientProblem({ settings }: BuildContext, config: Config): string | und
 function authorizationProblem({ settings }: BuildContext, config: Config): string | undefined {
   if (settings.bool("auto_config.authorization.enabled") !== true) return undefined;
   if (!config.server) return "auto_config.authorization.enabled cannot be set to true for client agents";
-  if (config.tls.internalRpc.certFile === undefined) {
+  if ((config.tls.internalRpc.certFile ?? config.tls.internalRpc.caKeyFile) === undefined) {
     return "auto_config.authorization.enabled cannot be set without providing a TLS certificate for the server";
   }
   const sources = [

@@ -76,6 +76,8 @@ export const securityKeys = [
     "CA certificate file for internal RPC."],
   ["tls.internal_rpc.ca_path", "string", unset, "reload", "TLS.InternalRPC.CAPath",
     "Directory of CA certificates for internal RPC."],
+  ["tls.internal_rpc.ca_key_file", "string", unset, "reload", "",
+    "Private key of a CA in `ca_file` or `ca_path`. With it, a server issues and renews its own certificate."],
   ["tls.internal_rpc.cert_file", "string", unset, "reload", "TLS.InternalRPC.CertFile",
     "Certificate file for internal RPC."],
   ["tls.internal_rpc.key_file", "string", unset, "reload", "TLS.InternalRPC.KeyFile",

@@ -44,8 +44,8 @@ function read({ tls }: Config, readTls: TlsReader = readTlsMaterial): TlsMateria
 
 function combine(
   { tls, nodeName }: Config,
-  files: TlsMaterial,
-  { issued, clientAuthorities }: DynamicTls,
+  { caKey: _, ...files }: TlsMaterial,
+  { issued, clientAuthorities, renewed }: DynamicTls,
 ): TlsMaterial {
   if (!tls.enableAgentTlsForChecks) return {};
   const { serverName, internalRpc } = tls;
@@ -53,6 +53,7 @@ function combine(
   return {
     ...pairOf(issued ?? {}),
     ...files,
+    ...renewed,
     ...(pushed.length === 0 ? {} : { ca: [...new Set([...(files.ca ?? systemAuthorities()), ...pushed])] }),
     ...(serverName === undefined ? { nodeName } : { serverName }),
     limits: tlsOptions(internalRpc, {}),

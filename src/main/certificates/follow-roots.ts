@@ -1,6 +1,6 @@
 /** Keeps a client agent's CA roots current, and renews its certificate before expiry and after a root rotation. */
 import type { AgentTokens } from "../../agent/access/tokens.ts";
-import { renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
+import { isInFuture, renewalWindow, rotationSpreadMs } from "../../agent/leaf-certificates/renewal.ts";
 import type { Config } from "../../config/config.ts";
 import { runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
@@ -48,14 +48,16 @@ export async function followRoots(
 ): Promise<void> {
   const { config, rpc, clock, log } = deps;
   let dueMs = dueOf(deps, identity);
+  let scheduledMs = clock.wallMs();
   let index = 0;
   await runBlockingQueries({
     clock,
     signal,
     query: async () => {
       // Comes first, because an expired certificate cannot query the roots.
-      if (clock.wallMs() >= dueMs) {
+      if (clock.wallMs() >= dueMs || isInFuture(scheduledMs, clock.wallMs())) {
         await identity.renew(signal);
+        scheduledMs = clock.wallMs();
         dueMs = Math.max(dueOf(deps, identity), clock.wallMs() + lifeMinMs);
         log.info("renewed the certificate of this agent");
       }

@@ -12,6 +12,7 @@ import {
   type PresentedCertificate,
   type ListenerTls,
 } from "../../runtime/tls/listener-tls.ts";
+import { usesRenewed } from "../../runtime/tls/signing-authority.ts";
 import { connectCaRoots } from "../../wire/rpc/connect-ca-methods.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
 import { DCSpecificRequest } from "../../wire/structs/common.ts";
@@ -70,7 +71,8 @@ export class ListenerCertificate {
   /** Returns the TLS settings, cached until they change. Rejects with a `ProconsulError` if there is no certificate. */
   async current(): Promise<ListenerTls> {
     const given = this.#deps.given();
-    const pair = pairOf(this.#material) ?? given.issued ?? (await this.#ownLeaf());
+    const renewed = usesRenewed(this.#config.tls, this.#listener.stanza) ? given.renewed : undefined;
+    const pair = renewed ?? pairOf(this.#material) ?? given.issued ?? (await this.#ownLeaf());
     if (this.#presented?.cert !== pair.cert || this.#presented.given !== given) {
       this.#presented = { cert: pair.cert, given, tls: this.#tlsOf(pair, given) };
     }
@@ -112,7 +114,7 @@ export class ListenerCertificate {
     if (!this.#listener.rules(config).isOpen) return {};
     return readListenerTlsFiles(
       config.tls[this.#listener.stanza],
-      hasOwnLeaf(config) || isCertifiedByServers(config),
+      hasOwnLeaf(config) || isCertifiedByServers(config) || usesRenewed(config.tls, this.#listener.stanza),
       readTls,
     );
   }

@@ -6,7 +6,7 @@ import {
   isCertifiedByServers,
   serverNameOf,
   type AgentTls,
-  type IssuedTls,
+  type DynamicTls,
 } from "../../runtime/tls/agent-tls.ts";
 import {
   checkCertificateSet,
@@ -16,6 +16,7 @@ import {
 } from "../../runtime/tls/certificate-set/check.ts";
 import { problem, type CertificateProblem } from "../../runtime/tls/certificate-set/problem.ts";
 import { readTlsFiles, TlsSetupError } from "../../runtime/tls/options.ts";
+import { findSigningAuthority, usesRenewed } from "../../runtime/tls/signing-authority.ts";
 import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
 import { renderSecond } from "../../wire/x509/check-issued.ts";
 
@@ -24,6 +25,8 @@ export type Stanza = "tls.internal_rpc" | "tls.https" | "tls.grpc";
 interface StanzaFiles {
   readonly stanza: Stanza;
   readonly use: CertificateUse;
+  /** The server replaces the certificate of these files with its own. */
+  readonly isRenewed: boolean;
   readonly set: CertificateSet | TlsSetupError;
 }
 
@@ -34,7 +37,7 @@ export interface StanzaVerdict {
 }
 
 interface CachedVerdicts {
-  readonly issued: IssuedTls | undefined;
+  readonly given: DynamicTls | undefined;
   readonly atMs: number;
   readonly untilMs: number;
   readonly verdicts: readonly StanzaVerdict[];
@@ -66,16 +69,16 @@ export class OwnCertificates {
   }
 
   verdicts(nowMs: number): readonly StanzaVerdict[] {
-    const issued = this.#tls?.given.issued;
+    const given = this.#tls?.given;
     const cached = this.#cached;
-    if (cached !== undefined && cached.issued === issued && cached.atMs <= nowMs && nowMs < cached.untilMs)
+    if (cached !== undefined && cached.given === given && cached.atMs <= nowMs && nowMs < cached.untilMs)
       return cached.verdicts;
     const verdicts = this.#files.map((one) => this.#check(one, nowMs));
     const changes = verdicts.flatMap(({ lifetimes }) =>
       lifetimes.flatMap((one) => [one.beginsMs, one.endsMs]),
     );
     const untilMs = Math.min(nowMs + cacheMs, ...changes.filter((atMs) => atMs >= nowMs));
-    this.#cached = { issued, atMs: nowMs, untilMs, verdicts };
+    this.#cached = { given, atMs: nowMs, untilMs, verdicts };
     return verdicts;
   }
 
@@ -102,17 +105,23 @@ export class OwnCertificates {
     });
   }
 
-  #check({ stanza, use, set }: StanzaFiles, nowMs: number): StanzaVerdict {
+  #check({ stanza, use, set, isRenewed }: StanzaFiles, nowMs: number): StanzaVerdict {
     if (set instanceof TlsSetupError)
       return { stanza, problems: [problem("unreadable", set.message)], lifetimes: [] };
     const issued = stanza === "tls.internal_rpc" ? this.#tls?.given.issued : undefined;
     const ca = [...(set.ca ?? []), ...(issued?.serverAuthorities ?? [])];
     const isIssued = set.cert === undefined && issued !== undefined;
-    const { problems, lifetimes } = checkCertificateSet({ ...(isIssued ? issued : set), ca }, use, nowMs);
+    // Without a running agent, only the CAs count: the start issues the certificate.
+    const renewed = this.#tls === undefined ? {} : (this.#tls.given.renewed ?? set);
+    const presented = isRenewed ? renewed : isIssued ? issued : set;
+    const { problems, lifetimes } = checkCertificateSet({ ...presented, ca }, use, nowMs);
     return {
       stanza,
       problems,
-      lifetimes: lifetimes.map((one) => ({ ...one, isAutomatic: isIssued && !one.isAuthority })),
+      lifetimes: lifetimes.map((one) => ({
+        ...one,
+        isAutomatic: (isIssued || isRenewed) && !one.isAuthority,
+      })),
     };
   }
 }
@@ -123,10 +132,16 @@ function readStanzas(config: Config, readTls?: TlsReader): readonly StanzaFiles[
   const listener = (name: "https" | "grpc"): StanzaFiles => ({
     stanza: `tls.${name}`,
     use: { roles: ["server"], verifiesPeers: tls[name].verifyIncoming },
+    isRenewed: usesRenewed(tls, name),
     set: read(tls[name], readTls),
   });
   return [
-    { stanza: "tls.internal_rpc", use: rpcUse(config), set: read(tls.internalRpc, readTls) },
+    {
+      stanza: "tls.internal_rpc",
+      use: rpcUse(config),
+      isRenewed: usesRenewed(tls, "internalRpc"),
+      set: read(tls.internalRpc, readTls),
+    },
     ...(addresses.https.length > 0 ? [listener("https")] : []),
     ...(addresses.grpcTls.length > 0 ? [listener("grpc")] : []),
   ];
@@ -148,7 +163,9 @@ function rpcUse(config: Config): CertificateUse {
 
 function read(files: Config["tls"]["https"], readTls?: TlsReader): CertificateSet | TlsSetupError {
   try {
-    return readTlsFiles(files, readTls);
+    const material = readTlsFiles(files, readTls);
+    findSigningAuthority(material);
+    return material;
   } catch (error) {
     if (error instanceof TlsSetupError) return error;
     throw error;

@@ -71,7 +71,7 @@ class Servers {
   };
 }
 
-test("a certificate is renewed before expiry and on root rotation, and is persisted", async () => {
+test("a certificate is renewed before expiry, on root rotation and after the clock is set back, and is persisted", async () => {
   const folder = mkdtempSync(join(tmpdir(), "renewal-"));
   const { config } = testLoad(`-node=n1 -data-dir=${folder}`);
   const servers = new Servers();
@@ -104,6 +104,9 @@ test("a certificate is renewed before expiry and on root rotation, and is persis
     servers.rotate();
     expect((await another(cert, 1_000)) - rotatedMs).toBeLessThan(5 * hourMs);
     expect(used?.clientAuthorities).toEqual(["root-2"]);
+    clock.stepWall(-48 * hourMs);
+    const correctedMs = clock.wallMs();
+    expect((await another(used?.cert, 10_000)) - correctedMs).toBeLessThan(5 * hourMs);
     // Wait for the file write before deleting the directory.
     const retained = (): string => readFileSync(join(folder, "auto-config.json"), "utf8");
     while (!retained().includes(`"${used?.cert}"`)) await clock.pass(0);

@@ -2,17 +2,18 @@
 import { missesPeers, rediscoverServers, type RediscoveryOptions } from "../../agent/servers/rediscovery.ts";
 import { retryJoin } from "../../agent/servers/retry-join.ts";
 import type { Config } from "../../config/config.ts";
-import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import { parseServer } from "../../wire/gossip/agent-tags.ts";
 import type { AgentCore } from "../agent-core.ts";
+import type { ProcessHost } from "../process-host.ts";
+import { trackKnownServers } from "./known-servers.ts";
 import { resolveJoinAddresses } from "./cloud-join.ts";
 import { federationJoin, isFederatedByGateways } from "../server/gateway-federation.ts";
 
 export interface JoinDeps {
   readonly config: Config;
   readonly core: AgentCore;
-  readonly clock: Clock;
+  readonly host: Pick<ProcessHost, "clock" | "openPrivateFile">;
   readonly log: Log;
   /** Called when the LAN pool is joined, or there is nothing to join. */
   joined(): void;
@@ -27,15 +28,24 @@ export interface JoinDeps {
  * with `JoinExhaustedError` when the attempts for a pool run out.
  */
 export async function joinPools(joining: JoinDeps): Promise<void> {
-  const { config, core, clock, log, joined, signal } = joining;
+  const { config, core, host, log, joined, signal } = joining;
+  const { clock } = host;
   const { join } = config;
-  const { wan } = core.pools;
+  const { lan, wan } = core.pools;
   const deps = { clock, log };
   const isFederated = isFederatedByGateways(config);
   const find = (addresses: readonly string[]): Promise<readonly string[]> =>
     resolveJoinAddresses({ clock, log, signal }, addresses);
+  using known =
+    join.rejoinAfterLeave && join.retryLan.length > 0
+      ? await trackKnownServers({ config, lan, log, file: host.openPrivateFile("known-servers") })
+      : undefined;
+  const findLan = async (addresses: readonly string[]): Promise<readonly string[]> => {
+    const found = await find(addresses);
+    return found.length > 0 ? found : (known?.addresses() ?? []);
+  };
   const joinLan = (addresses: readonly string[]): Promise<number> =>
-    announced(log, { pool: "LAN", addresses, join: () => core.pools.lan.join(addresses, true) });
+    announced(log, { pool: "LAN", addresses, join: () => joinEither(lan, addresses, known?.addresses()) });
   await Promise.all([
     retryJoin(
       deps,
@@ -43,7 +53,7 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
         addresses: join.retryLan,
         intervalMs: join.retryLanIntervalMs,
         attemptsMax: join.retryLanAttemptsMax,
-        find,
+        find: findLan,
         join: joinLan,
       },
       signal,
@@ -75,6 +85,17 @@ export async function joinPools(joining: JoinDeps): Promise<void> {
       signal,
     ),
   ]);
+}
+
+/** Joins both lists at once, because each dead address takes a timeout. Rejects with the error of `configured`. */
+function joinEither(
+  lan: AgentCore["pools"]["lan"],
+  configured: readonly string[],
+  known: readonly string[] = [],
+): Promise<number> {
+  const joining = lan.join(configured, true);
+  const others = known.filter((address) => !configured.includes(address));
+  return others.length === 0 ? joining : Promise.any([joining, lan.join(others, true)]).catch(() => joining);
 }
 
 /** Builds the options with which a client rejoins when it knows no server, and a server when it misses peers. */

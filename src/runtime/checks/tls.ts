@@ -15,6 +15,7 @@ const typed = { withFileTypes: true } as const;
 /** PEM text. Absent fields use the system defaults. */
 export interface TlsMaterial {
   readonly ca?: readonly string[];
+  readonly caKey?: string;
   readonly cert?: string;
   readonly key?: string;
   /** Name to verify if the check sets none. Default: the dialed host. */
@@ -30,6 +31,7 @@ export interface TlsFiles {
   readonly caFile: string | undefined;
   /** Directory of CA files. All of them are read, also in subdirectories. */
   readonly caPath: string | undefined;
+  readonly caKeyFile?: string;
   readonly certFile: string | undefined;
   readonly keyFile: string | undefined;
 }
@@ -71,7 +73,7 @@ export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
     }
   }
   const contents = new Map<string, () => Uint8Array>();
-  for (const path of [...paths, ...nested, certFile, keyFile])
+  for (const path of [...paths, ...nested, certFile, keyFile, files.caKeyFile])
     if (path !== undefined) contents.set(path, await capture(readFile(path)));
   return parseMaterial(files, { paths, nested }, (path) => must(contents.get(path), "each file was read")());
 }
@@ -79,7 +81,7 @@ export async function loadTlsMaterial(files: TlsFiles): Promise<TlsMaterial> {
 /** Returns a reader of these stanzas that does no I/O. A stanza's error surfaces only when it is read. */
 export async function preloadTls(stanzas: readonly TlsFiles[]): Promise<TlsReader> {
   const keyOf = (one: TlsFiles): string =>
-    JSON.stringify([one.caFile, one.caPath, one.certFile, one.keyFile]);
+    JSON.stringify([one.caFile, one.caPath, one.certFile, one.keyFile, one.caKeyFile]);
   const loaded = new Map<string, () => TlsMaterial>();
   for (const one of stanzas)
     if (!loaded.has(keyOf(one))) loaded.set(keyOf(one), await capture(loadTlsMaterial(one)));
@@ -90,7 +92,7 @@ type ReadBytes = (path: string) => Uint8Array;
 
 /** Skips a file in a subdirectory (`nested`) that is unreadable or has no certificate, such as a private key. */
 function parseMaterial(
-  { certFile, keyFile }: TlsFiles,
+  { certFile, keyFile, caKeyFile }: TlsFiles,
   { paths, nested }: Readonly<Record<"paths" | "nested", readonly string[]>>,
   read: ReadBytes,
 ): TlsMaterial {
@@ -103,6 +105,9 @@ function parseMaterial(
   ];
   return {
     ...(ca.length === 0 ? {} : { ca }),
+    ...(caKeyFile !== undefined && {
+      caKey: explained("Failed to load the CA's key", () => parseKeyFile(caKeyFile, read(caKeyFile))),
+    }),
     ...(certFile === undefined || keyFile === undefined ? {} : readPair(certFile, keyFile, read)),
   };
 }

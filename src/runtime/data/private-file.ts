@@ -6,7 +6,10 @@ import { DurableDirectory } from "./durable-folder.ts";
 import { ignoreMissing } from "./missing-file.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 
-export function openPrivateFile(dataDir: string, name: "acl-tokens.json" | "update-sequence"): PrivateFile {
+export function openPrivateFile(
+  dataDir: string,
+  name: "acl-tokens.json" | "update-sequence" | "server-certificate.pem" | "known-servers",
+): PrivateFile {
   const path = join(dataDir, name);
   const folder = new DurableDirectory(dataDir);
   // Concurrent replacements could end in any order.

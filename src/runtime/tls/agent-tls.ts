@@ -14,9 +14,11 @@ import { rpcProtocols, rpcType } from "../../wire/rpc/rpc-type.ts";
 import type { TlsMaterial, TlsReader } from "../checks/tls.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { secureClient } from "./handshakes.ts";
+import type { PresentedCertificate } from "./listener-tls.ts";
 import { readTlsFiles, tlsOptions, TlsSetupError } from "./options.ts";
 import { PushedAuthorities } from "./pushed-authorities.ts";
 import { RpcAcceptor } from "./rpc-acceptor.ts";
+import { findSigningAuthority, type SigningAuthority } from "./signing-authority.ts";
 
 /** TLS material from auto-encrypt or auto-config, in PEM. */
 export interface IssuedTls {
@@ -32,6 +34,8 @@ export interface IssuedTls {
 
 /** TLS material obtained at runtime, from the servers or this server's state, rather than from the configuration. */
 export interface DynamicTls {
+  /** The certificate that this server has issued to itself. It overrides the configured one. */
+  readonly renewed?: PresentedCertificate | undefined;
   readonly issued: IssuedTls | undefined;
   readonly clientAuthorities: readonly string[];
 }
@@ -49,7 +53,10 @@ export interface NamedServer {
 /** Settings for new connections. */
 interface Current {
   readonly rules: TlsProtocolConfig;
+  readonly files: TlsMaterial;
+  /** `files`, with the renewed certificate. */
   readonly material: TlsMaterial;
+  readonly signing: SigningAuthority | undefined;
   readonly domain: string;
   readonly datacenter: string;
   /** Settings for outgoing connections to servers. */
@@ -86,7 +93,7 @@ export class AgentTls implements RpcTls {
 
   /** Rereads the files, and returns a function that applies `config` to new connections. Throws `TlsSetupError`. */
   prepareReload(config: Config, readTls?: TlsReader): () => void {
-    const { material } = prepare(config, this.#given, readTlsFiles(config.tls.internalRpc, readTls));
+    const { files: material } = prepare(config, this.#given, readTlsFiles(config.tls.internalRpc, readTls));
     return () => {
       this.#config = config;
       this.pushed.recordConfigured(material.ca ?? []);
@@ -100,6 +107,21 @@ export class AgentTls implements RpcTls {
     this.#setDynamic({ issued, clientAuthorities: issued.clientAuthorities });
     for (const wake of this.#waiting) wake();
     this.#waiting.clear();
+  }
+
+  /** Presents this certificate on new connections, for as long as `ca_key_file` is set. */
+  useRenewed(renewed: PresentedCertificate): void {
+    this.#setDynamic({ ...this.#given, renewed });
+  }
+
+  /** Returns the CA of `ca_key_file`, as of the last reload. */
+  signingAuthority(): SigningAuthority | undefined {
+    return this.#current.signing;
+  }
+
+  /** The content of `cert_file`. */
+  get configuredCertificate(): string | undefined {
+    return this.#current.files.cert;
   }
 
   /** Also accepts agents with a certificate from these CAs, in PEM. */
@@ -204,12 +226,16 @@ export class AgentTls implements RpcTls {
   }
 
   /** Reads no file: an operator may be halfway through replacing them. */
-  #setDynamic({ issued, clientAuthorities }: DynamicTls, material = this.#current.material): void {
+  #setDynamic({ issued, clientAuthorities, renewed }: DynamicTls, material = this.#current.files): void {
     const serverAuthorities = [
       ...(material.ca ?? []),
       ...this.pushed.withoutConfigured(issued?.serverAuthorities ?? []),
     ];
-    const given = { issued: issued && { ...issued, serverAuthorities }, clientAuthorities };
+    const given = {
+      issued: issued && { ...issued, serverAuthorities },
+      clientAuthorities,
+      ...(material.caKey !== undefined && { renewed }),
+    };
     this.#current = prepare(this.#config, given, material);
     this.#given = given;
   }
@@ -284,18 +310,16 @@ export function isCertifiedByServers({ settings }: Config): boolean {
 }
 
 /** Throws `TlsSetupError` with Consul's messages. */
-function prepare(
-  config: Config,
-  given: DynamicTls,
-  material = readTlsFiles(config.tls.internalRpc),
-): Current {
+function prepare(config: Config, given: DynamicTls, files = readTlsFiles(config.tls.internalRpc)): Current {
   const { datacenter, dns, tls } = config;
   const rules = tls.internalRpc;
   const isIssued = isCertifiedByServers(config);
+  const signing = findSigningAuthority(files);
+  const material = signing === undefined ? files : { ...files, ...given.renewed };
   if (rules.verifyIncoming && material.ca === undefined) {
     throw new TlsSetupError("VerifyIncoming set but no CA certificates were provided");
   }
-  if (rules.verifyIncoming && material.cert === undefined && !isIssued) {
+  if (rules.verifyIncoming && material.cert === undefined && !isIssued && signing === undefined) {
     throw new TlsSetupError(
       "VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled",
     );
@@ -305,7 +329,9 @@ function prepare(
   }
   return {
     rules,
+    files,
     material,
+    signing,
     domain: dns.domain,
     datacenter,
     calls: callsOf({ rules, material, isIssued, issued: given.issued }),

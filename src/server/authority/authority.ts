@@ -115,6 +115,8 @@ export class CaManager {
     const { log, role, clock } = this.#deps;
     try {
       await this.#change(generation, () => (this.#signing === undefined ? role.initialize() : undefined));
+      // After a long outage, clients cannot wait an hour for the first renewal.
+      if (this.#isSignerInvalid()) await this.#renew(generation);
       if (generation !== this.#generation) return;
       this.#scheduleMaintenance(generation);
       void this.#watchPrimaryRoots(generation);
@@ -123,6 +125,13 @@ export class CaManager {
       log.error("Failed to initialize Connect CA", { error: messageOf(error) });
       this.#timer = clock.after(backoffMs(backoff, retry), () => void this.#setUp(generation, retry + 1));
     }
+  }
+
+  #isSignerInvalid(): boolean {
+    if (this.#signing === undefined) return false;
+    const { signerBeginsMs, signerEndsMs } = this.#chainOf(this.#signing.root);
+    const nowMs = this.#deps.clock.wallMs();
+    return nowMs < signerBeginsMs || nowMs > signerEndsMs;
   }
 
   /** Runs a change after all earlier ones and installs its result. */

@@ -32,3 +32,11 @@ export function chainOf({ RootCert, IntermediateCerts, SigningKeyID }: CaRoot, n
     signerEndsMs: signer.notAfterMs,
   };
 }
+
+const skewMaxMs = 600_000;
+
+/** Reports whether a signing certificate is past half its lifetime, or was dated by a clock that was ahead. */
+export function isSignerDue(pem: string, nowMs: number): boolean {
+  const { notBeforeMs, notAfterMs } = readLeaf(pem);
+  return nowMs >= (notBeforeMs + notAfterMs) / 2 || nowMs < notBeforeMs - skewMaxMs;
+}

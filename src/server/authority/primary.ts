@@ -9,6 +9,7 @@ import type { KeyTools } from "../../wire/x509/keys.ts";
 import type { CaRole, Signing } from "./authority.ts";
 import { checkUpdate, isSameConfig, type InitialCaConfig, loadOrCreateConfig } from "./configuration.ts";
 import { CaError, type CaStore } from "./ca-store.ts";
+import { isSignerDue } from "./chain.ts";
 import { stopOnFailure, type CaProvider, type OpenProvider } from "./provider.ts";
 import { describeRoot, rotatedRoots, withSigner } from "./roots.ts";
 
@@ -105,8 +106,7 @@ export class PrimaryCa implements CaRole {
   async renew({ provider, root }: Signing): Promise<Signing | undefined> {
     const { clock, log } = this.#deps;
     if (provider.renewSigning === undefined) return undefined;
-    const { notBeforeMs, notAfterMs } = readCertificate(await provider.signingCertificate());
-    if (clock.wallMs() < (notBeforeMs + notAfterMs) / 2) return undefined;
+    if (!isSignerDue(await provider.signingCertificate(), clock.wallMs())) return undefined;
     const next = await this.#withNewSigner(provider, root);
     const { caStore } = this.#deps;
     const config = caStore.config();

@@ -75,6 +75,22 @@ test("an intermediate certificate is renewed at half its lifetime", async () => 
   other.authority.stop();
 });
 
+test("a new leader at once replaces an intermediate that has expired, or is not yet valid", async () => {
+  const primary = new CaFixture();
+  const other = new CaFixture({}, { datacenter: "dc2", primary: primary.link });
+  await other.ready();
+  await other.leaf("web");
+  for (const days of [400, -400]) {
+    const before = other.caStore.activeRoot()?.SigningKeyID;
+    other.authority.stop();
+    for (const { clock } of [primary, other]) clock.stepWall(days * 86_400_000);
+    other.authority.start();
+    await until("another intermediate", () => other.caStore.activeRoot()?.SigningKeyID !== before);
+    await until("a leaf", () => other.leaf("web"));
+  }
+  other.authority.stop();
+});
+
 test("a change that outlasts its leadership does not overwrite a later configuration", async () => {
   const { link } = new CaFixture();
   const slow = { during: async (): Promise<void> => undefined };

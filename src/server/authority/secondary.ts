@@ -10,6 +10,7 @@ import { readCertificate } from "../../wire/x509/issue.ts";
 import type { CaRole, Signing } from "./authority.ts";
 import { checkUpdate, isSameConfig, loadOrCreateConfig } from "./configuration.ts";
 import { CaError } from "./ca-store.ts";
+import { isSignerDue } from "./chain.ts";
 import type { RoleDeps } from "./primary.ts";
 import { stopOnFailure, type CaProvider } from "./provider.ts";
 import { rotatedRoots, withSigner } from "./roots.ts";
@@ -64,8 +65,7 @@ export class SecondaryCa implements CaRole {
     const roots = await this.#primary.roots(0);
     const config = caStore.config();
     if (config === undefined) return undefined;
-    const { notBeforeMs, notAfterMs } = readCertificate(await provider.signingCertificate());
-    const isDue = clock.wallMs() >= (notBeforeMs + notAfterMs) / 2;
+    const isDue = isSignerDue(await provider.signingCertificate(), clock.wallMs());
     const next = await this.#adopt(provider, { roots, config, isDue });
     return next.root === root ? undefined : next;
   }

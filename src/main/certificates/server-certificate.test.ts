@@ -1,0 +1,118 @@
+import { afterAll, expect, test } from "bun:test";
+import { randomUUID, X509Certificate } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { PrivateFile } from "../../agent/files.ts";
+import { testLoad } from "../../config/testing/kit.ts";
+import { dayMs } from "../../domain/certificate-expiry.ts";
+import { silentLog as log } from "../../lib/log.ts";
+import { ManualClock } from "../../lib/testing/manual-clock.ts";
+import { createAuthority, createCertificate } from "../../runtime/cli/certificates.ts";
+import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
+import { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { ListenerCertificate } from "./listener-certificate.ts";
+import { OwnCertificates } from "./own-certificates.ts";
+import { ServerCertificate } from "./server-certificate.ts";
+
+const folder = openTempDirectory("server-certificate-");
+afterAll(() => folder[Symbol.dispose]());
+const createdMs = new ManualClock().wallMs() - 30 * dayMs;
+const request = { nowMs: createdMs, days: 3650, commonName: "", uris: [], permittedDnsNames: [] };
+const [ca, nextCa] = [await createAuthority(request), await createAuthority(request)];
+const refuse = (): Promise<never> => Promise.reject(new Error("unavailable"));
+
+function save(text: string): string {
+  const path = join(folder.path, randomUUID());
+  writeFileSync(path, text);
+  return path;
+}
+
+function configOf({ key = ca.key, trusted = ca.cert, pair = {}, grpc = {}, server = true } = {}) {
+  const defaults = { ca_file: save(trusted), verify_incoming: true, verify_server_hostname: true, ...pair };
+  const tls = { defaults, grpc, internal_rpc: { ca_key_file: key && save(key) } };
+  const settings = { server, tls, node_name: "s1", datacenter: "ams", ports: { https: 8501 } };
+  return testLoad("-config-file f.json", { "f.json": settings }).config;
+}
+
+function memoryFile(initial?: string): PrivateFile {
+  let text = initial;
+  return { read: async () => text?.trimEnd(), write: async (next) => void (text = next) };
+}
+
+async function start({ config = configOf(), file = memoryFile(), clock = new ManualClock() } = {}) {
+  const tls = new AgentTls(config, log);
+  const renewal = new ServerCertificate({ config, tls, clock, log, file });
+  await renewal.start();
+  const own = new OwnCertificates(config, tls);
+  const step = async (days: number): Promise<boolean> => {
+    const before = tls.certificate;
+    clock.stepWall(days * dayMs);
+    await clock.pass(10_000);
+    return tls.certificate !== before;
+  };
+  const leaf = () => new X509Certificate(tls.certificate ?? "");
+  return { tls, renewal, step, leaf, problems: () => own.report(clock.wallMs()) };
+}
+
+test("a server issues its certificate, keeps it over a restart, and renews it after two thirds", async () => {
+  const file = memoryFile();
+  const { leaf, step, problems } = await start({ file });
+  expect(leaf().subjectAltName).toStartWith("DNS:server.ams.consul, DNS:s1.server.ams.consul, DNS:localhost");
+  expect((await start({ file })).leaf().serialNumber).toBe(leaf().serialNumber);
+  expect([await step(240), await step(5), await step(1), await step(800)]).toEqual([
+    false,
+    true,
+    false,
+    true,
+  ]);
+  expect(problems()).toEqual([]);
+});
+
+test.each([-20_000, -10, 900, 9_000])("a start with a clock that is off by %d days heals", async (days) => {
+  const clock = new ManualClock();
+  clock.stepWall(days * dayMs);
+  const { step, problems, leaf } = await start({ clock });
+  await step(-days);
+  expect(Date.parse(leaf().validFrom)).toBeLessThan(clock.wallMs());
+  expect(problems()).toEqual([]);
+});
+
+test("a damaged file or a failing disk does not cost the certificate", async () => {
+  for (const file of [memoryFile("junk"), memoryFile(ca.cert), { read: refuse, write: refuse }])
+    expect((await start({ file })).leaf().subject).toBe("CN=server.ams.consul");
+});
+
+test("a reload with another CA's key replaces the certificate", async () => {
+  const { tls, renewal, leaf } = await start();
+  tls.prepareReload(configOf({ key: nextCa.key, trusted: ca.cert + nextCa.cert }))();
+  await renewal.check();
+  expect(leaf().verify(new X509Certificate(nextCa.cert).publicKey)).toBe(true);
+});
+
+test("an expired cert_file gives its names, and the listeners that share it follow", async () => {
+  const names = { commonName: "old", dnsNames: ["ui.example"], ipAddresses: ["10.0.0.1", "::1"] };
+  const old = await createCertificate({ ...names, authority: ca, nowMs: createdMs, days: 1, roles: [] });
+  const pair = { cert_file: save(old.cert), key_file: save(old.key) };
+  const config = configOf({ pair, grpc: { cert_file: save(old.cert) } });
+  expect(
+    new OwnCertificates(config).report(createdMs + 2 * dayMs).flatMap((one) => one.Stanzas),
+  ).not.toContain("tls.https");
+  const { tls, leaf, step } = await start({ config });
+  expect([leaf().checkHost("ui.example"), leaf().checkIP("::1")]).toEqual(["ui.example", "::1"]);
+  expect(await step(1)).toBe(false);
+  const deps = { config, rpc: { call: refuse }, leaves: { get: refuse }, given: () => tls.given };
+  const rules = () => ({ isOpen: true, handshakeTimeoutMs: 1_000 });
+  expect((await new ListenerCertificate(deps, { stanza: "https", rules }).current()).cert).toBe(
+    tls.certificate,
+  );
+  expect((await new ListenerCertificate(deps, { stanza: "grpc", rules }).current()).cert).toBe(old.cert);
+  tls.prepareReload(configOf({ pair, key: "" }))();
+  expect(tls.certificate).toBe(old.cert);
+});
+
+test("the key of an untrusted CA, and a key on a client, are refused", () => {
+  const config = configOf({ key: nextCa.key });
+  expect(() => new AgentTls(config, log)).toThrow("matches no CA");
+  expect(new OwnCertificates(config).report(createdMs)[0]?.Fact).toContain("matches no CA");
+  expect(() => configOf({ server: false })).toThrow("only valid on servers");
+});

@@ -1,0 +1,151 @@
+/** Issues and renews a server's certificate with `tls.internal_rpc.ca_key_file`. It needs no leader and no peer. */
+import { X509Certificate } from "node:crypto";
+import type { PrivateFile } from "../../agent/files.ts";
+import type { Config } from "../../config/config.ts";
+import { coalesce } from "../../lib/async/coalesce.ts";
+import type { Clock } from "../../lib/clock.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { splitCertificates } from "../../lib/tls/pem.ts";
+import { serverNameOf, type AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { keyPairProblem } from "../../runtime/tls/key-pair.ts";
+import type { PresentedCertificate } from "../../runtime/tls/listener-tls.ts";
+import type { SigningAuthority } from "../../runtime/tls/signing-authority.ts";
+
+const lifetimeDays = 365;
+const renewalShare = 2 / 3;
+/** Tolerates peers whose clocks are behind. */
+const backdateMs = 3_600_000;
+/** Polls, because a timer does not notice a step of the wall clock. */
+const checkMs = 10_000;
+const warningMs = 3_600_000;
+
+export interface ServerCertificateDeps {
+  readonly config: Config;
+  readonly tls: AgentTls;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Holds the key, then the chain, so that one rename replaces both. Absent without a data directory. */
+  readonly file: PrivateFile | undefined;
+}
+
+interface Names {
+  readonly dnsNames: readonly string[];
+  readonly ipAddresses: readonly string[];
+}
+
+export class ServerCertificate implements Disposable {
+  readonly #deps: ServerCertificateDeps;
+  #timer: Disposable | undefined;
+  #isDisposed = false;
+  #warnedMs = Number.NEGATIVE_INFINITY;
+
+  /** Renews the certificate if it is due, and schedules the next check. Call it after a reload. Never rejects. */
+  readonly check: () => Promise<void> = coalesce(() => this.#check());
+
+  constructor(deps: ServerCertificateDeps) {
+    this.#deps = deps;
+  }
+
+  /** Loads the stored certificate, and checks it. An unreadable or damaged one is replaced. */
+  async start(): Promise<void> {
+    const { tls, file } = this.#deps;
+    if (tls.signingAuthority() === undefined) return;
+    try {
+      const text = (await file?.read()) ?? "";
+      const [key = ""] = text.split("-----BEGIN CERTIFICATE-----");
+      const stored = { key, cert: splitCertificates(text).join("") };
+      if (keyPairProblem(stored) === undefined) tls.useRenewed(stored);
+    } catch (error) {
+      this.#deps.log.warn("failed to load this server's stored certificate", { error: messageOf(error) });
+    }
+    await this.check();
+  }
+
+  [Symbol.dispose](): void {
+    this.#isDisposed = true;
+    this.#timer?.[Symbol.dispose]();
+  }
+
+  async #check(): Promise<void> {
+    const { tls, clock, log } = this.#deps;
+    this.#timer?.[Symbol.dispose]();
+    const authority = tls.signingAuthority();
+    if (authority === undefined || this.#isDisposed) return;
+    this.#timer = clock.after(checkMs, () => void this.check());
+    try {
+      await this.#renewIfDue(authority);
+      this.#warnedMs = Number.NEGATIVE_INFINITY;
+    } catch (error) {
+      if (clock.monotonicMs() - this.#warnedMs < warningMs) return;
+      this.#warnedMs = clock.monotonicMs();
+      log.error("failed to renew this server's certificate, will retry", {
+        error: messageOf(error),
+        suggested_action: "check the clock, and the validity and constraints of the CA",
+      });
+    }
+  }
+
+  async #renewIfDue({ certificatePem, keyPem }: SigningAuthority): Promise<void> {
+    const { config, tls, clock, log, file } = this.#deps;
+    const ca = new X509Certificate(certificatePem);
+    const commonName = serverNameOf(config.datacenter, config.dns.domain);
+    const names = wantedNames(commonName, config.nodeName, tls.configuredCertificate);
+    const nowMs = clock.wallMs();
+    const reason = renewalReason(tls.given.renewed, { ca, names, nowMs });
+    if (reason === undefined) return;
+    const { createCertificate } = await import("../../runtime/cli/certificates.ts");
+    const { cert, key } = await createCertificate({
+      ...names,
+      commonName,
+      authority: { cert: certificatePem, key: keyPem },
+      roles: ["server", "client"],
+      days: lifetimeDays,
+      nowMs: Math.min(nowMs, Math.max(nowMs - backdateMs, Date.parse(ca.validFrom))),
+    });
+    // Peers may trust only the root above an intermediate CA.
+    const chain = ca.subject === ca.issuer ? cert : cert + certificatePem;
+    tls.useRenewed({ cert: chain, key });
+    log.info("issued a new certificate for this server", { reason });
+    // Not awaited: a hung disk must not stop renewals, and the next start can issue another.
+    file
+      ?.write(key + chain)
+      .catch((error: unknown) =>
+        log.warn("failed to store this server's certificate, which stays in use", {
+          error: messageOf(error),
+        }),
+      );
+  }
+}
+
+function renewalReason(
+  current: PresentedCertificate | undefined,
+  { ca, names, nowMs }: { readonly ca: X509Certificate; readonly names: Names; readonly nowMs: number },
+): string | undefined {
+  if (current === undefined) return "none was stored";
+  const leaf = new X509Certificate(current.cert);
+  const [fromMs, toMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
+  if (nowMs < fromMs) return "the last one is not yet valid";
+  if (nowMs >= fromMs + (toMs - fromMs) * renewalShare)
+    return "the last one is past two thirds of its lifetime";
+  if (leaf.issuer !== ca.subject || !leaf.verify(ca.publicKey)) return "the CA has changed";
+  return JSON.stringify(namesOf(leaf)) === JSON.stringify(names) ? undefined : "the names have changed";
+}
+
+/** Returns the names of `cert_file`, or else those of `tls cert create -server -node`. */
+function wantedNames(serverName: string, nodeName: string, configured: string | undefined): Names {
+  const nodeNames = /^[\w-]+(?:\.[\w-]+)*$/u.test(nodeName) ? [`${nodeName}.${serverName}`] : [];
+  const { dnsNames, ipAddresses } =
+    configured === undefined
+      ? { dnsNames: [...nodeNames, "localhost"], ipAddresses: ["127.0.0.1"] }
+      : namesOf(new X509Certificate(configured));
+  return { dnsNames: [...new Set([serverName, ...dnsNames])], ipAddresses };
+}
+
+/** Skips the names that the runtime quotes, which are no host names. */
+function namesOf({ subjectAltName }: X509Certificate): Names {
+  const entries = (subjectAltName ?? "").split(", ").filter((entry) => !entry.includes('"'));
+  const valuesOf = (prefix: string): readonly string[] =>
+    entries.filter((entry) => entry.startsWith(prefix)).map((entry) => entry.slice(prefix.length));
+  return { dnsNames: valuesOf("DNS:"), ipAddresses: valuesOf("IP Address:") };
+}
