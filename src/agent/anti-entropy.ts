@@ -46,6 +46,7 @@ import {
 import { markSynced, selectRows, sendEach, type Selection } from "./sync-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
 import { isDrainCheck } from "../domain/overrides/drain-check.ts";
+import { agentTokenRemedy } from "../domain/joining/remedies.ts";
 
 const retryFailMs = 15_000;
 /** Maximum jitter before the full sync that a new server triggers. */
@@ -350,7 +351,9 @@ export class AntiEntropy {
       if (refusal === undefined) this.#deps.log.info(done, fields);
       else {
         this.#deps.metrics.count(counter);
-        this.#deps.log.warn(blocked, { ...fields, error: refusal.message });
+        const remedy = `Run ${agentTokenRemedy(this.#node.nodeName, this.#node.datacenter)}.`;
+        const advice = counter === nodeAttempt.counter ? { suggested_action: remedy } : {};
+        this.#deps.log.warn(blocked, { ...fields, error: refusal.message, ...advice });
       }
       return true;
     } catch (error) {

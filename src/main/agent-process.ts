@@ -53,6 +53,7 @@ import { openTelemetry, type Telemetry } from "./telemetry.ts";
 import { openMetricsProxy, openUi } from "./listeners/ui.ts";
 import { features } from "../wire/gossip/features.ts";
 import { sharedQueryTimes } from "./rpc-settings.ts";
+import { checkAgentToken, withOwnFindings } from "./joining/own-findings.ts";
 
 export interface AgentProcessDeps {
   readonly host: ProcessHost;
@@ -374,13 +375,14 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
       ...createProfileRoutes(profiles, agentGuard(agent)),
       ...openMetricsProxy(() => current.config, log, allResourcesGuard(agent)),
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
-      ...createQuorumRoutes(agent, core.quorum),
-      ...createSecurityRoutes(agentGuard(agent), async () =>
-        exposureOf(
+      ...createQuorumRoutes(agent, withOwnFindings(agent, core)),
+      ...createSecurityRoutes(agentGuard(agent), async () => [
+        ...exposureOf(
           current.config,
           await hostExposure(config.dataDir, await deps.secretFiles(current.config)),
         ),
-      ),
+        ...(await checkAgentToken(agent, core)),
+      ]),
     ],
     context: {
       ...httpContext(assembly),

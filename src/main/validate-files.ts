@@ -17,6 +17,18 @@ function ipv4WildcardsOf({ addresses: { http, https, dns, grpc, grpcTls } }: Con
   );
 }
 
+/** Names the files that the stanzas read their certificates from. */
+function describeFiles({ tls }: Config, stanzas: readonly string[]): string {
+  const byStanza = { "tls.internal_rpc": tls.internalRpc, "tls.https": tls.https, "tls.grpc": tls.grpc };
+  const files = Object.entries(byStanza)
+    .filter(([stanza]) => stanzas.includes(stanza))
+    .flatMap(([, one]) =>
+      Object.entries({ cert_file: one.certFile, ca_file: one.caFile, ca_path: one.caPath }),
+    )
+    .flatMap(([key, path = ""]) => (path === "" ? [] : [`${key} = ${path}`]));
+  return files.length === 0 ? "" : ` (${[...new Set(files)].join(", ")})`;
+}
+
 export function validate(
   paths: readonly string[],
   formatName: string,
@@ -30,7 +42,7 @@ export function validate(
     ipv4Wildcards = ipv4WildcardsOf(config);
     return new OwnCertificates(config).report(systemClock.wallMs()).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
-      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? "TLS handshakes will fail: " : ""}${Fact}. ${Remedy}`;
+      const line = `${(Stanzas ?? []).join(", ")}: ${isRefused ? "TLS handshakes will fail: " : ""}${Fact}. ${Remedy}${Kind === "unreadable" ? "" : describeFiles(config, Stanzas ?? [])}`;
       if (isRefused) refusals.push(line);
       return line;
     });

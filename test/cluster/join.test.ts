@@ -59,6 +59,9 @@ test(
       ...[1, 2].map((at) => `-retry-join=127.0.0.1:${gossipPort(at)}`),
     ]);
     await awaitResponse(`${client.httpUrl}/v1/agent/self`, (text) => text.includes('"client"'));
+    await awaitResponse(`${client.httpUrl}/v1/agent/diagnose`, (text) =>
+      /join-failed.*gossip port/u.test(text),
+    );
 
     await using old = start("old", first + count, serverFlags);
     const leaderUrl = `${client.httpUrl}/v1/status/leader`;

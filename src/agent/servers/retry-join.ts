@@ -10,6 +10,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import type { Log } from "../../lib/log.ts";
 import { pause } from "../../lib/async/pause.ts";
+import { joinRemedy } from "../../domain/joining/remedies.ts";
 
 export interface RetryJoinOptions {
   /** Addresses or names with an optional port, or cloud auto-join queries. */
@@ -51,7 +52,11 @@ export async function retryJoin(
     if (triesMax !== undefined && waitedMs >= triesMax * intervalMs) throw new JoinExhaustedError();
     const pauseMs = waitedMs < intervalMs ? Math.min(backoff.nextMs(), intervalMs - waitedMs) : intervalMs;
     const retryInterval = renderGoDurationMs(pauseMs);
-    log.warn("Join cluster failed, will retry", { retry_interval: retryInterval, error: problem });
+    log.warn("Join cluster failed, will retry", {
+      retry_interval: retryInterval,
+      error: problem,
+      suggested_action: joinRemedy(problem),
+    });
     await pause(clock, pauseMs, signal);
     waitedMs += pauseMs;
   }

@@ -317,6 +317,11 @@ describe("validate", () => {
       stdout: "Configuration is valid!\n",
       stderr: "old key\n",
     });
+    expect(await run(["validate", "-strict", "-quiet", "a.json"], world)).toEqual({
+      exit: 1,
+      stdout: "",
+      stderr: "old key\nConfig validation failed: -strict allows no warnings\n",
+    });
     expect(await run(["validate", "-quiet", "a.json"], world)).toEqual({ exit: 0, stdout: "", stderr: "" });
   });
 

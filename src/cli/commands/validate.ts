@@ -14,6 +14,7 @@ valid and 1 if not. Certificates that expire soon, or that TLS peers would refus
   flags: {
     "config-format": stringFlag("Read all files in this format, regardless of their extension: hcl or json."),
     quiet: boolFlag("Print nothing if the configuration is valid."),
+    strict: boolFlag("Exit with code 1 if there is any warning."),
   },
   flagErrorLine: (message) => message,
   run: async ({ host, flags, args, out, err }) => {
@@ -25,6 +26,10 @@ valid and 1 if not. Certificates that expire soon, or that TLS peers would refus
     const verdict = await host.config.validate(args, format);
     switch (verdict.kind) {
       case "valid":
+        if (flags.strict && verdict.warnings.length > 0) {
+          for (const warning of verdict.warnings) err(warning);
+          throw new CommandFailure("Config validation failed: -strict allows no warnings");
+        }
         if (flags.quiet) return 0;
         for (const warning of verdict.warnings) err(warning);
         out("Configuration is valid!");

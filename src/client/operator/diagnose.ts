@@ -13,7 +13,7 @@ const toReport = pickOf(wireQuorum.ServerReport, {
   LastTerm: true,
 });
 const toDiagnosis = readerOf(wireQuorum.QuorumDiagnosis, {
-  Findings: { Severity: true, Fact: true, Remedy: true },
+  Findings: { Kind: true, Severity: true, Fact: true, Remedy: true },
   Servers: { Name: true, Address: true, Gossip: true, Partial: true, Report: maybe(toReport) },
   Missing: false,
 });

@@ -20,6 +20,8 @@ import { assembleGossip, type GossipDeps } from "./assemble.ts";
 import { GossipError } from "./gossip-error.ts";
 import type { GossipNodeOptions, GossipNodeDeps } from "./gossip-options.ts";
 import type { IncomingQuery, QueryResult } from "./serf-effect-runner.ts";
+import { joinRemedy } from "../../domain/joining/remedies.ts";
+import type { NameClaim } from "../core/serf/name-conflict.ts";
 
 const stopped = "the node was shut down";
 
@@ -29,6 +31,7 @@ export class GossipNode implements MemberPool {
   #listed: { readonly members: readonly Member[]; readonly servers: readonly Member[] } | undefined;
   /** Serializes joins, because `ignoreOld` applies to all joins in progress. */
   #joining: Promise<unknown> = Promise.resolve();
+  #joinProblems: readonly string[] = [];
   #leaving: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -66,6 +69,19 @@ export class GossipNode implements MemberPool {
   /** Primary encryption key; `undefined` without encryption. */
   get primaryKey(): Uint8Array | undefined {
     return this.#running.keys.keyring?.primary;
+  }
+
+  /** One error for each address that failed in the latest join. */
+  get joinProblems(): readonly string[] {
+    return this.#joinProblems;
+  }
+
+  get isShutDown(): boolean {
+    return this.#stopping !== undefined;
+  }
+
+  get nameConflict(): NameClaim | undefined {
+    return this.#running.serf.nameConflict;
   }
 
   members(): readonly Member[] {
@@ -114,7 +130,15 @@ export class GossipNode implements MemberPool {
       if (problem !== undefined) throw new GossipError(problem);
       const { joinedCount, problems } = await joiner.joinAll(addresses);
       cores.serf((serf) => serf.endJoin(ignoreOld, joinedCount));
+      this.#joinProblems = problems;
       if (joinedCount === 0 && problems.length > 0) throw new GossipError(renderMultiError(problems));
+      if (problems.length > 0 && this.members().length === 1) {
+        const error = problems.join("; ");
+        this.#deps.serfLog.warn("serf: This agent has joined only itself", {
+          error,
+          suggested_action: joinRemedy(error),
+        });
+      }
       return joinedCount;
     };
     const joining = before.then(work);

@@ -61,7 +61,7 @@ test.each([
 test.each([
   [
     unsigning,
-    /^tls.internal_rpc, tls.https, tls.grpc: TLS handshakes will fail: .*digitalSignature. Reissue/u,
+    /^tls.internal_rpc, tls.https, tls.grpc: TLS handshakes will fail: .*digitalSignature. Reissue.* \(cert_file = \S/u,
   ],
   [{ ca_file: join(folder.path, "absent") }, /absent: no such file/u],
 ])("validate only warns: %#", (files, warning) => {

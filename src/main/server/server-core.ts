@@ -18,7 +18,7 @@ import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { memoryLimitBytes } from "../../runtime/host/memory-limit.ts";
 import { afterIo } from "../../runtime/clock.ts";
 import { BootstrapExpect } from "../../server/leader/bootstrap-expect.ts";
-import { lostLogsCause } from "../../server/quorum/diagnosis.ts";
+import { leaderlessCause } from "../../server/quorum/diagnosis.ts";
 import { runsConsul, serverMembers, addressResolver } from "../../server/known-servers.ts";
 import { handOver } from "../../server/leader/hand-over.ts";
 import { LeaderAbsence } from "../../server/leader/absence.ts";
@@ -341,7 +341,7 @@ function awaitServers(
   const absence = new LeaderAbsence({
     ...shared,
     expect: config.bootstrap ? 1 : expect,
-    findCause: async () => lostLogsCause(await quorum.survey()),
+    findCause: async () => leaderlessCause(await quorum.survey()),
   });
   const write = consensus.bootstrap?.bind(consensus);
   if (expect <= 1 || write === undefined) return [absence];

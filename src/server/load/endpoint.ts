@@ -6,6 +6,7 @@ import { operatorLoad } from "../../wire/load/methods.ts";
 import { endpoint, type AnyEndpoint } from "../context.ts";
 import type { CallOneServer } from "../quorum/survey.ts";
 import { gatherLoad } from "./gather.ts";
+import { labelOfToken } from "../../state/acl/author.ts";
 
 const descriptionLengthMax = 256;
 
@@ -16,7 +17,7 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
       const describe = (accessor: string): string => {
         const token = accessor === "" ? undefined : findToken(scope, accessor);
         if (token === undefined || !authorizer.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
-        return token.Description.slice(0, descriptionLengthMax);
+        return (token.Description || labelOfToken(token)).slice(0, descriptionLengthMax);
       };
       const by = request.By ?? [];
       const members = pool.members();

@@ -80,9 +80,11 @@ export function diagnose(
   };
 }
 
-/** Returns the explanation and the remedy if lost logs prevent an election. */
-export function lostLogsCause(servers: readonly SurveyedServer[]): string | undefined {
-  const found = diagnose(servers).Findings?.find(({ Kind }) => Kind === "logs-lost");
+/** Returns the explanation and the remedy if the cause is one that gossip cannot show. */
+export function leaderlessCause(servers: readonly SurveyedServer[]): string | undefined {
+  const found = diagnose(servers).Findings?.find(
+    ({ Kind }) => Kind === "logs-lost" || Kind === "servers-unreachable",
+  );
   return found === undefined ? undefined : `${found.Fact} ${found.Remedy}`;
 }
 

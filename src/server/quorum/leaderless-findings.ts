@@ -19,7 +19,9 @@ export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[
     return [
       finding("critical", "no-response", {
         fact: "No server responds to this agent.",
-        remedy: "Start the servers. If they are running, repeat this command on one of them.",
+        remedy: servers.some(({ Gossip }) => Gossip === "alive")
+          ? "Gossip lists servers as alive. Resolve the other findings, or repeat this command on a server."
+          : "Start the servers. If they are running, repeat this command on one of them.",
       }),
     ];
   return [voters.length === 0 ? bootstrapFinding(facts) : electionFinding(facts)];
@@ -48,6 +50,14 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
         'Start a server that has its data. If there is none, stop all servers. Then run "proconsul operator recover salvage DATA-DIR" on each, ' +
         'or move their raft directories away, start them and run "proconsul snapshot restore FILE".',
     });
+  const silent = servers.filter(({ Report }) => Report === null);
+  const hasSkipped = responding.some(({ BootstrapExpect }) => BootstrapExpect === 1);
+  if (silent.length > 0 && !hasSkipped)
+    return finding("critical", "servers-unreachable", {
+      fact: `There is no Raft configuration on ${namesOf(responding)}, and no response from ${silent.map(({ Name, Error: error }) => `${Name} (${error})`).join(", ")}. A working cluster may exist there.`,
+      remedy:
+        'Run "proconsul operator diagnose" there, and restore the connection to the RPC port. Do not bootstrap or recover.',
+    });
   const candidates = servers.filter(({ ReadReplica }) => !ReadReplica);
   const expecting = candidates.filter(({ BootstrapExpect }) => BootstrapExpect > 0);
   const [expect, ...others] = new Set(expecting.map(({ BootstrapExpect }) => BootstrapExpect));
@@ -68,9 +78,9 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
       remedy:
         'Start the others. If they are running, "proconsul join ADDRESS" joins them or shows why not, such as a cloned node ID.',
     });
-  if (expect === 1 && expecting.every(({ Report }) => Report !== null))
+  if (expect === 1)
     return finding("critical", "bootstrap-skipped", {
-      fact: `${namesOf(expecting)} did not bootstrap, because its former cluster may have data.`,
+      fact: `${namesOf(expecting.filter(({ Report }) => Report !== null))} did not bootstrap, because its former cluster may have data.`,
       remedy: skippedBootstrapRemedy,
     });
   return finding("critical", "bootstrap-pending", {

@@ -131,7 +131,8 @@ function missingFinding({ responding, configuration }: ClusterFacts, server: Sur
   });
 }
 
-const tlsRemedy = "Check the expiry, CA and names of the certificates in tls.internal_rpc on both sides.";
+const tlsRemedy =
+  'Run "proconsul validate -strict CONFIG-DIR" on both sides, and check that tls.internal_rpc has the same CA on both.';
 
 /** Reports the servers that respond to this agent, but not to `from`. */
 function linkFindings({ responding }: ClusterFacts, from: RespondingServer): readonly QuorumFinding[] {

@@ -13,6 +13,7 @@ import { quoteGo } from "../../../lib/go/quote.ts";
 import { clientFlags, clientOf, clientSettings, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadToken, sourceName } from "../../data-source.ts";
+import { agentSecurity } from "../../../client/agent/security.ts";
 
 function isUse(word: string): word is AgentTokenUse {
   return Object.hasOwn(agentTokenUses, word);
@@ -74,7 +75,12 @@ TYPE selects what the agent uses the token for:
     context.out(`ACL token ${quoteGo(type)} set successfully`);
     if (token === "" || type === "recovery") return 0;
     const { tokenFile: _, ...others } = settings;
-    if (!(await isUnknown(clientOf(context, { ...others, token })))) return 0;
+    if (!(await isUnknown(clientOf(context, { ...others, token })))) {
+      const points = type === "agent" ? await agentSecurity(client).catch(() => []) : [];
+      const point = points.find(({ Name, Open }) => Name === "agent token" && Open);
+      if (point !== undefined) context.err(context.inline(`Warning: ${point.Fact}. Run ${point.Remedy}.`));
+      return 0;
+    }
     if (await isAccessor(client, token))
       context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");
     // A secondary datacenter knows its replication token only after the first round.

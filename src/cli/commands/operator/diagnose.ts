@@ -56,7 +56,11 @@ function print(
   diagnosis: Diagnosis,
 ): void {
   const { Leader, Voters, Quorum, FailureTolerance, Critical, Findings, Servers } = diagnosis;
-  if (Leader === "") out("The cluster has no leader.");
+  const mayHaveLeader =
+    Voters.length === 0 ||
+    Findings.some(({ Kind }) => Kind === "leader-unreachable") ||
+    Servers.some(({ Gossip, Report }) => Gossip === "alive" && Report === undefined);
+  if (Leader === "") out(mayHaveLeader ? "This agent finds no leader." : "The cluster has no leader.");
   else
     out(
       inline(
@@ -82,7 +86,7 @@ function print(
       Name,
       Address,
       Gossip,
-      String(Voters.includes(Name)),
+      Voters.length === 0 && Report === undefined ? "?" : String(Voters.includes(Name)),
       ...(Report === undefined
         ? ["-", "-", "-", "-", "-"]
         : [

@@ -11,6 +11,8 @@ import type { NetAddress } from "../../../lib/net.ts";
 import type { ConflictMember } from "../../../wire/gossip/serf-messages.ts";
 import type { SerfContext } from "./context.ts";
 import type { QueryListener } from "./query-tracker.ts";
+import { nameConflictRemedy } from "../../../domain/joining/remedies.ts";
+import type { SwimNode } from "../swim/delegate.ts";
 
 /** Converts `member` to the body of a conflict query response. */
 export function toConflictMember(member: Member): ConflictMember {
@@ -66,4 +68,28 @@ export class ConflictVote implements QueryListener {
     this.#context.log("warn", `minority in name conflict resolution, quiting ${votes}`);
     this.#outcome.lost();
   }
+}
+
+/** Another node's latest claim to this node's name. */
+export interface NameClaim {
+  readonly address: string;
+  /** Monotonic time. */
+  readonly atMs: number;
+}
+
+/** Logs that two nodes claim one name, and returns the claimant's address. */
+export function logConflict(
+  context: SerfContext,
+  { known, claimed }: { readonly known: SwimNode; readonly claimed: SwimNode },
+  resolves: boolean,
+): string {
+  const other = `${claimed.address.host}:${claimed.address.port}`;
+  if (known.name === context.nodeName) {
+    const fact = `Node name conflicts with another node at ${other}. Names must be unique! (Resolution enabled: ${resolves})`;
+    context.log("error", `${fact} ${nameConflictRemedy}`);
+  } else {
+    const both = `${known.address.host}:${known.address.port} and ${other}`;
+    context.log("warn", `Name conflict for '${known.name}' both ${both} are claiming`);
+  }
+  return other;
 }

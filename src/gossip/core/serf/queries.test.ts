@@ -359,7 +359,7 @@ describe("name conflicts", () => {
     pool.pass(4_000);
     expect(take(a, "shutdown")).toEqual([]);
     expect(take(a, "log").map(({ message }) => message)).toContain(
-      "serf: Node name conflicts with another node at 10.0.0.9:1. Names must be unique! (Resolution enabled: false)",
+      "serf: Node name conflicts with another node at 10.0.0.9:1. Names must be unique! (Resolution enabled: false) Give the newer agent another node_name, and restart it.",
     );
   });
 });

@@ -48,6 +48,7 @@ import { claimedMember, readTags, toMember } from "./member.ts";
 import { QueryTracker, type QueryListener, type QuerySpec } from "./query-tracker.ts";
 import type { SerfSnapshot } from "./snapshot.ts";
 import { SerfTimers } from "./timers.ts";
+import { logConflict, type NameClaim } from "./name-conflict.ts";
 
 export interface SerfStart extends SerfContextStart {
   /** At most 512 bytes when encoded. */
@@ -70,6 +71,7 @@ const tagsTooLong = `Encoded length of tags exceeds limit of ${metaBytesMax} byt
 
 /** Serf instance of one node. Not re-entrant; owned by one driver. */
 export class Serf implements SwimDelegate {
+  nameConflict: NameClaim | undefined;
   readonly #context: SerfContext;
   readonly #start: SerfStart;
   readonly #members: MemberTable;
@@ -350,16 +352,12 @@ export class Serf implements SwimDelegate {
 
   conflict(known: SwimNode, claimed: SwimNode, nowMs: MonotonicMs): void {
     this.#context.nowMs = nowMs;
-    const other = `${claimed.address.host}:${claimed.address.port}`;
-    if (known.name !== this.#context.nodeName) {
-      const both = `${known.address.host}:${known.address.port} and ${other}`;
-      return this.#context.log("warn", `Name conflict for '${known.name}' both ${both} are claiming`);
-    }
     const { resolveNameConflicts } = this.#start;
-    this.#context.log(
-      "error",
-      `Node name conflicts with another node at ${other}. Names must be unique! (Resolution enabled: ${resolveNameConflicts})`,
-    );
+    const address = logConflict(this.#context, { known, claimed }, resolveNameConflicts);
+    if (known.name !== this.#context.nodeName) return;
+    // The same ID at another address is this node before a restart.
+    if (readTags(this.#context.codec, claimed.meta)["id"] !== this.#start.tags["id"])
+      this.nameConflict = { address, atMs: nowMs };
     if (resolveNameConflicts) this.#internal.vote(known);
   }
 

@@ -1,0 +1,13 @@
+import { expect, test } from "bun:test";
+import { joinRemedy } from "./remedies.ts";
+
+test.each([
+  ["connection refused; No installed keys could decrypt the message", "keyring -list"],
+  ["Remote state is encrypted and encryption is not configured", "keyring -list"],
+  ["Encryption is configured but remote state is not encrypted", "keyring -list"],
+  ["Member 'a' part of wrong datacenter 'dc1'", "Set datacenter"],
+  ["Failed to resolve servers.example", "retry_join"],
+  ["connect: connection refused", "gossip port"],
+])("%s", (problem, remedy) => {
+  expect(joinRemedy(problem)).toContain(remedy);
+});

@@ -1,0 +1,31 @@
+/** Remedies for an agent that cannot join, shared by its log and its diagnosis. */
+
+export const nameConflictRemedy = "Give the newer agent another node_name, and restart it.";
+
+/** Matches text, because Consul's agents send these errors too. Specific causes precede network errors. */
+const joinRemedies: readonly (readonly [RegExp, string])[] = [
+  [
+    /could decrypt|encryption is (?:not )?configured/iu,
+    'The gossip keys differ. Set encrypt to the key that "proconsul keyring -list" shows on a member, if any. Then delete serf/*.keyring in this agent\'s data directory, and restart it.',
+  ],
+  [
+    /wrong datacenter/u,
+    "Set datacenter to that of the cluster and restart this agent, or join an address in its own datacenter.",
+  ],
+  [
+    /conflicting node ID/u,
+    "On the cloned machine, remove node_id from the configuration and node-id from the data directory, and restart the agent.",
+  ],
+  [/Failed to resolve|No servers to join/u, "Check the names and cloud queries in retry_join."],
+];
+
+export function joinRemedy(problem: string): string {
+  return (
+    joinRemedies.find(([pattern]) => pattern.test(problem))?.[1] ??
+    'Check that an agent runs there, and that its gossip port (by default 8301, or 8302 for the WAN) is open for TCP and UDP. "proconsul members" on a member shows the addresses.'
+  );
+}
+
+export function agentTokenRemedy(nodeName: string, datacenter: string): string {
+  return `"proconsul acl token create -node-identity=${nodeName}:${datacenter}", then "proconsul acl set-agent-token agent SECRET"`;
+}

@@ -1,0 +1,94 @@
+/** Problems of this agent's own membership, which a survey of the servers cannot show. */
+import type { Agent } from "../../agent/agent.ts";
+import { RequestTimeout } from "../../client/http/request-timeout.ts";
+import type { ExposurePoint } from "../../config/exposure.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
+import { agentTokenRemedy, joinRemedy, nameConflictRemedy } from "../../domain/joining/remedies.ts";
+import { withWarning } from "../../http/operator/denied-registrations.ts";
+import { finding } from "../../server/quorum/finding.ts";
+import type { QuorumService } from "../../server/quorum/server-quorum.ts";
+import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
+import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
+import type { AgentCore } from "../agent-core.ts";
+
+const tokenTimeoutMs = 2_000;
+/** A lasting conflict recurs with each push/pull exchange. */
+const conflictAgeMaxMs = 120_000;
+
+/** Returns the core's quorum service, with this agent's own findings in its diagnosis. */
+export function withOwnFindings(agent: Agent, core: AgentCore): QuorumService {
+  const { quorum } = core;
+  return {
+    diagnose: async () => addOwnFindings(await quorum.diagnose(), agent, core),
+    readiness: () => quorum.readiness(),
+    requestStop: (request) => quorum.requestStop(request),
+  };
+}
+
+async function addOwnFindings(
+  surveyed: QuorumDiagnosis,
+  agent: Agent,
+  core: AgentCore,
+): Promise<QuorumDiagnosis> {
+  const { nodeName } = agent.settings;
+  const { joinProblems, nameConflict, isShutDown } = core.pools.lan;
+  let diagnosis = surveyed;
+  if (
+    nameConflict !== undefined &&
+    (isShutDown || agent.clock.monotonicMs() - nameConflict.atMs < conflictAgeMaxMs)
+  ) {
+    const fact = `The node at ${nameConflict.address} has claimed this agent's name, ${nodeName}.${isShutDown ? " This agent has stopped gossiping." : ""}`;
+    diagnosis = withWarning(
+      diagnosis,
+      finding("warning", "name-conflict", { fact, remedy: nameConflictRemedy }),
+    );
+  }
+  if (diagnosis.Leader !== "") {
+    const [token] = await checkAgentToken(agent, core);
+    if (token?.isOpen !== true) return diagnosis;
+    const fact = `On this agent, ${token.fact}.`;
+    return withWarning(
+      diagnosis,
+      finding("warning", "agent-token", { fact, remedy: `Run ${token.remedy}.` }),
+    );
+  }
+  if (joinProblems.length === 0 || diagnosis.Servers?.some(({ Name }) => Name !== nodeName)) return diagnosis;
+  const failures = joinProblems.map((problem) =>
+    finding("critical", "join-failed", { fact: `${problem}.`, remedy: joinRemedy(problem) }),
+  );
+  return { ...diagnosis, Findings: [...failures, ...(diagnosis.Findings ?? [])] };
+}
+
+/** Checks that the agent token may write this node. Returns no item if it is unset, or if no server can tell. */
+export async function checkAgentToken(
+  agent: Agent,
+  { rpc, access }: AgentCore,
+): Promise<readonly ExposurePoint[]> {
+  const secret = agent.tokens.of("agent");
+  if (access === undefined || secret === "") return [];
+  const { nodeName, datacenter } = access.settings;
+  const remedy = agentTokenRemedy(nodeName, datacenter);
+  const item = (isOpen: boolean, fact: string): readonly ExposurePoint[] => [
+    { name: "agent token", title: "agent token", isOpen, fact, remedy },
+  ];
+  const unknown = item(true, "the agent token is unknown to the servers");
+  using timeout = new RequestTimeout(agent.clock, new AbortController().signal, tokenTimeoutMs);
+  try {
+    // Without a server's response, the authorizer would reflect only the down policy.
+    const request = { Datacenter: datacenter, Token: secret, TokenID: secret, TokenIDType: "secret" };
+    const { Token } = await rpc.call(
+      aclTokenRead,
+      { ...aclTokenRead.request.zero, ...request },
+      timeout.signal,
+    );
+    if (Token === null) return unknown;
+    const mayWrite = (await access.authorizer(secret)).may("node:write", nodeName);
+    return item(
+      !mayWrite,
+      `the agent token ${mayWrite ? "has" : "lacks"} node:write on ${nodeName} in the datacenter ${datacenter}`,
+    );
+  } catch (error) {
+    return hasCode(error, codes.aclNotFound) ? unknown : [];
+  }
+}
