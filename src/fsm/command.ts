@@ -48,6 +48,7 @@ export const commandType = {
   leaderAnnouncement: 53,
   stateCheckpoint: 52,
   override: 51,
+  invitation: 50,
 } as const;
 
 /** Result of a command whose type is known but whose content is not supported. It had no effect. */

@@ -38,6 +38,7 @@ import { mirrorCommand } from "./mirrors/command.ts";
 import { advanceCommand } from "./queues/advance-command.ts";
 import { queueCommand } from "./queues/command.ts";
 import { overrideCommand } from "./overrides/command.ts";
+import { invitationCommand } from "./joining/command.ts";
 
 const commands: readonly AnyCommand[] = [
   registerCommand,
@@ -56,6 +57,7 @@ const commands: readonly AnyCommand[] = [
   advanceCommand,
   mirrorCommand,
   overrideCommand,
+  invitationCommand,
   autopilotCommand,
   systemMetadataCommand,
   federationCommand,

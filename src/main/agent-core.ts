@@ -11,6 +11,7 @@ import type { OutageSource } from "../ports/server-outage.ts";
 import type { AdmitRequest, Rpc } from "../wire/rpc/method.ts";
 import type { AgentPools } from "./agent-host.ts";
 import type { GatherLoad } from "../wire/load/methods.ts";
+import type { AuditLog } from "../ports/audit.ts";
 
 export interface FirstElection {
   /** Called when the agent's listeners are open. */
@@ -45,6 +46,8 @@ export interface AgentCore {
   readonly peerStreams?: PeerStreamAcceptor;
   /** Present on a sole voter that has deferred its election. */
   readonly firstElection?: FirstElection;
+  /** Lets a server audit the uses of invitations. */
+  readonly attachAudit?: (audit: AuditLog) => void;
   /** Returns the number of servers available for RPCs. */
   knownServers(): number;
   /** Applies reloadable settings: RPC limits and timeouts, and the snapshot schedule. */

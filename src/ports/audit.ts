@@ -3,7 +3,7 @@ import { ProconsulError } from "../lib/errors.ts";
 
 /** A request to audit. Only `secret` may contain a secret. */
 export interface AuditedRequest {
-  readonly type: "HTTPEvent" | "GRPCEvent";
+  readonly type: "HTTPEvent" | "GRPCEvent" | "RPCEvent";
   /** The HTTP method, or the name of the gRPC method. */
   readonly operation: string;
   readonly endpoint: string;

@@ -28,6 +28,8 @@ import { enforce } from "../acl/declared-checks.ts";
 import type { OpenMirrorSource } from "../ports/mirror-source.ts";
 import { requireRoom } from "./space/admission.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
+import type { JoiningHost } from "../ports/joining.ts";
+import type { SurveyedServer } from "../wire/structs/quorum.ts";
 
 /** Settings that endpoints depend on. */
 export interface ServerSettings extends IntentionSettings {
@@ -92,6 +94,10 @@ export interface ServerContext extends RequestState {
   readonly prepareToLead?: (cause: { readonly isRestored: boolean }) => Promise<void>;
   /** The Connect CA; absent if the service mesh is disabled. */
   readonly authority?: CaService;
+  /** Absent without an RPC port. */
+  readonly joining?: JoiningHost | undefined;
+  /** Asks all servers for their reports. Never rejects. */
+  readonly survey?: () => Promise<readonly SurveyedServer[]>;
   /** Cluster peering; absent if `peering.enabled` is off. */
   readonly peering?: PeeringDeps;
   /** Reaches the sources of mirrors; absent on a host without a network. */

@@ -67,6 +67,7 @@ const ownMethods = new Set([
   "Queue.Status",
   "Queue.DeadLetters",
   "Queue.RestoreStatus",
+  ...["Create", "List", "Revoke", "Redeem"].map((name) => `Invitation.${name}`),
   "Override.List",
   "Override.Apply",
   "Override.ApplyNode",

@@ -42,6 +42,7 @@ import { coordinationEndpoints } from "./locks/endpoints.ts";
 import { mirrorEndpoints } from "./mirrors/endpoints.ts";
 import { queueEndpoints } from "./queues/endpoints.ts";
 import { overrideEndpoints } from "./overrides/endpoints.ts";
+import { invitationEndpoints } from "./joining/endpoints.ts";
 
 /** Call it once for each server, because some endpoints hold state. */
 export function serverEndpoints(): readonly AnyEndpoint[] {
@@ -72,6 +73,7 @@ export function serverEndpoints(): readonly AnyEndpoint[] {
     ...queueEndpoints,
     ...mirrorEndpoints,
     ...overrideEndpoints,
+    ...invitationEndpoints,
     ...serviceTopologyEndpoints,
     ...operatorEndpoints,
     ...peeringExchangeEndpoints,

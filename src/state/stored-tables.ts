@@ -9,6 +9,7 @@ import { mirrors } from "./mirrors/mirrors.ts";
 import { queueSettings } from "./queues/settings.ts";
 import { features } from "../wire/gossip/features.ts";
 import { overrides } from "./overrides/table.ts";
+import { invitations, invitationUses } from "./joining/invitations.ts";
 
 /** In snapshot order. A new table goes last. Consul's other tables have fixed places in `fsm/state-machine.ts`. */
 export const storedTables: readonly AnyTable[] = [
@@ -18,6 +19,8 @@ export const storedTables: readonly AnyTable[] = [
   anyTable(mirrors),
   anyTable(queueSettings),
   anyTable(overrides),
+  anyTable(invitations),
+  anyTable(invitationUses),
 ];
 
 /** Describes the tables and groups that Consul lacks and that have rows in any namespace. */

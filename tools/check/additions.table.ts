@@ -4,6 +4,7 @@ import type { AdditionImports } from "./additions.ts";
 export const additionImports: AdditionImports = {
   "fsm/catalog/catalog-commands.ts": ["wire/structs/activity/records.ts"],
   "fsm/fsm.ts": ["state/kv/revisions.ts", "state/locks/handover.ts", "state/locks/lock-delays.ts"],
+  "fsm/joining/command.ts": ["state/activity/record.ts"],
   "fsm/kv/key-command.ts": ["state/kv/history.ts"],
   "fsm/namespaces/envelopes.ts": ["state/overrides/table.ts"],
   "fsm/namespaces/namespace-command.ts": ["state/overrides/table.ts", "state/queues/settings.ts"],

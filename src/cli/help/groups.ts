@@ -47,6 +47,10 @@ const groups: Readonly<Record<string, Group>> = {
     $ {program} catalog nodes
     $ {program} catalog services`,
   },
+  cluster: {
+    tail: withArgs,
+    about: "Creates a cluster with TLS, gossip encryption and ACLs, and adds machines to it by invitation.",
+  },
   config: {
     tail: withArgs,
     about: "Config entries hold centralized configuration for services and the service mesh.",

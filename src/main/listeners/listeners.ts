@@ -51,7 +51,10 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
   };
   try {
     const audit = await openAudit(config, { log, metrics: deps.metrics, identify: accessorOf(agent) });
-    if (audit !== undefined) opened.push(audit);
+    if (audit !== undefined) {
+      opened.push(audit);
+      core.attachAudit?.(audit);
+    }
     const dns = await openDns({
       config,
       rpc: core.rpc,

@@ -67,7 +67,7 @@ export function openRpcPort(
         : {
             tls,
             insecureService: limitedService(
-              insecureRpcService({ config, rpc: service, tls }, introduce(tls)),
+              insecureRpcService({ config, rpc: service, tls, lan, clock }, introduce(tls)),
               limiter,
             ),
           }),

@@ -58,6 +58,7 @@ import { watchStorage } from "./storage-watch.ts";
 import { openRpcPort } from "./rpc-port.ts";
 import { features, ownFeatureLevel } from "../../wire/gossip/features.ts";
 import { originHeader } from "../../rpc/origins.ts";
+import { joiningHost } from "../joining/admission.ts";
 
 export interface ServerCoreDeps extends PoolDeps, Pick<ServerDeps, "defersElection" | "retention"> {
   /** See `ServerDeps`. */
@@ -120,8 +121,10 @@ async function assemble(
   const datacenters = remoteDatacenters(deps, { pool, grpc, timeouts }, wan);
   const leaderId = (): string | undefined => running.consensus.status().leaderId;
   const forwarder = new LeaderForwarder({ pool, grpc, timeouts, clock, leaderId });
+  const joining = joiningHost(deps);
   const running: RunningServer = await startServer({
     ...deps,
+    joining,
     cluster: {
       pool: deps.host?.pool(lan) ?? lan,
       ...(wan && { wan: { pool: wan, coordinateOf: (name: string) => wan.coordinateOf(name) } }),
@@ -155,6 +158,7 @@ async function assemble(
     admission: { admit: limiter.admit, rpc: service },
     ...(access === undefined ? {} : { access }),
     ownSecret: secret,
+    attachAudit: joining.attachAudit,
     snapshots,
     pools: { lan, wan },
     consensus: running.consensus,

@@ -28,6 +28,7 @@ import type { ClusterMembership } from "../../server/leader/autopilot/autopilot.
 import type { RaftStats } from "../../wire/rpc/status-methods.ts";
 import type { OpenMirrorSource } from "../../ports/mirror-source.ts";
 import type { OwnCertificates } from "../certificates/own-certificates.ts";
+import type { JoiningHost } from "../../ports/joining.ts";
 
 export interface ServerDeps {
   readonly config: Config;
@@ -40,6 +41,7 @@ export interface ServerDeps {
   /** The agent's budget for retained reads. Default: one of the server's own. */
   readonly retention?: Retention;
   readonly tokens: AgentTokens;
+  readonly joining?: JoiningHost;
   readonly ownCertificates?: OwnCertificates;
   /** Access to the gossip pools and other servers. Absent for a standalone server. */
   readonly cluster?: ServerCluster;

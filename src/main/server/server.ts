@@ -109,6 +109,8 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     pool,
     coordinates,
     mirrorSources: mirrorSourcesOf(deps),
+    joining: deps.joining,
+    survey: () => quorum.survey(),
     ...accessible,
     prepareToLead: (cause) => recordLeadership(context, timeSync, cause).then(() => access.start()),
     ...(remoteDatacenter === undefined ? {} : { remoteDatacenter }),

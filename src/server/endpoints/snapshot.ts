@@ -30,6 +30,7 @@ import type { Log } from "../../lib/log.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { planRestore, type RestorePlan } from "../quorum/lost-indexes.ts";
+import { withoutInvitations } from "../joining/restore.ts";
 
 const voterSuffrage = 0;
 const nonvoterSuffrage = 1;
@@ -120,7 +121,8 @@ export class Snapshots {
     await this.#authorize(target);
     const cluster = () => ({ store, lastIndex: consensus.status().lastIndex });
     // Only the callback refers to the unpacked state, which can be freed once the plan has its own copy.
-    const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state }) => {
+    const plan = readFullArchive(tools, archive, unpackedBytesMax).then(async ({ meta, state: saved }) => {
+      const state = await clock.slicer.run(withoutInvitations(saved));
       if (leader === undefined)
         return clock.slicer.run(planRestore(cluster, { state, index: meta.Index }, target));
       await clock.slicer.run(stateMachine(new StateStore()).prepare(state, check));

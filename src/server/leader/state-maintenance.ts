@@ -29,6 +29,7 @@ import { historyShrinking } from "../namespaces/history-shrinking.ts";
 import { mirrorRoutine } from "../mirrors/routine.ts";
 import { itemDelays } from "../queues/delays.ts";
 import { overrideExpiry } from "../overrides/expiry.ts";
+import { invitationReaper } from "../joining/reaper.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -53,6 +54,7 @@ export class StateMaintenance {
   readonly #migration: LeaderRoutine;
   readonly #release: LeaderRoutine;
   readonly #removal: LeaderRoutine;
+  readonly #invitations: Routine;
   readonly #steps: LeaderRoutine;
   readonly #recording: LeaderRoutine;
 
@@ -65,6 +67,7 @@ export class StateMaintenance {
     this.#migration = intentionMigration(context, log);
     this.#release = virtualIpRelease(context, log);
     this.#removal = namespaceRemoval(context, log);
+    this.#invitations = invitationReaper(deps.context, deps.log);
     this.#steps = clockSteps(context, deps);
     this.#recording = healthRecording(context, log);
   }
@@ -76,6 +79,7 @@ export class StateMaintenance {
     this.#release.start();
     this.#removal.start();
     this.#steps.start();
+    this.#invitations.start();
     this.#recording.start();
     const { context, log } = this.#deps;
     await endLegacyRules(context);
@@ -95,6 +99,7 @@ export class StateMaintenance {
     this.#release.stop();
     this.#removal.stop();
     this.#steps.stop();
+    this.#invitations.stop();
     this.#recording.stop();
     this.#deps.gc.stop();
   }

@@ -35,6 +35,7 @@ import {
 } from "./survey.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { ReplicationGuard } from "../federation/guard/guard.ts";
+import type { JoiningHost } from "../../ports/joining.ts";
 
 /** Quorum operations of an agent. They need no leader, and never reject. */
 export interface QuorumService {
@@ -49,6 +50,7 @@ export interface ServerQuorumDeps extends SurveyDeps {
   readonly store: Scope;
   readonly expiryClock: ExpiryClock;
   readonly log: Log;
+  readonly joining?: JoiningHost | undefined;
   readonly replicationGuard?: ReplicationGuard;
   /** Lists the snapshots of overwritten committed entries. Never rejects. */
   readonly lostWrites?: () => Promise<readonly string[]>;
@@ -160,6 +162,7 @@ export class ServerQuorum implements QuorumService {
       Repairing: status.repairFromIndex !== undefined,
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,
+      HasCAKey: this.#deps.joining?.caHash() !== undefined,
       WasOverdue: this.#deps.clock.monotonicMs() < this.#overdueUntilMs,
       ClockOffsetMs: this.#deps.expiryClock.wallOffsetMs(this.#deps.clock) ?? null,
       ...this.#interlock.announced,

@@ -2,20 +2,24 @@ import * as codes from "../../domain/errors/codes.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
 import { endpoint } from "../context.ts";
-import { rollbackObstacles } from "./obstacles.ts";
+import { rollbackObstacles, settingObstacles } from "./obstacles.ts";
 import { releaseLevels } from "../../wire/gossip/features.ts";
 
 const listedMax = 1_000;
 
 export const rollbackEndpoint = endpoint({
   method: operatorCheckRollback,
-  handle: async ({ consensus, pool, clock, rollbackRequests }, { To }, { scope }) => {
+  handle: async ({ consensus, pool, clock, rollbackRequests, survey }, { To }, { scope }) => {
     const level = releaseLevels.get(To || "consul");
     if (level === undefined)
       throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
+    const servers = (await survey?.()) ?? [];
     await consensus.barrier();
     rollbackRequests.add(scope, level, clock.monotonicMs());
-    const all = [...rollbackObstacles({ consensus, pool, store: scope }, level)];
+    const all = [
+      ...settingObstacles(servers, level),
+      ...rollbackObstacles({ consensus, pool, store: scope }, level),
+    ];
     return { Possible: all.length === 0, Obstacles: all.slice(0, listedMax), Total: all.length };
   },
 });

@@ -4,7 +4,7 @@ import type { MemberPool } from "../../ports/members.ts";
 import { namespaces } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
-import type { RollbackObstacle, ServerReport } from "../../wire/structs/quorum.ts";
+import type { RollbackObstacle, ServerReport, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { serverMembers, type ServerMember } from "../known-servers.ts";
 import { loggedAdditions, storedAdditions } from "../stored-additions.ts";
 import { addedTablesInUse } from "../../state/stored-tables.ts";
@@ -36,6 +36,22 @@ export function* rollbackObstacles(cluster: Cluster, serverLevel: number): Itera
   }
 }
 
+/** Lists the settings with which a server of a feature level would not start. */
+export function settingObstacles(
+  servers: readonly SurveyedServer[],
+  serverLevel: number,
+): readonly RollbackObstacle[] {
+  if (serverLevel >= features.invitations.level) return [];
+  return servers
+    .filter(({ Report }) => Report?.HasCAKey === true)
+    .map(({ Name }) => ({
+      Kind: "the setting tls.internal_rpc.ca_key_file",
+      Fact: `server ${Name} sets tls.internal_rpc.ca_key_file`,
+      Remedy:
+        'Run "proconsul tls cert create -server" with that key, replace the setting with cert_file and key_file, and restart the server.',
+    }));
+}
+
 /** Lists the live servers that a leader keeps out. Names no stored object, because a report needs no token. */
 export function refusedServers(cluster: Cluster): ServerReport["Refused"] {
   const { role, servers } = cluster.consensus.status();
@@ -59,7 +75,7 @@ export function compactionProblem(cluster: Cluster, level: number): string | und
     (level <= features.namespaces.level && namespaces.scan(store).size > 0) ||
     addedTablesInUse(store).some((added) => level <= added.level)
   )
-    return "The servers compact their logs once no namespace, fair lock, barrier, mirror, override, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
+    return "The servers compact their logs once no namespace, fair lock, barrier, mirror, override, invitation, queue setting, delayed or stalled item or dead letter remains that the release lacks.";
   // Any server can read an external log. An older one has skipped the commands, and keeps that state until it stops.
   const [older] = serversFormQuorum(consensus.status()) ? [] : liveServersBelow(pool, level);
   if (older !== undefined)

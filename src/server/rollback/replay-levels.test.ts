@@ -25,6 +25,8 @@ import { features } from "../../wire/gossip/features.ts";
 import { overrideCommand } from "../../fsm/overrides/command.ts";
 import { OverrideCommand } from "../../wire/overrides/structs.ts";
 import { completeCommand } from "../../ports/consensus.ts";
+import { invitationCommand } from "../../fsm/joining/command.ts";
+import { InvitationCommand } from "../../wire/joining/invitations.ts";
 
 type Feature = keyof typeof features;
 
@@ -90,6 +92,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   mirrors: [Uint8Array.of(mirrorCommand.type, emptyMap)],
   sourceRestores: [encodeCommand(mirrorCommand, MirrorCommand.make({ Op: "feeds", Time: 1 }))],
   queueStalls: [encodeCommand(queueCommand, QueueRequest.make({ Op: "configure", MaxStalls: 1 }))],
+  invitations: [encodeCommand(invitationCommand, InvitationCommand.make({ Op: "delete" }))],
   overrides: [encodeCommand(overrideCommand, OverrideCommand.make({ Op: "expire" }))],
   queueAdvances: [Uint8Array.of(advanceCommand.type, emptyMap)],
   queues: [

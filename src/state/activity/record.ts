@@ -101,6 +101,15 @@ export function recordOverride(
   scope.logChange({ table: "activity", key: `${Node}/${ServiceID}`, before: undefined, after });
 }
 
+/** Records the use of an invitation, in the form of a node's override. */
+export function recordJoin(
+  scope: Scope,
+  Node: string,
+  event: Pick<ActivityEntry, "Index" | "Stamp"> & { readonly note: string },
+): void {
+  recordOverride(scope, { Node, ServiceID: "", ServiceName: "" }, { ...event, Operation: "join" });
+}
+
 /** An undecodable entry must not fail the command that replaces it. */
 function fieldsOf(row: StoredConfigEntry): object {
   try {

@@ -35,6 +35,7 @@ import { loadApi } from "./load.ts";
 import { mirrorApi } from "./mirrors.ts";
 import { queueApi } from "./queues.ts";
 import { overrideApi } from "./overrides.ts";
+import { invitationApi } from "./joining.ts";
 
 export const openApiArea = area(
   "OpenAPI",
@@ -64,6 +65,7 @@ const table = [
   agentCheckApi,
   leaseApi,
   overrideApi,
+  invitationApi,
   externalCheckApi,
   catalogApi,
   healthApi,

@@ -75,6 +75,7 @@ export const features = {
   queueStalls:        { level: 12, audience: "servers",      unknownPeers: "block", marker: "queue-claim",       text: "An uncounted claim" },
   queueAdvances:      { level: 13, audience: "servers",      unknownPeers: "block", marker: "queue-advance",     text: codes.queuesUnsupported.text },
   overrides:          { level: 13, audience: "until-logged", unknownPeers: "block", marker: "override",          text: "A drain or weight override" },
+  invitations:        { level: 14, audience: "servers",      unknownPeers: "block", marker: "invitation",        text: "An invitation" },
 } as const satisfies Record<string, Feature<string>>;
 
 export type LoggedFeature = Extract<(typeof features)[keyof typeof features], { marker: string }>["marker"];

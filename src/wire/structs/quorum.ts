@@ -62,6 +62,7 @@ export const ServerReport = struct("ServerReport", {
   LostWrites: list(str),
   Mismatches: list(DataComparison),
   Certificates: list(ReportedCertificate),
+  HasCAKey: bool,
   WasOverdue: bool,
   ClockOffsetMs: ptr(int),
   Stop: str,

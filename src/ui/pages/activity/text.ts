@@ -96,6 +96,7 @@ export const eventText = messages({
     undrain: "Drain ended",
     weight: "Weight set",
     unweight: "Weight reset",
+    join: "Joined",
   },
   zh: {
     "health critical": "检查异常",
@@ -122,5 +123,6 @@ export const eventText = messages({
     undrain: "摘流已结束",
     weight: "权重已设置",
     unweight: "权重已重置",
+    join: "已加入",
   },
 });

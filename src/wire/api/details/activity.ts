@@ -10,6 +10,7 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 | \`leader\` | the server | \`elect\`, or \`restore\` for a restored snapshot | read on the node |
 
 * An update of an entry, an instance or a node names the changed \`Fields\`.
+* The use of an invitation is a \`join\` of a node, with the role and the ID in \`Output\`. Its author is the inviter.
 * An override of an instance or node is a \`drain\`, \`undrain\`, \`weight\` or \`unweight\`, with its reason in \`Output\`.
 * Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.

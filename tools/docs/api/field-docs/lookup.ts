@@ -17,6 +17,7 @@ import { load } from "./load.ts";
 import { quorum } from "./quorum.ts";
 import { queues } from "./queues.ts";
 import { overrides } from "./overrides.ts";
+import { joining } from "./joining.ts";
 
 const docs = new Map<string, string>();
 const suffixes = new Set<string>();
@@ -34,6 +35,7 @@ for (const section of [
   mirrors,
   queues,
   overrides,
+  joining,
 ]
   .join("")
   .split("\n[")

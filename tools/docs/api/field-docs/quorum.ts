@@ -45,6 +45,7 @@ Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
 DiskShort: True while the server lives on its reserve of disk space.
+HasCAKey: True if the server has the CA's key, and so renews its own certificate.
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
 Mismatches: Raft peers whose data differs from that of this server.

@@ -36,7 +36,7 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
 /** The other commands, by the reason, which continues "it". */
 export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
   "prints secrets": names(
-    "acl auth-method read, acl token list, acl token read, connect ca get-config, keyring",
+    "acl auth-method read, acl token list, acl token read, cluster invite, connect ca get-config, keyring",
   ),
   "does not end by itself, or runs a program": names(
     `agent, barrier, connect envoy, connect envoy pipe-bootstrap, connect proxy, exec, lock, monitor, queue run,

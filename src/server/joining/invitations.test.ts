@@ -1,0 +1,156 @@
+import { expect, test } from "bun:test";
+import { stateMachine } from "../../fsm/state-machine.ts";
+import { must } from "../../lib/assert.ts";
+import { completeWork } from "../../lib/async/sliced-work.ts";
+import { silentLog } from "../../lib/log.ts";
+import { AuditError, type AuditLog } from "../../ports/audit.ts";
+import type { JoiningHost } from "../../ports/joining.ts";
+import { until } from "../../runtime/testing/until.ts";
+import { aclTokens } from "../../state/acl/tables.ts";
+import { invitations, invitationUses } from "../../state/joining/invitations.ts";
+import { parseInvitation } from "../../wire/joining/invitation-text.ts";
+import { invitationCreate, invitationRedeem, invitationRevoke } from "../../wire/joining/invitations.ts";
+import { JoinRequest } from "../../wire/joining/structs.ts";
+import { AclWorld, rootSecret } from "../acl/testing/kit.ts";
+import type { RootContext } from "../context.ts";
+import { rollbackObstacles } from "../rollback/obstacles.ts";
+import { Server } from "../server.ts";
+import { testPool } from "../testing/kit.ts";
+import { invitationEndpoints } from "./endpoints.ts";
+import { invitationReaper } from "./reaper.ts";
+import { withoutInvitations } from "./restore.ts";
+
+const joining: JoiningHost = {
+  domain: "consul",
+  signsClients: true,
+  caHash: () => "a".repeat(64),
+  auditLog: () => undefined,
+};
+const root = { Datacenter: "dc1", Token: rootSecret };
+
+async function open(more: Partial<RootContext> = {}) {
+  const { context, store, clock, maintenance } = new AclWorld({ joining, ...more });
+  const server = new Server(context, invitationEndpoints);
+  await maintenance.start();
+  const invite = async (terms: object = {}) => {
+    const issued = await server.call(invitationCreate, {
+      ...invitationCreate.request.zero,
+      ...root,
+      ...terms,
+    });
+    const { id: ID, secret: Secret, role: Role } = must(parseInvitation(issued.Invitation), "it parses");
+    const request = JoinRequest.make({
+      Datacenter: "dc1",
+      ID,
+      Secret,
+      Role,
+      Node: "web",
+      MachineKey: "k".repeat(32),
+    });
+    return {
+      Secret,
+      join: (fields: Partial<JoinRequest> = {}) => server.call(invitationRedeem, { ...request, ...fields }),
+      revoke: () => server.call(invitationRevoke, { ...root, ID }),
+    };
+  };
+  return { context, store, clock, invite, lastIndex: () => context.consensus.status().lastIndex };
+}
+
+test("a use is one log entry, and only the same machine can repeat it", async () => {
+  const { invite, lastIndex, context } = await open();
+  const { join } = await invite();
+  const before = lastIndex();
+  const tokens = await join();
+  expect(await join()).toEqual(tokens);
+  await expect(join({ MachineKey: "x".repeat(32) })).rejects.toThrow("used up");
+  await expect(join({ Node: "db" })).rejects.toThrow("used up");
+  expect(lastIndex()).toBe(before + 1);
+  const agent = await context.access?.authorizer(tokens.AgentToken);
+  const dns = await context.access?.authorizer(tokens.DNSToken);
+  expect([agent?.may("node:write", "web"), dns?.may("node:read", "db")]).toEqual([true, true]);
+  expect([agent?.may("node:write", "db"), dns?.may("node:write", "web")]).toEqual([false, false]);
+});
+
+test.each<[Partial<JoinRequest>, string]>([
+  [{ Secret: "" }, "unknown"],
+  [{ ID: "0".repeat(12) }, "unknown"],
+  [{ Role: "server" }, "is for a client"],
+  [{ Node: "server-1" }, "is taken"],
+  [{ Node: 'a"b' }, "a node name has"],
+  [{ MachineKey: "" }, "key must have"],
+])("refuses %j without a write", async (fields, reason) => {
+  const { invite, lastIndex } = await open();
+  const { join } = await invite();
+  const before = lastIndex();
+  await expect(join(fields)).rejects.toThrow(reason);
+  expect(lastIndex()).toBe(before);
+});
+
+test("only an invitation for a name takes it over", async () => {
+  const { invite } = await open();
+  await (await invite()).join();
+  await expect((await invite()).join()).rejects.toThrow("is taken");
+  for (const Node of ["web", "server-1"]) {
+    const { join } = await invite({ Node });
+    await expect(join({ Node: "db" })).rejects.toThrow("is for the node");
+    await join({ Node });
+  }
+});
+
+test("revoked and expired invitations refuse a repeat, and leave no rows", async () => {
+  const { invite, clock, context, store } = await open();
+  const [revoked, expired] = [await invite(), await invite()];
+  await revoked.join();
+  await expired.join({ Node: "db" });
+  await revoked.revoke();
+  await expect(revoked.join()).rejects.toThrow("revoked");
+  expect([...rollbackObstacles(context, 13)].map(({ Kind }) => Kind)).toContain("invitations");
+  await clock.advance(3_600_000);
+  await expect(expired.join({ Node: "db" })).rejects.toThrow("has expired");
+  const reaper = invitationReaper(context, silentLog);
+  reaper.start();
+  await until("the reaper", () => invitations.all(store).length + invitationUses.all(store).length === 0);
+  reaper.stop();
+  expect([...rollbackObstacles(context, 13)].map(({ Kind }) => Kind)).toEqual([
+    "invitation commands in the log",
+  ]);
+});
+
+test("a snapshot holds invitations without their secrets, and a restore keeps only the tokens", async () => {
+  const { invite, context, store } = await open();
+  const { join, Secret } = await invite();
+  const tokens = await join();
+  const state = Buffer.concat([...stateMachine(store).snapshot()]);
+  expect(state.includes(Secret)).toBe(false);
+  await context.consensus.restore(state, 0);
+  expect(await join()).toEqual(tokens);
+  await context.consensus.restore(completeWork(withoutInvitations(state)), 0);
+  await expect(join()).rejects.toThrow("revoked");
+  expect(aclTokens.byAlias(store, tokens.AgentToken)?.Name).toBe("agent-web");
+});
+
+test("an enforced audit log that fails spends no use", async () => {
+  const audit: AuditLog = {
+    wants: () => true,
+    begin: () => ({ admitted: Promise.reject(new AuditError("disk full")), end: () => undefined }),
+  };
+  const { invite, store } = await open({ joining: { ...joining, auditLog: () => audit } });
+  await expect((await invite()).join()).rejects.toThrow("disk full");
+  expect(invitations.all(store)).toMatchObject([{ Used: 0 }]);
+});
+
+const older = testPool
+  .members()
+  .map((one) => ({ ...one, name: "older", tags: { ...one.tags, ft_proconsul: "13" } }));
+
+test.each<[string, object, Partial<RootContext>]>([
+  ["older", {}, { pool: { ...testPool, members: () => [...testPool.members(), ...older] } }],
+  ["ca_key_file", {}, { joining: undefined }],
+  ["allow_tls", {}, { joining: { ...joining, signsClients: false } }],
+  ["Permission denied", { Token: "" }, {}],
+  ["the TTL must", { TTL: -1 }, {}],
+  ["the uses must", { Uses: 10_001 }, {}],
+  ["has one use", { Uses: 2, Node: "web" }, {}],
+])("refuses to invite: %s", async (reason, terms, more) => {
+  await expect((await open(more)).invite(terms)).rejects.toThrow(reason);
+});

@@ -1,0 +1,22 @@
+import { invitationCommand } from "../../fsm/joining/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
+import { invitations } from "../../state/joining/invitations.ts";
+import { InvitationCommand } from "../../wire/joining/invitations.ts";
+import type { RootContext } from "../context.ts";
+import { leaderController } from "../leader/controller.ts";
+import type { LeaderRoutine } from "../leader/leader-routine.ts";
+
+/** Deletes expired invitations. Runs on the leader. They expire by its wall clock, as tokens do. */
+export function invitationReaper(context: RootContext, log: Log): LeaderRoutine {
+  return leaderController(context, {
+    intervalMs: 60_000,
+    settle: async (scope, signal) => {
+      for (const { ID, ExpiresAt } of invitations.all(scope))
+        if (ExpiresAt <= context.clock.wallMs() && !signal.aborted)
+          await propose(context.consensus, invitationCommand, InvitationCommand.make({ Op: "delete", ID }));
+    },
+    failed: (error) => log.warn("failed to delete expired invitations", { error: messageOf(error) }),
+  });
+}

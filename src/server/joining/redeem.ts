@@ -1,0 +1,182 @@
+/** `Invitation.Redeem`: exchanges a use of an invitation for a node's tokens. */
+import { tokenHash } from "../../acl/hashes.ts";
+import * as codes from "../../domain/errors/codes.ts";
+import { invitationCommand } from "../../fsm/joining/command.ts";
+import { propose } from "../../fsm/propose.ts";
+import { isSameSecret } from "../../lib/bytes/same-secret.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { AuditTrail } from "../../ports/audit.ts";
+import { aclTokens } from "../../state/acl/tables.ts";
+import { getNodeById } from "../../state/catalog/tables.ts";
+import {
+  findRepeatedUse,
+  invitations,
+  newUseProblem,
+  takenNameText,
+  unknownInvitationText,
+  type JoinAttempt,
+} from "../../state/joining/invitations.ts";
+import { foldName } from "../../state/store/fold-name.ts";
+import { Refusal } from "../../state/store/refusal.ts";
+import {
+  InvitationCommand,
+  invitationRedeem,
+  type NodeTokens,
+  type StoredInvitation,
+} from "../../wire/joining/invitations.ts";
+import { clusterJoin } from "../../wire/joining/methods.ts";
+import type { JoinRequest } from "../../wire/joining/structs.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { exactOfMs } from "../../wire/schema/time.ts";
+import { AclTemplatedPolicy, AclToken } from "../../wire/structs/acl.ts";
+import { freshId, isPrimary, isUuid } from "../acl/common.ts";
+import { normalizeTemplatedPolicies } from "../acl/templated-policies.ts";
+import { isInUse } from "../acl/token-writer.ts";
+import { changeStamp } from "../change-stamp.ts";
+import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
+import { hashSecret } from "./secrets.ts";
+
+export const redeemEndpoint: AnyEndpoint = endpoint({
+  method: invitationRedeem,
+  ignoresToken: () => true,
+  // Malformed fields never reach the audit log.
+  validate: (_server, { ID, Role, Node, MachineKey }) => {
+    if (!/^[\da-f]{12}$/u.test(ID) || !["client", "server"].includes(Role))
+      throw joinRefusal(unknownInvitationText);
+    if (MachineKey.length < 32 || MachineKey.length > 256)
+      throw joinRefusal("the machine's key must have 32 to 256 characters");
+    const problem = nodeNameProblem(Node);
+    if (problem !== undefined) throw joinRefusal(problem);
+  },
+  handle: async (server, request, { scope, job }) => {
+    const trail = beginAudit(server, request, job.address);
+    try {
+      await trail?.admitted;
+      const tokens = await redeem({ server, scope }, request);
+      trail?.end("200", undefined);
+      return tokens;
+    } catch (error) {
+      trail?.end(error instanceof JoinRefusal ? "403" : "500", messageOf(error));
+      throw error;
+    }
+  },
+});
+
+class JoinRefusal extends RpcError {}
+
+export function joinRefusal(reason: string): RpcError {
+  return new JoinRefusal(`${codes.joinRefused.text}: ${reason}`);
+}
+
+/** The name becomes a node identity, and part of a token's name. */
+export function nodeNameProblem(name: string): string | undefined {
+  return /^[a-z\d](?:[a-z\d_-]{0,126}[a-z\d])?$/u.test(name)
+    ? undefined
+    : 'a node name has up to 128 lower-case letters and digits, with "-" and "_" between them; set one with -node';
+}
+
+function beginAudit(
+  { joining }: ServerContext,
+  { ID, Role, Node }: JoinRequest,
+  remoteAddress: string,
+): AuditTrail | undefined {
+  const audit = joining?.auditLog();
+  const call = { operation: "Join", endpoint: `/${clusterJoin.name}` };
+  if (audit?.wants(call.operation, call.endpoint) !== true) return undefined;
+  const query = `invitation=${ID}&role=${Role}&node=${Node}`;
+  return audit.begin({
+    ...call,
+    type: "RPCEvent",
+    query,
+    remoteAddress,
+    userAgent: "",
+    host: "",
+    secret: "",
+  });
+}
+
+async function redeem(context: ScopedContext, request: JoinRequest): Promise<NodeTokens> {
+  const { server, scope } = context;
+  // A deposed leader may have missed a revocation, and a repeat writes nothing that would reveal that.
+  await server.consensus.verifyLeader();
+  const invitation = authenticate(context, request);
+  const { ID: InvitationID, Node, MachineKey } = request;
+  const attempt = {
+    InvitationID,
+    Node,
+    KeyHash: hashSecret(MachineKey),
+    Time: Math.round(server.clock.wallMs()),
+  };
+  if (findRepeatedUse(scope, attempt) === undefined) {
+    const problem = newUseProblem(scope, invitation, attempt) ?? memberProblem(context, invitation, request);
+    if (problem !== undefined) throw joinRefusal(problem);
+    await spend(context, invitation, attempt);
+  }
+  const use = findRepeatedUse(scope, attempt);
+  if (use === undefined) throw joinRefusal(unknownInvitationText);
+  const secretOf = (accessor: string): string => {
+    const token = aclTokens.get(scope, accessor);
+    // A later token may have the accessor ID of a deleted one.
+    if (token?.CreateTime !== exactOfMs(use.Time)) throw joinRefusal("a token of this node was deleted");
+    return token.SecretID;
+  };
+  return { AgentToken: secretOf(use.AgentAccessorID), DNSToken: secretOf(use.DNSAccessorID) };
+}
+
+/** Reveals nothing to a caller without the secret. */
+function authenticate({ server, scope }: ScopedContext, { ID, Secret, Role }: JoinRequest): StoredInvitation {
+  const [invitation, hash] = [invitations.get(scope, ID), hashSecret(Secret)];
+  if (invitation?.Datacenter !== server.settings.datacenter || !isSameSecret(hash, invitation.SecretHash))
+    throw joinRefusal(unknownInvitationText);
+  if (server.clock.wallMs() >= invitation.ExpiresAt) throw joinRefusal("the invitation has expired");
+  if (Role !== invitation.Role) throw joinRefusal(`the invitation is for a ${invitation.Role}`);
+  return invitation;
+}
+
+function memberProblem(
+  { server, scope }: ScopedContext,
+  invitation: StoredInvitation,
+  { Node, NodeID }: JoinRequest,
+): string | undefined {
+  const owner = isUuid(NodeID) ? getNodeById(scope, NodeID) : undefined;
+  if (owner !== undefined && foldName(owner.Node) !== foldName(Node))
+    return "another node has this node ID; use an empty data directory";
+  const isMember = server.pool
+    .members()
+    .some(({ name, status }) => status !== "left" && foldName(name) === foldName(Node));
+  return isMember && invitation.Node === "" ? takenNameText(Node) : undefined;
+}
+
+async function spend(
+  { server, scope }: ScopedContext,
+  { ID, Datacenter, AccessorID }: StoredInvitation,
+  attempt: JoinAttempt,
+): Promise<void> {
+  const { Node, Time } = attempt;
+  const newId = (): string => freshId(server, (id) => isInUse(scope, id));
+  const newToken = (purpose: string, grants: Partial<AclToken>): AclToken => {
+    const given = AclToken.make({
+      ...grants,
+      AccessorID: newId(),
+      SecretID: newId(),
+      Name: `${purpose.toLowerCase()}-${Node}`,
+      Description: `${purpose} token of node ${Node}, from invitation ${ID}`,
+      Local: !isPrimary(server),
+      CreateTime: exactOfMs(Time),
+    });
+    const token = { ...given, TemplatedPolicies: normalizeTemplatedPolicies(given, undefined) };
+    return { ...token, Hash: tokenHash(token) };
+  };
+  const agent = newToken("Agent", { NodeIdentities: [{ NodeName: Node, Datacenter }] });
+  const dns = newToken("DNS", {
+    TemplatedPolicies: [AclTemplatedPolicy.make({ TemplateName: "builtin/dns" })],
+  });
+  const command = InvitationCommand.make({
+    Op: "use",
+    Use: { ...attempt, AgentAccessorID: agent.AccessorID, DNSAccessorID: dns.AccessorID },
+    Tokens: [agent, dns],
+    Stamp: { ...changeStamp(server), AccessorID },
+  });
+  const outcome = await propose(server.consensus, invitationCommand, command);
+  if (outcome instanceof Refusal) throw joinRefusal(outcome.text);
+}
