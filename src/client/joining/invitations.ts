@@ -1,5 +1,5 @@
 import * as wireInvitations from "../../wire/joining/invitations.ts";
-import { call } from "../http/api.ts";
+import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { readerOf } from "../json/derive.ts";
 import { instant, listOf, type Read } from "../json/reader.ts";
@@ -24,5 +24,5 @@ export function listInvitations(client: HttpClient): Promise<readonly Read<typeo
 }
 
 export async function revokeInvitation(client: HttpClient, id: string): Promise<void> {
-  await call(client, "DELETE /v1/operator/invitation/{id}", { id, to: () => undefined });
+  await send(client, "DELETE /v1/operator/invitation/{id}", { id });
 }

@@ -19,6 +19,7 @@ import { testPool } from "../testing/kit.ts";
 import { invitationEndpoints } from "./endpoints.ts";
 import { invitationReaper } from "./reaper.ts";
 import { withoutInvitations } from "./restore.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
 
 const joining: JoiningHost = {
   domain: "consul",
@@ -62,8 +63,8 @@ test("a use is one log entry, and only the same machine can repeat it", async ()
   const before = lastIndex();
   const tokens = await join();
   expect(await join()).toEqual(tokens);
-  await expect(join({ MachineKey: "x".repeat(32) })).rejects.toThrow("used up");
-  await expect(join({ Node: "db" })).rejects.toThrow("used up");
+  expect(String(await rejection(join({ MachineKey: "x".repeat(32) })))).toContain("used up");
+  expect(String(await rejection(join({ Node: "db" })))).toContain("used up");
   expect(lastIndex()).toBe(before + 1);
   const agent = await context.access?.authorizer(tokens.AgentToken);
   const dns = await context.access?.authorizer(tokens.DNSToken);
@@ -82,17 +83,17 @@ test.each<[Partial<JoinRequest>, string]>([
   const { invite, lastIndex } = await open();
   const { join } = await invite();
   const before = lastIndex();
-  await expect(join(fields)).rejects.toThrow(reason);
+  expect(String(await rejection(join(fields)))).toContain(reason);
   expect(lastIndex()).toBe(before);
 });
 
 test("only an invitation for a name takes it over", async () => {
   const { invite } = await open();
   await (await invite()).join();
-  await expect((await invite()).join()).rejects.toThrow("is taken");
+  expect(String(await rejection((await invite()).join()))).toContain("is taken");
   for (const Node of ["web", "server-1"]) {
     const { join } = await invite({ Node });
-    await expect(join({ Node: "db" })).rejects.toThrow("is for the node");
+    expect(String(await rejection(join({ Node: "db" })))).toContain("is for the node");
     await join({ Node });
   }
 });
@@ -103,10 +104,10 @@ test("revoked and expired invitations refuse a repeat, and leave no rows", async
   await revoked.join();
   await expired.join({ Node: "db" });
   await revoked.revoke();
-  await expect(revoked.join()).rejects.toThrow("revoked");
+  expect(String(await rejection(revoked.join()))).toContain("revoked");
   expect([...rollbackObstacles(context, 13)].map(({ Kind }) => Kind)).toContain("invitations");
   await clock.advance(3_600_000);
-  await expect(expired.join({ Node: "db" })).rejects.toThrow("has expired");
+  expect(String(await rejection(expired.join({ Node: "db" })))).toContain("has expired");
   const reaper = invitationReaper(context, silentLog);
   reaper.start();
   await until("the reaper", () => invitations.all(store).length + invitationUses.all(store).length === 0);
@@ -125,7 +126,7 @@ test("a snapshot holds invitations without their secrets, and a restore keeps on
   await context.consensus.restore(state, 0);
   expect(await join()).toEqual(tokens);
   await context.consensus.restore(completeWork(withoutInvitations(state)), 0);
-  await expect(join()).rejects.toThrow("revoked");
+  expect(String(await rejection(join()))).toContain("revoked");
   expect(aclTokens.byAlias(store, tokens.AgentToken)?.Name).toBe("agent-web");
 });
 
@@ -135,7 +136,7 @@ test("an enforced audit log that fails spends no use", async () => {
     begin: () => ({ admitted: Promise.reject(new AuditError("disk full")), end: () => undefined }),
   };
   const { invite, store } = await open({ joining: { ...joining, auditLog: () => audit } });
-  await expect((await invite()).join()).rejects.toThrow("disk full");
+  expect(String(await rejection((await invite()).join()))).toContain("disk full");
   expect(invitations.all(store)).toMatchObject([{ Used: 0 }]);
 });
 
@@ -152,5 +153,5 @@ test.each<[string, object, Partial<RootContext>]>([
   ["the uses must", { Uses: 10_001 }, {}],
   ["has one use", { Uses: 2, Node: "web" }, {}],
 ])("refuses to invite: %s", async (reason, terms, more) => {
-  await expect((await open(more)).invite(terms)).rejects.toThrow(reason);
+  expect(String(await rejection((await open(more)).invite(terms)))).toContain(reason);
 });

@@ -4,4 +4,6 @@ export const addedRecordNames: Readonly<Record<number, string>> = {
   56: "Mirror",
   55: "QueueSettings",
   51: "Override",
+  50: "Invitation",
+  49: "InvitationUse",
 };

@@ -11,7 +11,6 @@ import {
   stringFlag,
 } from "../../../lib/go/flag-table.ts";
 import { shellWord } from "../../../lib/text/shell-word.ts";
-import { parseInvitation } from "../../../wire/joining/invitation-text.ts";
 import { clientFlags, clientOf, clientSettings } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 
@@ -113,9 +112,8 @@ async function printList({ table, err }: Context, client: HttpClient): Promise<v
   else table([["ID", "Role", "Node", "Used", "Expires"], ...rows]);
 }
 
-async function revokeOne({ out }: Context, client: HttpClient, given: string): Promise<void> {
+async function revokeOne({ out }: Context, client: HttpClient, id: string): Promise<void> {
   // A pasted invitation must not put its secret into a URL.
-  const id = parseInvitation(given)?.id ?? given;
   if (!/^[\da-f]{12}$/u.test(id))
     throw new CommandFailure("-revoke takes an ID of 12 hex digits, as -list shows");
   await revokeInvitation(client, id);
