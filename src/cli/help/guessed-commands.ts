@@ -19,7 +19,7 @@ export const guesses: readonly (readonly [typed: string, ...meant: string[]])[] 
   ["kv restore", "kv revert", "kv import"],
   ["kv lock, elect", "lock"],
   [
-    "status, ping, cluster, cluster-info, endpoint, health status, operator status",
+    "status, ping, cluster-info, endpoint, health status, operator status",
     "operator diagnose",
     "members",
     "info",

@@ -63,8 +63,8 @@ test("a use is one log entry, and only the same machine can repeat it", async ()
   const before = lastIndex();
   const tokens = await join();
   expect(await join()).toEqual(tokens);
-  expect(String(await rejection(join({ MachineKey: "x".repeat(32) })))).toContain("used up");
-  expect(String(await rejection(join({ Node: "db" })))).toContain("used up");
+  expect(await rejection(join({ MachineKey: "x".repeat(32) }))).toThrow("used up");
+  expect(await rejection(join({ Node: "db" }))).toThrow("used up");
   expect(lastIndex()).toBe(before + 1);
   const agent = await context.access?.authorizer(tokens.AgentToken);
   const dns = await context.access?.authorizer(tokens.DNSToken);
@@ -83,17 +83,17 @@ test.each<[Partial<JoinRequest>, string]>([
   const { invite, lastIndex } = await open();
   const { join } = await invite();
   const before = lastIndex();
-  expect(String(await rejection(join(fields)))).toContain(reason);
+  expect(await rejection(join(fields))).toThrow(reason);
   expect(lastIndex()).toBe(before);
 });
 
 test("only an invitation for a name takes it over", async () => {
   const { invite } = await open();
   await (await invite()).join();
-  expect(String(await rejection((await invite()).join()))).toContain("is taken");
+  expect(await rejection((await invite()).join())).toThrow("is taken");
   for (const Node of ["web", "server-1"]) {
     const { join } = await invite({ Node });
-    expect(String(await rejection(join({ Node: "db" })))).toContain("is for the node");
+    expect(await rejection(join({ Node: "db" }))).toThrow("is for the node");
     await join({ Node });
   }
 });
@@ -104,10 +104,10 @@ test("revoked and expired invitations refuse a repeat, and leave no rows", async
   await revoked.join();
   await expired.join({ Node: "db" });
   await revoked.revoke();
-  expect(String(await rejection(revoked.join()))).toContain("revoked");
+  expect(await rejection(revoked.join())).toThrow("revoked");
   expect([...rollbackObstacles(context, 13)].map(({ Kind }) => Kind)).toContain("invitations");
   await clock.advance(3_600_000);
-  expect(String(await rejection(expired.join({ Node: "db" })))).toContain("has expired");
+  expect(await rejection(expired.join({ Node: "db" }))).toThrow("has expired");
   const reaper = invitationReaper(context, silentLog);
   reaper.start();
   await until("the reaper", () => invitations.all(store).length + invitationUses.all(store).length === 0);
@@ -126,7 +126,7 @@ test("a snapshot holds invitations without their secrets, and a restore keeps on
   await context.consensus.restore(state, 0);
   expect(await join()).toEqual(tokens);
   await context.consensus.restore(completeWork(withoutInvitations(state)), 0);
-  expect(String(await rejection(join()))).toContain("revoked");
+  expect(await rejection(join())).toThrow("revoked");
   expect(aclTokens.byAlias(store, tokens.AgentToken)?.Name).toBe("agent-web");
 });
 
@@ -136,7 +136,7 @@ test("an enforced audit log that fails spends no use", async () => {
     begin: () => ({ admitted: Promise.reject(new AuditError("disk full")), end: () => undefined }),
   };
   const { invite, store } = await open({ joining: { ...joining, auditLog: () => audit } });
-  expect(String(await rejection((await invite()).join()))).toContain("disk full");
+  expect(await rejection((await invite()).join())).toThrow("disk full");
   expect(invitations.all(store)).toMatchObject([{ Used: 0 }]);
 });
 
@@ -153,5 +153,5 @@ test.each<[string, object, Partial<RootContext>]>([
   ["the uses must", { Uses: 10_001 }, {}],
   ["has one use", { Uses: 2, Node: "web" }, {}],
 ])("refuses to invite: %s", async (reason, terms, more) => {
-  expect(String(await rejection((await open(more)).invite(terms)))).toContain(reason);
+  expect(await rejection((await open(more)).invite(terms))).toThrow(reason);
 });

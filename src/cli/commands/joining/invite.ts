@@ -31,13 +31,13 @@ type Context = CommandContext<typeof inviteFlags>;
 
 export const clusterInviteCommand = defineCommand({
   usage: "cluster invite [options]",
-  about: `Prints the command that joins another machine to this cluster. That command holds a secret.
+  about: `Prints the command that joins another machine to this cluster.
 
     $ {program} cluster invite -server
     $ {program} cluster invite -uses=50 -ttl=24h
 
 Needs acl:write and operator:write. Without a token, and with an agent on a loopback address, it uses the
-management token that "cluster init" has stored. Only the join command goes to standard output.`,
+management token that "cluster init" has stored. Only the join command, which holds a secret, goes to standard output.`,
   flags: inviteFlags,
   run: async (context) => {
     takeArgument(context.args, "none");
