@@ -30,6 +30,10 @@ const host = openCliHost({
     requireServerSupport();
     return (await import("./main/server/stopped-server.ts")).openStoppedServer(path);
   },
+  loadClusterSetup: async () => ({
+    init: (await import("./main/joining/init.ts")).initCluster,
+    join: (await import("./main/joining/join.ts")).joinCluster,
+  }),
   loadSnapshotTools: async () => (await import("./main/snapshot-tools.ts")).snapshotTools,
 });
 

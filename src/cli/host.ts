@@ -254,6 +254,27 @@ export interface MeshNet extends Pick<Net, "listen" | "connect"> {
   connectSecurely(to: NetAddress, identity: MeshIdentity, options: MeshCall): Promise<MeshConnection>;
 }
 
+/** Input of `cluster init` and `cluster join`. */
+export interface SetupContext {
+  readonly host: CliHost;
+  readonly flags: Readonly<
+    Record<"node" | "bind" | "advertise" | "config-dir" | "data-dir", string | undefined>
+  >;
+  readonly out: (line: string) => void;
+}
+
+export interface JoinOptions {
+  readonly invitation: string;
+  readonly addresses: readonly string[];
+  readonly isServer: boolean;
+}
+
+/** Sets up this machine as a node. Both methods reject with a `ProconsulError`. */
+interface ClusterSetup {
+  init(context: SetupContext, datacenter: string | undefined): Promise<void>;
+  join(context: SetupContext, options: JoinOptions): Promise<void>;
+}
+
 /** All external dependencies of the CLI. */
 export interface CliHost {
   /** Program name for help and messages. */
@@ -326,6 +347,7 @@ export interface CliHost {
   planSalvage(dataDir: string): Promise<Salvage>;
   readonly agent: AgentCommand;
   readonly config: ConfigTools;
+  loadClusterSetup(): Promise<ClusterSetup>;
   /** Loads the state machine and the backup stores, which few commands need. */
   loadSnapshotTools(): Promise<SnapshotTools>;
 }

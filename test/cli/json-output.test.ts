@@ -150,6 +150,7 @@ const host = openCliHost({
   config: configTools,
   planSalvage: unused,
   openStoppedServer: unused,
+  loadClusterSetup: () => Promise.reject(new Error("no cluster setup in this test")),
   loadSnapshotTools: async () => snapshotTools,
 });
 /** An Envoy admin API without listeners. */

@@ -371,6 +371,7 @@ export async function runFake(argv: readonly string[], world: FakeWorld = {}): P
       services: async () => ({ kind: "valid", services: [], warnings: [] }),
       ...world.config,
     },
+    loadClusterSetup: () => Promise.reject(new Error("no cluster setup in this test")),
     loadSnapshotTools: async () => must(world.snapshotTools, "this world has snapshot tools"),
   };
   const exit = await runCli(argv, host);

@@ -13,6 +13,7 @@ import { openCliHost } from "./host.ts";
 
 /** Shared by all tests, because each host adds listeners to the standard streams. */
 const theHost = openCliHost({
+  loadClusterSetup: () => Promise.reject(new Error("no cluster setup in this test")),
   loadSnapshotTools: () => Promise.reject(new Error("no snapshot tools in this test")),
   agent: { loadHelp: async () => () => "", run: async () => 0 },
   planSalvage: () => Promise.reject(new Error("not used")),

@@ -56,6 +56,7 @@ export interface CliDeps {
   readonly config: ConfigTools;
   readonly planSalvage: CliHost["planSalvage"];
   readonly openStoppedServer: CliHost["openStoppedServer"];
+  readonly loadClusterSetup: CliHost["loadClusterSetup"];
   readonly loadSnapshotTools: CliHost["loadSnapshotTools"];
 }
 
@@ -303,6 +304,7 @@ export function openCliHost(deps: CliDeps): CliHost {
     config: deps.config,
     planSalvage: deps.planSalvage,
     openStoppedServer: deps.openStoppedServer,
+    loadClusterSetup: deps.loadClusterSetup,
     loadSnapshotTools: deps.loadSnapshotTools,
   };
 }

@@ -37,6 +37,8 @@ export interface ProcessSpec {
   readonly isDetached?: boolean;
   /** Promises that this process starts no other child meanwhile, so every orphan belongs to this tracked one. */
   readonly isOnlyChild?: boolean;
+  /** Runs the child as another user, in the root directory. Needs root. */
+  readonly account?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
 export interface ProcessExit {
@@ -77,6 +79,7 @@ export async function startProcess(spec: ProcessSpec): Promise<StartedProcess> {
   try {
     const child = spawn(file, args, {
       ...options,
+      ...(spec.account && { ...spec.account, cwd: "/" }),
       env: id === undefined ? env : { ...env, [treeVariable]: treeIds(id) },
       stdio: stdioOf(spec, pipes),
     });

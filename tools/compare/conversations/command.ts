@@ -20,6 +20,7 @@ const host = openCliHost({
   config: configTools,
   planSalvage: () => Promise.reject(new Error("a conversation opens no data directory")),
   openStoppedServer: () => Promise.reject(new Error("a conversation opens no data directory")),
+  loadClusterSetup: noAgent,
   loadSnapshotTools: noAgent,
 });
 

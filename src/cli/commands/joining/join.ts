@@ -1,0 +1,43 @@
+import { boolFlag, listFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
+import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
+import type { CliHost } from "../../host.ts";
+import { machineFlags, machineHelp } from "./setup.ts";
+
+async function readInvitation(host: CliHost, word: string, file: string | undefined): Promise<string> {
+  if ((word === "") === (file === undefined))
+    throw new CommandFailure('Give either an invitation from "cluster invite", or -invitation-file.');
+  if (word === "-" || file === "-") return decodeTextFile(await host.readStdin({ until: "line" }));
+  return file === undefined ? word : decodeTextFile(await host.files.read(file));
+}
+
+export const clusterJoinCommand = defineCommand({
+  usage: "cluster join [options] [INVITATION]",
+  about: `Adds this machine to a cluster. "{program} cluster invite" prints the whole command.
+
+It verifies the server against the CA's hash in the invitation before it sends the secret. Other local users can see a
+command line: to hide the invitation, use -invitation-file, or "-" for standard input.
+
+${machineHelp}`,
+  flags: {
+    address: listFlag(
+      "RPC address or DNS name of a server, or a cloud auto-join string. May be given several times.",
+    ),
+    server: boolFlag("Joins as a server. Needs an invitation that was made with -server."),
+    "invitation-file": optionalStringFlag("File that holds the invitation.", "path"),
+    ...machineFlags,
+  },
+  run: async ({ host, flags, args, out }) => {
+    const word = takeArgument(args, "at-most-one");
+    const join = async (): Promise<void> => {
+      const invitation = await readInvitation(host, word, flags["invitation-file"]);
+      const setup = await host.loadClusterSetup();
+      await setup.join(
+        { host, flags, out },
+        { invitation, addresses: flags.address, isServer: flags.server },
+      );
+    };
+    await orFail(join(), (reason) => `Error: ${reason}`);
+    return 0;
+  },
+});

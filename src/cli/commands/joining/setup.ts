@@ -1,0 +1,26 @@
+/** The common part of `cluster init` and `cluster join`, whose work the composition root provides. */
+import { optionalStringFlag } from "../../../lib/go/flag-table.ts";
+
+export const machineFlags = {
+  node: optionalStringFlag("Node name. Defaults to the host name up to its first dot, in lowercase.", "name"),
+  bind: optionalStringFlag(
+    "Address or address template for traffic between agents. Detected by default.",
+    "address",
+  ),
+  advertise: optionalStringFlag(
+    "Address at which other agents reach this one, if it differs from -bind.",
+    "address",
+  ),
+  "config-dir": optionalStringFlag(
+    "Directory for the configuration. With the Linux package: /etc/proconsul.d.",
+    "path",
+  ),
+  "data-dir": optionalStringFlag(
+    "The agent's data directory. With the Linux package: /var/lib/proconsul.",
+    "path",
+  ),
+};
+
+export const machineHelp = `With the Linux package, run it as root: it starts the systemd unit, and returns when the node is healthy.
+Elsewhere, give -config-dir and -data-dir: it then prints the command that starts the agent.
+Your own files in the directory apply too, such as one with other ports. If it is interrupted, run it again.`;

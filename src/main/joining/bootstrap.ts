@@ -1,0 +1,105 @@
+/** Runs the first server once with `-bootstrap`, so that no file needs that setting, and creates its tokens. */
+import { randomBytes } from "node:crypto";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { StatusError } from "../../client/http/errors.ts";
+import { apiRoute } from "../../client/http/route.ts";
+import { readOwnToken } from "../../client/acl/tokens.ts";
+import type { ListenAddress } from "../../config/config.ts";
+import { createDirectory } from "../../runtime/joining/files.ts";
+import { startProcess } from "../../runtime/process/start-process.ts";
+import { openLocalApi, poll } from "./local-agent.ts";
+import { SetupError, type Machine } from "./machine.ts";
+import { loadWrittenConfig } from "./settings.ts";
+
+const logCharsMax = 4_000;
+
+interface TokenRequest {
+  readonly at: ListenAddress;
+  readonly managementToken: string;
+  readonly signal: AbortSignal;
+}
+
+async function isKnown(machine: Machine, { at, signal }: TokenRequest, secret: string): Promise<boolean> {
+  using api = await openLocalApi(machine, at, secret);
+  try {
+    await readOwnToken(api.client, { signal });
+    return true;
+  } catch (error) {
+    if (error instanceof StatusError && error.status === 403) return false;
+    throw error;
+  }
+}
+
+/** Idempotent: the files already hold the secrets. */
+async function createTokens(machine: Machine, request: TokenRequest): Promise<void> {
+  const { at, managementToken, signal } = request;
+  if (!(await isKnown(machine, request, managementToken))) {
+    using anonymous = await openLocalApi(machine, at, "");
+    await anonymous.client.send({
+      ...apiRoute("PUT /v1/acl/bootstrap"),
+      json: { BootstrapSecret: managementToken },
+      signal,
+    });
+  }
+  const { config, tokens } = loadWrittenConfig(machine);
+  const { nodeName: NodeName, datacenter: Datacenter } = config;
+  using api = await openLocalApi(machine, at, managementToken);
+  for (const json of [
+    {
+      SecretID: tokens.agent,
+      Description: `Agent token of ${NodeName}`,
+      NodeIdentities: [{ NodeName, Datacenter }],
+    },
+    {
+      SecretID: tokens.dns,
+      Description: `DNS token of ${NodeName}`,
+      TemplatedPolicies: [{ TemplateName: "builtin/dns" }],
+    },
+  ])
+    if (json.SecretID !== undefined && !(await isKnown(machine, request, json.SecretID)))
+      await api.client.send({ ...apiRoute("PUT /v1/acl/token"), json, signal });
+}
+
+export async function bootstrap(machine: Machine, managementToken: string): Promise<void> {
+  const { host, configDir, account } = machine;
+  await using cleanup = new AsyncDisposableStack();
+  // Until ACLs are bootstrapped, any caller could claim the management token. So the API is on a private socket.
+  const folder = join(
+    account === undefined ? tmpdir() : "/run",
+    `proconsul-${randomBytes(8).toString("hex")}`,
+  );
+  await createDirectory(folder, { mode: 0o700, owner: account });
+  cleanup.defer(() => host.files.removeTree(folder));
+  const at = { kind: "unix", path: join(folder, "http") } as const;
+  const overrides = [
+    `addresses { http = ${JSON.stringify(`unix://${at.path}`)} }`,
+    "ports { http = 8500, https = -1, dns = -1 }",
+    "performance { raft_multiplier = 1 }",
+    "leave_on_terminate = false",
+  ].map((text) => `-hcl=${text}`);
+  const stop = new AbortController();
+  cleanup.use(host.onInterrupt(() => stop.abort()));
+  const agent = await startProcess({
+    argv: [host.programPath, "agent", `-config-dir=${configDir}`, "-bootstrap", ...overrides],
+    stdin: "ignore",
+    output: "merged",
+    account,
+  });
+  let log = "";
+  agent.output.on("data", (chunk: Buffer) => (log = (log + chunk.toString()).slice(-logCharsMax)));
+  const exited = agent.exited.then(() => stop.abort());
+  cleanup.defer(async () => {
+    await agent.tree.signal("SIGTERM");
+    await exited;
+  });
+  const problem = await poll(
+    machine,
+    (signal) => createTokens(machine, { at, managementToken, signal }),
+    stop.signal,
+  );
+  if (problem !== undefined)
+    throw new SetupError(
+      `the bootstrap did not finish: ${problem}\nRepeat the command to resume. The agent's log ends with:\n${log}`,
+    );
+}

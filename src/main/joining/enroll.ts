@@ -1,0 +1,119 @@
+/** Finds a server that the invitation's CA vouches for, and presents the invitation to it. */
+import { joinRefused } from "../../domain/errors/codes.ts";
+import { ProconsulError } from "../../lib/errors.ts";
+import { silentLog, type Log } from "../../lib/log.ts";
+import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
+import { escapeInline } from "../../lib/text/characters.ts";
+import { callOnce } from "../../rpc/single-call.ts";
+import { systemClock as clock } from "../../runtime/clock.ts";
+import { openJoinChannel, type ServerTrust } from "../../runtime/joining/channel.ts";
+import { systemNet } from "../../runtime/net/system-net.ts";
+import { serverNameOf } from "../../runtime/tls/agent-tls.ts";
+import type { InvitationText } from "../../wire/joining/invitation-text.ts";
+import { clusterDescribe, clusterJoin } from "../../wire/joining/methods.ts";
+import type { JoinReply, JoinRequest } from "../../wire/joining/structs.ts";
+import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
+import { SetupError } from "./machine.ts";
+import { authoritiesByHash } from "./progress.ts";
+
+const defaultPort = 8300;
+const timeoutMs = 30_000;
+/** Issued certificates are backdated by one minute. */
+const skewMaxMs = 60_000;
+
+export interface FoundCluster {
+  readonly trust: ServerTrust;
+  /** The server that responded comes first. */
+  readonly servers: readonly NetAddress[];
+  /** This machine's address on the route to that server. */
+  readonly sourceAddress: string;
+}
+
+export function parseServerAddress(text: string): NetAddress {
+  return parseHostPort(text) ?? { host: text.replace(/^\[|\]$/gu, ""), port: defaultPort };
+}
+
+function describeFailure(address: string, error: unknown): string {
+  if (!(error instanceof ProconsulError)) throw error;
+  return `  ${address}: ${escapeInline(error.message)}`;
+}
+
+async function resolveServers(
+  addresses: readonly string[],
+  failures: string[],
+): Promise<readonly NetAddress[]> {
+  const log: Log = {
+    ...silentLog,
+    named: () => log,
+    error: (message, fields) => void failures.push(`  ${message}: ${fields?.["error"] ?? ""}`),
+  };
+  const servers: NetAddress[] = [];
+  for (const text of await resolveJoinAddresses(
+    { clock, log, signal: new AbortController().signal },
+    addresses,
+  )) {
+    const { host: name, port } = parseServerAddress(text);
+    try {
+      for (const host of await systemNet.resolve(name)) servers.push({ host, port });
+    } catch (error) {
+      failures.push(describeFailure(text, error));
+    }
+  }
+  return servers;
+}
+
+async function verifyServer(
+  server: NetAddress,
+  { caHash, datacenter, domain }: InvitationText,
+): Promise<Omit<FoundCluster, "servers">> {
+  const call = { method: clusterDescribe, request: {}, timeoutMs, signal: new AbortController().signal };
+  const { CAs, TimeMs } = await callOnce(await openJoinChannel(server, "unverified"), clock, call);
+  const authority = authoritiesByHash((CAs ?? []).join("\n")).get(caHash);
+  if (authority === undefined)
+    throw new SetupError("it does not have the invitation's CA, so it belongs to another cluster");
+  const skewMs = clock.wallMs() - TimeMs;
+  if (Math.abs(skewMs) > skewMaxMs)
+    throw new SetupError(
+      `this machine's clock is ${Math.round(Math.abs(skewMs) / 1_000)} seconds ${skewMs > 0 ? "ahead of" : "behind"} the server's: synchronize them`,
+    );
+  const trust = { authority, serverName: serverNameOf(datacenter, domain) };
+  const connection = await openJoinChannel(server, trust);
+  const sourceAddress = connection.local.host;
+  await callOnce(connection, clock, call);
+  return { trust, sourceAddress };
+}
+
+/** Sends no secret. */
+export async function findCluster(
+  addresses: readonly string[],
+  invitation: InvitationText,
+): Promise<FoundCluster> {
+  const failures: string[] = [];
+  const servers = await resolveServers(addresses, failures);
+  for (const [index, server] of servers.entries()) {
+    try {
+      return { ...(await verifyServer(server, invitation)), servers: servers.slice(index) };
+    } catch (error) {
+      failures.push(describeFailure(hostPort(server), error));
+    }
+  }
+  throw new SetupError(
+    ["found no usable server, and did not send the invitation's secret.", ...failures].join("\n"),
+  );
+}
+
+export async function enroll({ servers, trust }: FoundCluster, request: JoinRequest): Promise<JoinReply> {
+  const failures: string[] = [];
+  const call = { method: clusterJoin, request, timeoutMs, signal: new AbortController().signal };
+  for (const server of servers) {
+    try {
+      return await callOnce(await openJoinChannel(server, trust), clock, call);
+    } catch (error) {
+      if (error instanceof ProconsulError && error.message.includes(joinRefused.text)) throw error;
+      failures.push(describeFailure(hostPort(server), error));
+    }
+  }
+  throw new SetupError(
+    ["no server completed the join. Repeat the command: that spends no further use.", ...failures].join("\n"),
+  );
+}

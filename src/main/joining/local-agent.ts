@@ -1,0 +1,117 @@
+/** Starts this machine's agent, and waits for it. */
+import { join } from "node:path";
+import { HttpClient } from "../../client/http/http-client.ts";
+import { apiRoute } from "../../client/http/route.ts";
+import { resolveClientSettings } from "../../client/http/settings.ts";
+import type { ListenAddress } from "../../config/config.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { errnoOf, messageOf, ProconsulError } from "../../lib/errors.ts";
+import { hostPort } from "../../lib/net.ts";
+import { shellWord } from "../../lib/text/shell-word.ts";
+import { liveOwnerPid } from "../../runtime/data/lock-owner.ts";
+import { SetupError, type Machine } from "./machine.ts";
+import { loadWrittenConfig } from "./settings.ts";
+
+const startTimeoutMs = 180_000;
+const pollMs = 200;
+
+export function isAgentRunning({ dataDir }: Machine): boolean {
+  try {
+    return liveOwnerPid(join(dataDir, "proconsul.lock")) !== undefined;
+  } catch (cause) {
+    if (errnoOf(cause) === "ENOENT") return false;
+    throw new SetupError(`cannot read ${dataDir}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+export async function systemctl({ host }: Machine, ...words: readonly string[]): Promise<void> {
+  await host.outputOf(["systemctl", ...words, "proconsul"]);
+}
+
+/** Returns a listener's address as `-http-addr` takes it. */
+export function httpAddress(at: ListenAddress): string {
+  if (at.kind === "unix") return `unix://${at.path}`;
+  return hostPort({ host: { "0.0.0.0": "127.0.0.1", "::": "::1" }[at.host] ?? at.host, port: at.port });
+}
+
+/** Ignores the environment, which may name another cluster. */
+export async function openLocalApi(
+  { host, out }: Machine,
+  at: ListenAddress,
+  token: string,
+): Promise<Disposable & { readonly client: HttpClient }> {
+  const settings = await resolveClientSettings(
+    { address: httpAddress(at), token },
+    {
+      env: {},
+      read: (path) => host.files.read(path),
+      listFiles: (path) => host.files.listTree(path),
+      warn: out,
+    },
+  );
+  const transport = host.transports.open(settings.endpoint, settings.tls);
+  return { client: new HttpClient(transport, settings), [Symbol.dispose]: () => transport.close() };
+}
+
+/** Repeats `attempt` until it succeeds. Returns its last error's message after a timeout, or once `stop` aborts. */
+export async function poll(
+  { host }: Machine,
+  attempt: (signal: AbortSignal) => Promise<void>,
+  stop?: AbortSignal,
+): Promise<string | undefined> {
+  const signal = AbortSignal.any([
+    AbortSignal.timeout(startTimeoutMs),
+    ...(stop === undefined ? [] : [stop]),
+  ]);
+  let problem = "the agent does not respond";
+  while (!signal.aborted) {
+    try {
+      await attempt(signal);
+      return undefined;
+    } catch (error) {
+      if (signal.aborted) break;
+      if (!(error instanceof ProconsulError)) throw error;
+      problem = error.message;
+    }
+    await pause(host.clock, pollMs, signal);
+  }
+  return problem;
+}
+
+async function requireHealthy(client: HttpClient, node: string, signal: AbortSignal): Promise<void> {
+  await client.send({ ...apiRoute("GET /v1/agent/ready"), signal });
+  const query = { filter: 'CheckID == "serfHealth" and Status == "passing"' };
+  const checks = await client.json({ ...apiRoute("GET /v1/health/node/{node}", { node }), query, signal });
+  if (!Array.isArray(checks) || checks.length === 0)
+    throw new SetupError("the catalog does not list it as alive");
+}
+
+/** Starts the unit and waits until the node is healthy. Without a unit, prints the agent's command. */
+export async function startAgent(machine: Machine): Promise<void> {
+  const { host, out, configDir, account } = machine;
+  const { config, tokens } = loadWrittenConfig(machine);
+  if (!machine.hasUnit) {
+    const user = account === undefined ? "" : " as the user proconsul";
+    out(isAgentRunning(machine) ? "The agent is running. Its command is:" : `Start the agent${user}:`);
+    out(`  ${host.programName} agent -config-dir=${shellWord(configDir)}`);
+    return;
+  }
+  await systemctl(machine, "enable");
+  // The unit has no start timeout, so a blocking start could wait forever.
+  await systemctl(machine, "start", "--no-block");
+  const [listener] = config.addresses.http;
+  if (listener === undefined) {
+    out(
+      "Started the unit. Without a plaintext HTTP listener, its health is not checked: see /v1/agent/ready.",
+    );
+    return;
+  }
+  out("Started the unit. Waiting for the agent...");
+  using api = await openLocalApi(machine, listener, tokens.agent ?? "");
+  const problem = await poll(machine, (signal) => requireHealthy(api.client, config.nodeName, signal));
+  if (problem !== undefined)
+    throw new SetupError(
+      `the node is not healthy yet: ${problem}\nThe agent keeps trying. See "journalctl -u proconsul", and check the firewall in both directions. Repeat this command to wait again.`,
+    );
+  out(`${config.nodeName} is a healthy ${config.server ? "server" : "client"} of ${config.datacenter}.`);
+}

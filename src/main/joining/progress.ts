@@ -1,0 +1,69 @@
+/** The record in the data directory that ties it to one cluster, and lets an interrupted command resume. */
+import { createHash, randomBytes, randomUUID } from "node:crypto";
+import { join } from "node:path";
+import type { Config } from "../../config/config.ts";
+import { nodeIdProblem } from "../../config/node-id.ts";
+import { pemSections, renderPem } from "../../lib/tls/pem.ts";
+import { createDirectory, writeOwned } from "../../runtime/joining/files.ts";
+import type { Infer } from "../../wire/schema/codec.ts";
+import { parseJsonText } from "../../wire/schema/parse-json.ts";
+import { str } from "../../wire/schema/scalars.ts";
+import { struct } from "../../wire/schema/struct.ts";
+import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
+
+const fileName = "cluster-setup";
+
+const Progress = struct("ClusterSetupProgress", {
+  CAHash: str,
+  MachineKey: str,
+  /** "init" or the invitation's ID, once only the agent's start remains. */
+  CompletedBy: str,
+});
+export type Progress = Infer<typeof Progress>;
+
+/** Returns the certificates of a PEM text by their SHA-256. Each value holds only the bytes that were hashed. */
+export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
+  return new Map(
+    pemSections(text)
+      .filter(({ label }) => label === "CERTIFICATE")
+      .map(({ bytes }) => [
+        createHash("sha256").update(bytes).digest("hex"),
+        renderPem("CERTIFICATE", bytes),
+      ]),
+  );
+}
+
+export async function readProgress(machine: Machine): Promise<Progress | undefined> {
+  const text = await readOptional(machine, join(machine.dataDir, fileName));
+  return text === undefined ? undefined : (Progress.json.parse(parseJsonText(text), fileName) ?? undefined);
+}
+
+export function newProgress(CAHash: string): Progress {
+  return { CAHash, MachineKey: randomBytes(32).toString("hex"), CompletedBy: "" };
+}
+
+async function writeDataFile(
+  { dataDir, account: owner }: Machine,
+  name: string,
+  text: string,
+): Promise<void> {
+  await createDirectory(dataDir, { mode: 0o700, owner });
+  await writeOwned(join(dataDir, name), text, { mode: 0o600, owner });
+}
+
+export function saveProgress(machine: Machine, progress: Progress): Promise<void> {
+  return writeDataFile(machine, fileName, `${JSON.stringify(progress)}\n`);
+}
+
+/**
+ * Stores the node ID, with a copy in the configuration directory: a snapshot reserves the node's name for that ID.
+ * It is no setting, because a server that has lost its disk must not vote under its old ID.
+ */
+export async function saveNodeId(machine: Machine, config: Config, restoredId?: string): Promise<string> {
+  const stored = await readOptional(machine, join(machine.dataDir, "node-id"));
+  const candidates = [config.nodeId, restoredId, stored].map((text) => text?.trim().toLowerCase() ?? "");
+  const id = candidates.find((text) => nodeIdProblem(text) === undefined) ?? randomUUID();
+  for (const name of ["node-id", "node-id.copy"]) await writeDataFile(machine, name, id);
+  await writeConfigFiles(machine, { [fileNames.nodeId]: `${id}\n` });
+  return id;
+}

@@ -1,0 +1,205 @@
+/** The configuration that `cluster init` and `cluster join` write, and its conflicts with the user's files. */
+import { hostname } from "node:os";
+import { basename, join } from "node:path";
+import { noArgs } from "../../config/agent-flags.ts";
+import { isTree } from "../../config/go-text.ts";
+import { loadAgentConfig, type LoadedConfig } from "../../config/load.ts";
+import { settingAt, withSetting, type SettingTree, type SettingValue } from "../../config/settings.ts";
+import type { ConfigPath } from "../../config/sources.ts";
+import { fileConfigReader } from "../../runtime/data/config-reader.ts";
+import type { JoinReply } from "../../wire/joining/structs.ts";
+import { configHost } from "../config-host.ts";
+import { fileNames, SetupError, type Machine } from "./machine.ts";
+
+/** Values by dotted key. */
+export type FlatSettings = Readonly<Record<string, SettingValue | undefined>>;
+
+export interface NodePlan {
+  readonly isServer: boolean;
+  /** The address to use unless the user has chosen one. */
+  readonly detectedAddress: string | undefined;
+  readonly retryJoin: readonly string[];
+}
+
+/** Keys that would start a second cluster from an empty disk, or get the log or the credentials from elsewhere. */
+const forbiddenKeys = [
+  "bootstrap",
+  "bootstrap_expect",
+  "acl.tokens.initial_management",
+  "auto_config.enabled",
+  "etcd",
+];
+/** Keys that would replace the cluster's CA or certificate on the RPC port. */
+const certificateKeys = ["ca_path", "cert_file", "key_file"].flatMap((key) => [
+  `tls.defaults.${key}`,
+  `tls.internal_rpc.${key}`,
+]);
+
+function nodeName({ flags, user, previous }: Machine): string {
+  const name =
+    flags.node ??
+    user.text("node_name") ??
+    previous.text("node_name") ??
+    hostname().replace(/\..*/u, "").toLowerCase();
+  if (!/^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/u.test(name) || name === "localhost")
+    throw new SetupError(
+      `${JSON.stringify(name)} cannot be a node name: give -node a unique name of at most 63 lowercase letters, digits and inner hyphens`,
+    );
+  return name;
+}
+
+/** Ignores the addresses of a directory that was restored from another machine. */
+function previousAddresses({ host, previous }: Machine): readonly (string | undefined)[] {
+  const bind = previous.text("bind_addr") ?? "";
+  const isLocal = host.network
+    .interfaces()
+    .some(({ addresses }) => addresses.some((one) => one.startsWith(`${bind}/`)));
+  return isLocal || /^127\.|\{\{/u.test(bind) ? [bind, previous.text("advertise_addr")] : [];
+}
+
+/** Returns the settings that belong to this machine, and that no user file may contradict. */
+export function nodeSettings(machine: Machine, { isServer, detectedAddress }: NodePlan): FlatSettings {
+  const { flags, user, dataDir } = machine;
+  const [previousBind, previousAdvertise] = flags.bind === undefined ? previousAddresses(machine) : [];
+  const bind = flags.bind ?? user.text("bind_addr") ?? previousBind ?? detectedAddress;
+  if (bind === undefined)
+    throw new SetupError("cannot tell which address the other machines reach: give it with -bind");
+  return {
+    node_name: nodeName(machine),
+    server: isServer,
+    data_dir: dataDir,
+    bind_addr: bind,
+    advertise_addr:
+      flags.advertise ??
+      user.text("advertise_addr") ??
+      previousAdvertise ??
+      (bind === "0.0.0.0" ? detectedAddress : undefined),
+  };
+}
+
+export function renderNodeFile(machine: Machine, plan: NodePlan): string {
+  const { account, dataDir, userFiles } = machine;
+  const path = account === undefined ? join(dataDir, "audit/audit.json") : "/var/log/proconsul/audit.json";
+  const defaults = Object.entries({
+    rejoin_after_leave: true,
+    "ui_config.enabled": true,
+    "dns_config.use_cache": plan.isServer ? undefined : true,
+    "http_config.reject_kv_path_traversal": true,
+    "acl.enable_token_persistence": true,
+    audit: {
+      enabled: true,
+      sink: { main: { path, rotate_duration: "24h", rotate_bytes: 25_000_000, rotate_max_files: 30 } },
+    },
+  }).filter(([key]) => userFiles.every(({ tree }) => settingAt(tree, key) === undefined));
+  return renderFile("This machine's settings", {
+    ...nodeSettings(machine, plan),
+    retry_join: plan.retryJoin.length === 0 ? undefined : plan.retryJoin,
+    ...Object.fromEntries(defaults),
+  });
+}
+
+export interface SecurityPlan extends Partial<JoinReply> {
+  readonly isServer: boolean;
+  readonly recoveryToken: string;
+}
+
+/** Leaves out the settings whose values `plan` lacks. */
+export function securitySettings({ configDir }: Machine, plan: SecurityPlan): FlatSettings {
+  const { isServer } = plan;
+  const ca = join(configDir, fileNames.ca);
+  return {
+    datacenter: plan.Datacenter,
+    primary_datacenter: plan.PrimaryDatacenter,
+    domain: plan.Domain,
+    encrypt: plan.GossipKey || undefined,
+    "acl.enabled": true,
+    "acl.default_policy": plan.ACLDefaultPolicy,
+    "acl.down_policy": plan.ACLDownPolicy,
+    "acl.enable_key_list_policy": plan.ACLKeyListPolicy,
+    "acl.tokens.agent": plan.AgentToken,
+    "acl.tokens.dns": plan.DNSToken,
+    "acl.tokens.agent_recovery": plan.recoveryToken,
+    "connect.enabled": plan.ConnectEnabled,
+    [isServer ? "auto_encrypt.allow_tls" : "auto_encrypt.tls"]: true,
+    "tls.defaults.ca_file": ca,
+    "tls.internal_rpc.ca_key_file": isServer ? join(configDir, fileNames.caKey) : undefined,
+    "tls.internal_rpc.verify_incoming": isServer,
+    "tls.internal_rpc.verify_outgoing": true,
+    "tls.internal_rpc.verify_server_hostname": true,
+  };
+}
+
+export function renderSecurityFile(settings: FlatSettings): string {
+  return renderFile("The cluster's settings and secrets", settings);
+}
+
+function renderFile(title: string, settings: FlatSettings): string {
+  let tree: SettingTree = {};
+  for (const [key, value] of Object.entries(settings))
+    if (value !== undefined) tree = withSetting(tree, key, value);
+  const header = `# ${title}, from "cluster init" or "cluster join". Put your own in another file.`;
+  return [header, ...renderBlock(tree), ""].join("\n");
+}
+
+function renderBlock(tree: SettingTree): readonly string[] {
+  return Object.entries(tree).flatMap(([key, value]) =>
+    isTree(value)
+      ? [`${key} {`, ...renderBlock(value).map((line) => `  ${line}`), "}"]
+      : [`${key} = ${JSON.stringify(value)}`],
+  );
+}
+
+function normalized(key: string, value: SettingValue): SettingValue {
+  if (typeof value !== "string") return value;
+  return /^domain$|datacenter$/u.test(key)
+    ? value.toLowerCase().replace(/\.$/u, "")
+    : value.replace(/\/$/u, "");
+}
+
+/** Throws if a user file contradicts `wanted`. Names the files and keys, but no values, which may be secrets. */
+export function requireNoConflicts({ userFiles, securityText }: Machine, wanted: FlatSettings): void {
+  const forbidden =
+    securityText === undefined
+      ? [...forbiddenKeys, ...certificateKeys, "tls.internal_rpc.ca_file"]
+      : forbiddenKeys;
+  const lines = userFiles.flatMap(({ name, tree }) => {
+    const differing = Object.entries(wanted).filter(
+      ([key, value]) =>
+        value !== undefined && normalized(key, settingAt(tree, key) ?? value) !== normalized(key, value),
+    );
+    const keys = [
+      ...forbidden.filter((key) => Boolean(settingAt(tree, key))),
+      ...differing.map(([key]) => key),
+    ];
+    return keys.length === 0 ? [] : [`  ${name}: ${keys.join(", ")}`];
+  });
+  if (lines.length > 0)
+    throw new SetupError(
+      ["these settings conflict with the cluster's. Remove them, and run the command again:", ...lines].join(
+        "\n",
+      ),
+    );
+}
+
+/** Loads the configuration that the agent would have with the `planned` files. Throws `ConfigError`. */
+export function previewConfig(
+  { configDir, userFiles }: Machine,
+  planned: Readonly<Record<string, string>>,
+): LoadedConfig {
+  const texts = new Map(Object.entries(planned).map(([name, text]) => [join(configDir, name), text]));
+  for (const { name, text } of userFiles) texts.set(join(configDir, basename(name)), text);
+  const stat = (path: string): ConfigPath => {
+    const text = texts.get(path);
+    return text === undefined
+      ? fileConfigReader.stat(path)
+      : { kind: "file", bytes: () => Buffer.from(text) };
+  };
+  return loadAgentConfig({
+    ...configHost({ stat }),
+    args: { ...noArgs, configPaths: [...texts.keys()].toSorted() },
+  });
+}
+
+export function loadWrittenConfig({ configDir }: Machine): LoadedConfig {
+  return loadAgentConfig({ ...configHost(), args: { ...noArgs, configPaths: [configDir] } });
+}
