@@ -16,6 +16,7 @@ is_fresh() {
 
 # Writes a configuration that passes `operator security`, with secrets for this machine only. Discards the CA's key.
 # The names sort first, so that the operator's files override them. after-remove.sh lists the same files.
+# `cluster init` and `cluster join` recognize the two HCL files by their first lines, and move all aside.
 harden() (
   scratch=$(mktemp -d)
   trap 'rm -rf "$scratch"' EXIT

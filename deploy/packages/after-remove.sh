@@ -18,4 +18,10 @@ if [ "$1" = purge ]; then
   for name in 00-gossip.hcl 00-hardening.hcl recovery.token consul-agent-ca.pem dc1-server-consul-0.pem dc1-server-consul-0-key.pem; do
     rm -f "/etc/proconsul.d/$name"
   done
+  # The files of `cluster init` and `cluster join`. The names in tls may be the operator's on other machines.
+  if [ -e /etc/proconsul.d/cluster-security.hcl ]; then
+    cd /etc/proconsul.d
+    rm -rf cluster-node.hcl cluster-security.hcl management.token tls/ca.pem tls/ca-key.pem setup/node-id package-defaults
+    rm -d tls setup 2>/dev/null || true
+  fi
 fi

@@ -22,8 +22,8 @@ const agentOfApi = [`proconsul agent -dev -hcl='acl { enabled = true ${tokens} }
   (command) => ({ location: "before", command, shown: undefined }),
 );
 
-/** Needs several machines: `packages/production-cluster.ts` runs it. */
-const production = "docs/start/production-cluster.md";
+/** These need several machines: `packages/production-cluster.ts` runs them. */
+const production = new Set(["docs/start/production-cluster.md", "docs/secure/offline-ca.md"]);
 
 const startsAgent = (steps: readonly Step[]): boolean =>
   steps.some(({ command }) => /\bproconsul agent (?!-dev$)/mu.test(command));
@@ -32,7 +32,7 @@ const pages = [
   "README.md",
   ...filesBelow(root, "docs").filter((path) => /^docs\/(?!zh\/).*\.md$/u.test(path)),
 ]
-  .filter((page) => page !== production && (envoy !== undefined || !withEnvoy.includes(page)))
+  .filter((page) => !production.has(page) && (envoy !== undefined || !withEnvoy.includes(page)))
   .map((page) => ({
     page,
     steps: page === "docs/reference/http-api.md" ? [...agentOfApi, ...stepsIn(page)] : stepsIn(page),

@@ -242,7 +242,8 @@ describe.each([...managers])("$name", (manager) => {
           manager.prepare(system);
           manager.install(system, versions[0]);
         };
-        await followProductionCluster(install, async (url, token) => {
+        const upgrade = (system: SystemRoot): void => manager.install(system, versions[1]);
+        await followProductionCluster({ install, upgrade }, async (url, token) => {
           const { page, problems } = await openPage(url);
           await page.getByText("Log in", { exact: true }).first().click();
           await page.getByLabel("Token").fill(token);

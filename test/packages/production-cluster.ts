@@ -1,5 +1,5 @@
 /**
- * Types the commands of docs/start/production-cluster.md on four chroots with their own networks and host names.
+ * Types the commands of the pages on a production cluster on four chroots with their own networks and host names.
  *
  * A section's heading names its machines. The chroots have no apt, systemd or ssh, so this file performs `apt install`,
  * `systemctl`, `scp` and `ssh -L` itself. The shell runs as root.
@@ -11,22 +11,25 @@ import { blocksOf, idPattern, isShown, matchIds, stepsOfBlock, type Step } from 
 import { Terminal, type Outcome } from "../support/manual/terminal.ts";
 import { namespaceNetwork, type TestNetwork } from "../../tools/harness/test-network.ts";
 import { Service } from "./service.ts";
+import { serveSystemctl } from "./systemctl.ts";
 import { SystemRoot, basePrograms } from "./system-root.ts";
 import { openTunnel } from "./tunnel.ts";
 
-const page = "docs/start/production-cluster.md";
+const productionPage = "docs/start/production-cluster.md";
+const offlinePage = "docs/secure/offline-ca.md";
 export const clientHost = 4;
 /** Machines by the end of a heading. The first server comes last, because the order must not matter. */
 const hostsByHeading = {
   "(every machine)": [clientHost, 3, 2, 1],
   "(every server)": [3, 2, 1],
+  "(other servers)": [3, 2],
   "(first server)": [1],
   "(client)": [clientHost],
 };
 /** The last section, which a browser follows. */
 const browserHeading = "(your computer)";
 /** Idempotent commands, whose output may differ while the cluster forms. */
-const repeatable = /^(curl|dig|proconsul (members|operator))/u;
+const repeatable = /^(curl|dig|(sudo )?proconsul (members|operator))/u;
 const programs = [
   ...basePrograms,
   "bash",
@@ -39,6 +42,7 @@ const programs = [
   "grep",
   "curl",
   "dig",
+  "sleep",
 ];
 const done: Outcome = { output: "", isFine: true };
 
@@ -46,6 +50,7 @@ export class Machine implements AsyncDisposable {
   readonly host: number;
   readonly system: SystemRoot;
   readonly terminal: Terminal;
+  readonly #systemctl: Disposable;
   service: Service | undefined;
 
   constructor(network: TestNetwork, host: number) {
@@ -55,6 +60,10 @@ export class Machine implements AsyncDisposable {
     const named = ["unshare", "--uts", "sh", "-c", `hostname ${name} && exec "$@"`, "sh"];
     this.system = new SystemRoot(programs, network.on(host, named));
     writeFileSync(this.system.path("/usr/bin/sudo"), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 });
+    this.#systemctl = serveSystemctl(this.system, {
+      start: async () => void (this.service ??= await Service.start(this.system)),
+      stop: () => this.stop(),
+    });
     this.terminal = new Terminal({
       folder: this.system.folder,
       outputs: "/run/terminal",
@@ -74,17 +83,19 @@ export class Machine implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#systemctl[Symbol.dispose]();
     await this.terminal[Symbol.asyncDispose]();
     await this.service?.[Symbol.asyncDispose]();
     this.system[Symbol.dispose]();
   }
 }
 
-const sections = readFileSync(join(import.meta.dirname, "../..", page), "utf8").split(/^## /mu);
+const sectionsOf = (page: string): readonly string[] =>
+  readFileSync(join(import.meta.dirname, "../..", page), "utf8").split(/^## /mu);
 
 /** Returns the page's steps in the order of typing, each with its machine. */
-function stepsOfPage(): readonly (Step & { readonly host: number })[] {
-  return sections.flatMap((section) => {
+function stepsOfPage(page: string): readonly (Step & { readonly host: number })[] {
+  return sectionsOf(page).flatMap((section) => {
     const [heading = ""] = section.split("\n", 1);
     if (heading.endsWith(browserHeading)) return [];
     const steps = blocksOf(section).flatMap((block) => stepsOfBlock(`${page}, ${heading}`, block));
@@ -96,28 +107,29 @@ function stepsOfPage(): readonly (Step & { readonly host: number })[] {
 
 /** Returns the far end of the page's SSH tunnel, and the path of the web UI. */
 function tunnelOfPage(): { readonly host: number; readonly port: number; readonly path: string } {
-  const section = sections.find((text) => text.includes(`${browserHeading}\n`)) ?? "";
+  const section = sectionsOf(productionPage).find((text) => text.includes(`${browserHeading}\n`)) ?? "";
   const pattern =
     /^\$ ssh -N -L (\d+):127\.0\.0\.1:(\d+) 10\.0\.0\.(\d)$.*<http:\/\/127\.0\.0\.1:\1(\S+)>/msu;
   const [, , port, host, path] = pattern.exec(section) ?? [];
-  if (path === undefined) throw new Error(`${page} opens no tunnel to the web UI`);
+  if (path === undefined) throw new Error(`${productionPage} opens no tunnel to the web UI`);
   return { host: Number(host), port: Number(port), path };
 }
 
 /** The three servers and the client, on the hosts 1 to 4. */
 type Machines = readonly [Machine, Machine, Machine, Machine];
 
-/** Types the page's commands, and returns the management token. Rejects if a result differs from the page. */
-export async function setUpProductionCluster(
+type Install = (system: SystemRoot) => void;
+
+/** Types a page's commands. Rejects if a result differs from the page, or an agent fails the security checklist. */
+async function followPage(
   network: TestNetwork,
-  [first, second, third, client]: Machines,
-  install: (system: SystemRoot) => void,
-): Promise<string> {
+  machines: Machines,
+  { page, install }: { readonly page: string; readonly install: Install },
+): Promise<void> {
+  const [first, second, third, client] = machines;
+  let printedJoin = "";
   const machineOf = (host: number): Machine => [first, second, third][host - 1] ?? client;
   const ids = new Map<string, string>();
-  // A firewall is closed until all servers run, so that each first joins only itself.
-  network.cut([1], [2, 3]);
-  network.cut([2], [3]);
   const localize = (text: string): string =>
     text
       .replaceAll(/\b10\.0\.0\.(\d)\b/gu, (_, host: string) => network.address(Number(host)))
@@ -131,6 +143,8 @@ export async function setUpProductionCluster(
       install(machine.system);
       // An operator may start the service before configuring it. That must leave no cluster state behind.
       if (machine === second || machine === client) await machine.restart();
+    } else if (command.endsWith(" INVITATION")) {
+      return machine.terminal.run(`sudo ${printedJoin}`);
     } else if (command === "sudo systemctl restart proconsul") {
       await machine.restart();
       if (machine === first) network.heal();
@@ -139,7 +153,7 @@ export async function setUpProductionCluster(
   };
 
   let output = "";
-  for (const { host, location, command, shown } of stepsOfPage()) {
+  for (const { host, location, command, shown } of stepsOfPage(page)) {
     const machine = machineOf(host);
     const isRight = async (): Promise<boolean> => {
       const outcome = await perform(machine, command);
@@ -152,16 +166,44 @@ export async function setUpProductionCluster(
       await until("the output of the page", isRight, { explain, timeoutMs: 60_000 });
     else if (!(await isRight())) throw new Error(explain());
     for (const [id, made] of matchIds(output, shown)) ids.set(id, made);
+    printedJoin = /^proconsul cluster join .*/mu.exec(output)?.[0] ?? printedJoin;
   }
-  return (await first.terminal.run("echo $CONSUL_HTTP_TOKEN")).output.trim();
+  for (const machine of machines)
+    await run(machine, "proconsul operator security -strict -token-file=/etc/proconsul.d/recovery.token");
 }
 
-/**
- * Follows the page, then calls `browse` with the URL of the web UI and the management token. Rejects if a result
- * differs from the page.
- */
+async function run({ terminal, host }: Machine, command: string): Promise<string> {
+  const { output, isFine } = await terminal.run(command);
+  if (!isFine) throw new Error(`machine ${host}: ${command}\n${output}`);
+  return output.trim();
+}
+
+/** Follows the production page, and returns the management token. */
+export async function setUpProductionCluster(
+  network: TestNetwork,
+  machines: Machines,
+  install: Install,
+): Promise<string> {
+  await followPage(network, machines, { page: productionPage, install });
+  return machines[0].system.read("/etc/proconsul.d/management.token").trim();
+}
+
+/** Follows the page on an offline CA key, and returns the management token. */
+export async function setUpOfflineCluster(
+  network: TestNetwork,
+  machines: Machines,
+  install: Install,
+): Promise<string> {
+  // A firewall is closed until all servers run, so that each first joins only itself.
+  network.cut([1], [2, 3]);
+  network.cut([2], [3]);
+  await followPage(network, machines, { page: offlinePage, install });
+  return run(machines[0], "echo $CONSUL_HTTP_TOKEN");
+}
+
+/** Follows the production page, upgrades the package, then calls `browse` with the web UI's URL and the management token. */
 export async function followProductionCluster(
-  install: (system: SystemRoot) => void,
+  { install, upgrade }: Readonly<Record<"install" | "upgrade", Install>>,
   browse: (url: string, token: string) => Promise<void>,
 ): Promise<void> {
   using network = namespaceNetwork(clientHost);
@@ -170,6 +212,14 @@ export async function followProductionCluster(
   await using third = new Machine(network, 3);
   await using client = new Machine(network, clientHost);
   const token = await setUpProductionCluster(network, [first, second, third, client], install);
+  for (const machine of [first, client]) {
+    const listing = "ls -R /etc/proconsul.d && cat /etc/proconsul.d/*.hcl";
+    const before = await run(machine, listing);
+    upgrade(machine.system);
+    if ((await run(machine, listing)) !== before)
+      throw new Error("the upgrade has changed the configuration");
+    await run(machine, "proconsul validate -strict /etc/proconsul.d");
+  }
   const { host, port, path } = tunnelOfPage();
   using tunnel = await openTunnel(network, host, port);
   await browse(`http://127.0.0.1:${tunnel.port}${path}`, token);

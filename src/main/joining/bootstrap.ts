@@ -90,7 +90,7 @@ export async function bootstrap(machine: Machine, managementToken: string): Prom
   agent.output.on("data", (chunk: Buffer) => (log = (log + chunk.toString()).slice(-logCharsMax)));
   const exited = agent.exited.then(() => stop.abort());
   cleanup.defer(async () => {
-    await agent.tree.signal("SIGTERM");
+    agent.tree.signal("SIGTERM");
     await exited;
   });
   const problem = await poll(

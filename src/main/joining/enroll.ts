@@ -1,5 +1,6 @@
 /** Finds a server that the invitation's CA vouches for, and presents the invitation to it. */
 import { joinRefused } from "../../domain/errors/codes.ts";
+import { hasCode } from "../../domain/errors/match.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
@@ -109,7 +110,7 @@ export async function enroll({ servers, trust }: FoundCluster, request: JoinRequ
     try {
       return await callOnce(await openJoinChannel(server, trust), clock, call);
     } catch (error) {
-      if (error instanceof ProconsulError && error.message.includes(joinRefused.text)) throw error;
+      if (hasCode(error, joinRefused)) throw error;
       failures.push(describeFailure(hostPort(server), error));
     }
   }

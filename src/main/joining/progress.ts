@@ -25,11 +25,8 @@ export type Progress = Infer<typeof Progress>;
 export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
   return new Map(
     pemSections(text)
-      .filter(({ label }) => label === "CERTIFICATE")
-      .map(({ bytes }) => [
-        createHash("sha256").update(bytes).digest("hex"),
-        renderPem("CERTIFICATE", bytes),
-      ]),
+      .flatMap(({ label, bytes }) => (label === "CERTIFICATE" && bytes !== undefined ? [bytes] : []))
+      .map((bytes) => [createHash("sha256").update(bytes).digest("hex"), renderPem("CERTIFICATE", bytes)]),
   );
 }
 
