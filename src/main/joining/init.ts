@@ -111,7 +111,7 @@ async function createCluster(machine: Machine, datacenter: string | undefined): 
   });
   const progress = await readProgress(machine);
   const isResumed =
-    progress?.CompletedBy === "" && authoritiesByHash((await read(fileNames.ca)) ?? "").has(progress.CAHash);
+    progress?.completedBy === "" && authoritiesByHash((await read(fileNames.ca)) ?? "").has(progress.caHash);
   if (!isResumed) await requireUnusedData(machine, config);
   await requireFreePorts(config);
   await requireNoSurvivor(machine, config);
@@ -128,7 +128,7 @@ async function createCluster(machine: Machine, datacenter: string | undefined): 
   await saveProgress(machine, started);
   await saveNodeId(machine, config, await read(fileNames.nodeId));
   await bootstrap(machine, managementToken);
-  await saveProgress(machine, { ...started, CompletedBy: "init" });
+  await saveProgress(machine, { ...started, completedBy: "init" });
   out(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
@@ -156,10 +156,10 @@ export async function initCluster(context: SetupContext, datacenter: string | un
   if (securityText !== undefined) {
     if (previous.bool("server") === false)
       throw new SetupError(`${configDir} configures a client of an existing cluster`);
-    for (const [key, given] of Object.entries({
-      datacenter: datacenter?.toLowerCase(),
-      node_name: flags.node,
-    })) {
+    for (const [key, given] of [
+      ["datacenter", datacenter?.toLowerCase()],
+      ["node_name", flags.node],
+    ] as const) {
       const stored = previous.text(key) ?? given;
       if (given !== undefined && given !== stored)
         throw new SetupError(
@@ -167,7 +167,7 @@ export async function initCluster(context: SetupContext, datacenter: string | un
         );
     }
   }
-  const completedBy = (await readProgress(machine))?.CompletedBy ?? "";
+  const completedBy = (await readProgress(machine))?.completedBy ?? "";
   if (completedBy === "") await createCluster(machine, datacenter);
   else if (completedBy !== "init" || securityText === undefined) throw foreignData(machine);
   else out("The cluster already exists. No file has changed.");

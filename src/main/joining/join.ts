@@ -65,7 +65,7 @@ async function configure(
   const { caHash, datacenter: Datacenter, domain: Domain, id: ID, secret: Secret, role: Role } = invitation;
   const cluster = await findCluster(addresses, invitation);
   const plan = { isServer, detectedAddress: cluster.sourceAddress, retryJoin: [] };
-  const recoveryToken = machine.previous.text("acl.tokens.agent_recovery") ?? randomUUID();
+  const recoveryToken = randomUUID();
   // Random values stand in for the secrets, so that a file that sets one conflicts before the invitation is used.
   const unknown = {
     GossipKey: randomBytes(32).toString("base64"),
@@ -79,13 +79,13 @@ async function configure(
     [fileNames.security]: renderSecurityFile(expected),
   });
   let progress = await readProgress(machine);
-  if (progress?.CAHash !== caHash || machine.securityText === undefined)
+  if (progress?.caHash !== caHash || machine.securityText === undefined)
     await requireUnusedData(machine, config);
   else if (isAgentRunning(machine))
     throw new SetupError("this machine has already joined. To use a new invitation, stop its agent first");
   await requireFreePorts(config);
 
-  if (progress?.CAHash !== caHash) progress = newProgress(caHash);
+  if (progress?.caHash !== caHash) progress = newProgress(caHash);
   await saveProgress(machine, progress);
   const NodeID = await saveNodeId(machine, config);
   const reply = await enroll(cluster, {
@@ -95,7 +95,7 @@ async function configure(
     Role,
     Node: config.nodeName,
     NodeID,
-    MachineKey: progress.MachineKey,
+    MachineKey: progress.machineKey,
   });
   const settings = securitySettings(machine, { ...reply, isServer, recoveryToken });
   requireNoConflicts(machine, settings);
@@ -107,7 +107,7 @@ async function configure(
     [fileNames.node]: renderNodeFile(machine, { ...plan, retryJoin: retryJoinOf(addresses, reply) }),
     [fileNames.security]: renderSecurityFile(settings),
   });
-  await saveProgress(machine, { ...progress, CompletedBy: ID });
+  await saveProgress(machine, { ...progress, completedBy: ID });
   machine.out(
     `Configured ${config.nodeName} at ${config.addresses.advertiseLan} as a ${Role} of ${Datacenter}.`,
   );
@@ -127,7 +127,7 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);
   await requireSameCluster(machine, invitation);
-  if (machine.securityText !== undefined && (await readProgress(machine))?.CompletedBy === invitation.id)
+  if (machine.securityText !== undefined && (await readProgress(machine))?.completedBy === invitation.id)
     machine.out("This machine has already joined. No file has changed.");
   else await configure(machine, invitation, options);
   await startAgent(machine);

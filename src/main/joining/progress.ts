@@ -5,21 +5,17 @@ import type { Config } from "../../config/config.ts";
 import { nodeIdProblem } from "../../config/node-id.ts";
 import { pemSections, renderPem } from "../../lib/tls/pem.ts";
 import { createDirectory, writeOwned } from "../../runtime/joining/files.ts";
-import type { Infer } from "../../wire/schema/codec.ts";
-import { parseJsonText } from "../../wire/schema/parse-json.ts";
-import { str } from "../../wire/schema/scalars.ts";
-import { struct } from "../../wire/schema/struct.ts";
 import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
 
 const fileName = "cluster-setup";
 
-const Progress = struct("ClusterSetupProgress", {
-  CAHash: str,
-  MachineKey: str,
+/** Stored as one line for each field. */
+export interface Progress {
+  readonly caHash: string;
+  readonly machineKey: string;
   /** "init" or the invitation's ID, once only the agent's start remains. */
-  CompletedBy: str,
-});
-export type Progress = Infer<typeof Progress>;
+  readonly completedBy: string;
+}
 
 /** Returns the certificates of a PEM text by their SHA-256. Each value holds only the bytes that were hashed. */
 export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
@@ -32,11 +28,13 @@ export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
 
 export async function readProgress(machine: Machine): Promise<Progress | undefined> {
   const text = await readOptional(machine, join(machine.dataDir, fileName));
-  return text === undefined ? undefined : (Progress.json.parse(parseJsonText(text), fileName) ?? undefined);
+  if (text === undefined) return undefined;
+  const [caHash = "", machineKey = "", completedBy = ""] = text.split("\n");
+  return { caHash, machineKey, completedBy };
 }
 
-export function newProgress(CAHash: string): Progress {
-  return { CAHash, MachineKey: randomBytes(32).toString("hex"), CompletedBy: "" };
+export function newProgress(caHash: string): Progress {
+  return { caHash, machineKey: randomBytes(32).toString("hex"), completedBy: "" };
 }
 
 async function writeDataFile(
@@ -49,7 +47,11 @@ async function writeDataFile(
 }
 
 export function saveProgress(machine: Machine, progress: Progress): Promise<void> {
-  return writeDataFile(machine, fileName, `${JSON.stringify(progress)}\n`);
+  return writeDataFile(
+    machine,
+    fileName,
+    `${progress.caHash}\n${progress.machineKey}\n${progress.completedBy}\n`,
+  );
 }
 
 /**
