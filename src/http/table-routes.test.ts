@@ -200,7 +200,10 @@ describe("the table names the parameters that are read", () => {
     const named = Object.keys(entry.operation.query ?? {});
     // This one hands its whole query on.
     const isHandedOn = entry.path.startsWith("/v1/internal/ui/metrics-proxy/");
-    expect(named.filter((name) => !requests.has(name) && !isHandedOn)).toEqual([]);
+    const effective = named.filter(
+      (name) => !entry.operation.query?.[name]?.description.startsWith("Has no effect"),
+    );
+    expect(effective.filter((name) => !requests.has(name) && !isHandedOn)).toEqual([]);
     const passedOver = new Set([
       ...named,
       ...Object.keys(ofEveryRead),
