@@ -1,0 +1,117 @@
+/** One cluster's life with `cluster init` and `cluster join`. Each test builds on the ones before. */
+import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
+import { cpSync, existsSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createAuthority, createCertificate } from "../../src/runtime/cli/certificates.ts";
+import { startImpostor } from "./impostor.ts";
+import { cli, LocalMachine } from "./local-machine.ts";
+
+setDefaultTimeout(180_000);
+const machines = new AsyncDisposableStack();
+afterAll(() => machines.disposeAsync());
+const first = machines.use(await LocalMachine.create("first"));
+const second = machines.use(await LocalMachine.create("second"));
+const client = machines.use(await LocalMachine.create("client"));
+const init = ["init", "-datacenter=ams", "-bind=127.0.0.1"];
+let clientJoin: readonly string[] = [];
+
+/** Returns the printed command from the word "join" on. */
+async function invite(...flags: readonly string[]): Promise<readonly string[]> {
+  const output = await cli([
+    "cluster",
+    "invite",
+    `-http-addr=127.0.0.1:${first.port}`,
+    `-config-dir=${first.path("config")}`,
+    ...flags,
+  ]);
+  expect(output).toStartWith("0:");
+  return /^proconsul cluster (.*)/mu.exec(output)?.[1]?.split(" ") ?? [];
+}
+
+function manage(machine: LocalMachine, path: string, body?: string | ArrayBuffer): Promise<Response> {
+  const headers = { "X-Consul-Token": first.read("config/management.token").trim() };
+  return machine.fetch(path, body === undefined ? { headers } : { headers, body, method: "PUT" });
+}
+
+test("init makes a server that denies by default, and keeps no bootstrap setting", async () => {
+  expect(await first.setUp(init)).toContain("proconsul agent -config-dir=");
+  expect(first.read("config/cluster-node.hcl") + first.read("config/cluster-security.hcl")).not.toMatch(
+    /bootstrap|initial_management/u,
+  );
+  expect(statSync(first.path("config/management.token")).mode & 0o777).toBe(0o600);
+  await first.start();
+  expect((await first.fetch("kv/a")).status).toBe(403);
+  expect(await first.setUp(init)).toStartWith("0: The cluster already exists");
+  clientJoin = await invite();
+});
+
+test("a server with another CA's certificate, or with a client's name, never sees the secret", async () => {
+  const validity = { commonName: "test", days: 1, nowMs: Date.now() };
+  const real = { cert: first.read("config/tls/ca.pem"), key: first.read("config/tls/ca-key.pem") };
+  const other = await createAuthority({ ...validity, commonName: "other", permittedDnsNames: [], uris: [] });
+  const invitation = clientJoin.at(-1) ?? "";
+  for (const [authority, name] of [
+    [other, "server.ams.consul"],
+    [real, "client.ams.consul"],
+  ] as const) {
+    const pair = await createCertificate({
+      ...validity,
+      authority,
+      dnsNames: [name],
+      ipAddresses: [],
+      roles: [],
+    });
+    await using impostor = await startImpostor(pair, first.port + 1);
+    expect(await client.setUp(["join", `-address=${impostor.address}`, invitation])).toMatch(/^1: .*x509/su);
+    expect(impostor.received()).toContain("Cluster.Describe");
+    expect(impostor.received()).not.toContain(invitation.slice(-64));
+  }
+});
+
+test("a conflict names its file and keys, and spends no use", async () => {
+  const path = second.path("config/old.hcl");
+  writeFileSync(path, 'bootstrap_expect = 3\ndatacenter = "dc1"');
+  expect(await second.setUp(clientJoin)).toContain(`${path}: bootstrap_expect, datacenter`);
+  rmSync(path);
+});
+
+test("a client resumes with a used invitation, and a server becomes a voter", async () => {
+  expect(await client.setUp(clientJoin)).toStartWith("0:");
+  rmSync(client.path("config/cluster-security.hcl"));
+  expect(await client.setUp([...clientJoin.slice(0, -1), "-"], clientJoin.at(-1))).toStartWith(
+    "0: Configured",
+  );
+  expect(existsSync(client.path("config/tls/ca-key.pem"))).toBe(false);
+  expect(client.read("config/cluster-node.hcl")).toContain("use_cache = true");
+  expect(await second.setUp(await invite("-server"))).toStartWith("0:");
+  await Promise.all([client.start(), second.start()]);
+  await client.until("a write", async () => (await manage(client, "kv/a", "kept")).ok);
+});
+
+test("after a total loss, init and a snapshot bring back an untouched client", async () => {
+  const snapshot = await (await manage(first, "snapshot")).arrayBuffer();
+  await second.kill();
+  const restored = machines.use(await LocalMachine.create("second"));
+  cpSync(second.path("config"), restored.path("config"), { recursive: true });
+  expect(await restored.setUp(init)).toContain("from retry_join, is running");
+  await first.kill();
+  const id = first.read("data/node-id");
+  rmSync(first.path("data"), { recursive: true });
+  expect(await first.setUp(init)).toContain("Kept the CA");
+  expect(first.read("data/node-id")).toBe(id);
+  await first.start();
+  expect((await manage(first, "snapshot", snapshot)).status).toBe(200);
+  expect((await manage(first, `agent/join/127.0.0.1:${client.port + 2}`, "")).status).toBe(200);
+  await client.until("the key", async () => (await (await manage(client, "kv/a?raw")).text()) === "kept");
+  await manage(client, "agent/service/register", '{"Name":"web"}');
+  await client.until("the service", async () =>
+    (await (await manage(first, "health/service/web?passing")).text()).includes("client"),
+  );
+});
+
+test("another cluster's data is refused", async () => {
+  await using other = await LocalMachine.create("other");
+  for (const name of ["data/raft", "data/node-id"])
+    cpSync(second.path(name), other.path(name), { recursive: true });
+  expect(await other.setUp(init)).toContain("holds another cluster's data");
+  expect(existsSync(other.path("config/tls"))).toBe(false);
+});
