@@ -106,6 +106,9 @@ export function entriesIn(
     .map((name) => ({ path: joinPath(directory.path, name), format: format ?? formatOf(name) }));
 }
 
+/** The Linux packages and `cluster init` put these beside the configuration. */
+const tokenFile = /\/(?:management|recovery)\.token$/u;
+
 function sourcesInDirectory(
   reader: ConfigReader,
   directory: { readonly path: string; readonly names: readonly string[] },
@@ -117,7 +120,8 @@ function sourcesInDirectory(
     const found = reader.stat(path);
     if (found.kind === "directory") continue;
     if (fileFormat === undefined) {
-      warnings.push(`skipping file ${path}, extension must be .hcl or .json, or config format must be set`);
+      if (!tokenFile.test(path))
+        warnings.push(`skipping file ${path}, extension must be .hcl or .json, or config format must be set`);
       continue;
     }
     if (found.kind === "failed") {

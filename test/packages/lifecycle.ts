@@ -25,7 +25,7 @@ import { commitTimeS } from "../../tools/packages/content.ts";
 import { makePackage, type Packager } from "../../tools/packages/linux-packages.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
 import { releaseContent } from "./built-content.ts";
-import { followProductionCluster } from "./production-cluster.ts";
+import { followOfflineCluster, followProductionCluster } from "./production-cluster.ts";
 import { Service } from "./service.ts";
 import { SystemRoot } from "./system-root.ts";
 
@@ -234,14 +234,20 @@ describe.each([...managers])("$name", (manager) => {
   );
 
   if (manager.packager !== "deb") return;
+  const install = (system: SystemRoot): void => {
+    manager.prepare(system);
+    manager.install(system, versions[0]);
+  };
+  test(
+    "the page on an offline CA key ends with a hardened cluster",
+    () => followOfflineCluster(install),
+    slowMs,
+  );
+
   describeInBrowser("the page on a production cluster", () => {
     test(
       "ends with a hardened cluster, a client agent, DNS and the web UI",
       async () => {
-        const install = (system: SystemRoot): void => {
-          manager.prepare(system);
-          manager.install(system, versions[0]);
-        };
         const upgrade = (system: SystemRoot): void => manager.install(system, versions[1]);
         await followProductionCluster({ install, upgrade }, async (url, token) => {
           const { page, problems } = await openPage(url);

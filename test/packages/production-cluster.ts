@@ -188,20 +188,19 @@ export async function setUpProductionCluster(
   return machines[0].system.read("/etc/proconsul.d/management.token").trim();
 }
 
-/** Follows the page on an offline CA key, and returns the management token. */
-export async function setUpOfflineCluster(
-  network: TestNetwork,
-  machines: Machines,
-  install: Install,
-): Promise<string> {
+/** Follows the page on an offline CA key. */
+export async function followOfflineCluster(install: Install): Promise<void> {
+  using network = namespaceNetwork(clientHost);
+  await using resources = new AsyncDisposableStack();
+  const create = (host: number): Machine => resources.use(new Machine(network, host));
+  const machines = [create(1), create(2), create(3), create(clientHost)] as const;
   // A firewall is closed until all servers run, so that each first joins only itself.
   network.cut([1], [2, 3]);
   network.cut([2], [3]);
   await followPage(network, machines, { page: offlinePage, install });
-  return run(machines[0], "echo $CONSUL_HTTP_TOKEN");
 }
 
-/** Follows the production page, upgrades the package, then calls `browse` with the web UI's URL and the management token. */
+/** Follows the production page, upgrades the package, then calls `browse` with the UI's URL and a token. */
 export async function followProductionCluster(
   { install, upgrade }: Readonly<Record<"install" | "upgrade", Install>>,
   browse: (url: string, token: string) => Promise<void>,

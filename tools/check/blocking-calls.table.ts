@@ -27,6 +27,9 @@ export const blockingExceptions: readonly BlockingException[] = [
     reason: "Runs only before the agent serves, or after it has stopped.",
     functions: {
       "main/dev-cluster.ts": ["runTrialCluster"],
+      "main/joining/local-agent.ts": ["isAgentRunning"],
+      "main/joining/machine.ts": ["inspectMachine"],
+      "main/joining/settings.ts": ["stat"],
       "main/server/consensus.ts": ["startRaft"],
       "main/server/former-cluster.ts": ["knownVotersOf", "bootstrapAfterFormerCluster"],
       "main/server/raft-stores.ts": ["withRepairedStores"],

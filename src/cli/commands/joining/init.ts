@@ -6,7 +6,7 @@ export const clusterInitCommand = defineCommand({
   usage: "cluster init [options]",
   about: `Makes this machine the first server of a new cluster, with TLS, gossip encryption and ACLs that deny by default.
 
-    $ sudo {program} cluster init -datacenter=ams
+    $ {program} cluster init -datacenter=ams
 
 ${machineHelp}
 

@@ -13,7 +13,9 @@ async function readInvitation(host: CliHost, word: string, file: string | undefi
 
 export const clusterJoinCommand = defineCommand({
   usage: "cluster join [options] [INVITATION]",
-  about: `Adds this machine to a cluster. "{program} cluster invite" prints the whole command.
+  about: `Adds this machine to a cluster, with an invitation from "{program} cluster invite".
+
+    $ {program} cluster join -address=10.0.0.1:8300 -invitation-file=invitation.txt
 
 It verifies the server against the CA's hash in the invitation before it sends the secret. Other local users can see a
 command line: to hide the invitation, use -invitation-file, or "-" for standard input.
