@@ -1,4 +1,4 @@
-/** The cluster of docs/start/production-cluster.md, with three spare machines, and an operator's access to it. */
+/** The cluster of docs/secure/offline-ca.md, with three spare machines, and an operator's access to it. */
 import { execFileSync } from "node:child_process";
 import {
   appendFileSync,
