@@ -179,7 +179,7 @@ async function run({ terminal, host }: Machine, command: string): Promise<string
 }
 
 /** Follows the production page, and returns the management token. */
-export async function setUpProductionCluster(
+async function setUpProductionCluster(
   network: TestNetwork,
   machines: Machines,
   install: Install,
@@ -188,16 +188,25 @@ export async function setUpProductionCluster(
   return machines[0].system.read("/etc/proconsul.d/management.token").trim();
 }
 
-/** Follows the page on an offline CA key. */
+/** Follows the page on an offline CA key, and returns the management token. */
+export async function setUpOfflineCluster(
+  network: TestNetwork,
+  machines: Machines,
+  install: Install,
+): Promise<string> {
+  // A firewall is closed until all servers run, so that each first joins only itself.
+  network.cut([1], [2, 3]);
+  network.cut([2], [3]);
+  await followPage(network, machines, { page: offlinePage, install });
+  return run(machines[0], "echo $CONSUL_HTTP_TOKEN");
+}
+
 export async function followOfflineCluster(install: Install): Promise<void> {
   using network = namespaceNetwork(clientHost);
   await using resources = new AsyncDisposableStack();
   const create = (host: number): Machine => resources.use(new Machine(network, host));
   const machines = [create(1), create(2), create(3), create(clientHost)] as const;
-  // A firewall is closed until all servers run, so that each first joins only itself.
-  network.cut([1], [2, 3]);
-  network.cut([2], [3]);
-  await followPage(network, machines, { page: offlinePage, install });
+  await setUpOfflineCluster(network, machines, install);
 }
 
 /** Follows the production page, upgrades the package, then calls `browse` with the UI's URL and a token. */

@@ -16,7 +16,7 @@ import { must } from "../../src/lib/assert.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { programVariable } from "../../tools/harness/program.ts";
 import { namespaceNetwork, type TestNetwork } from "../../tools/harness/test-network.ts";
-import { clientHost, Machine, setUpProductionCluster } from "../packages/production-cluster.ts";
+import { clientHost, Machine, setUpOfflineCluster } from "../packages/production-cluster.ts";
 import type { SystemRoot } from "../packages/system-root.ts";
 import { openTunnel } from "../packages/tunnel.ts";
 import { builtFiles } from "../support/builds.ts";
@@ -67,7 +67,7 @@ export class YearCluster implements AsyncDisposable {
     }
     const servers = [this.machine(1), this.machine(2), this.machine(3)] as const;
     this.servers = servers;
-    this.managementToken = await setUpProductionCluster(this.network, [...servers, this.client], install);
+    this.managementToken = await setUpOfflineCluster(this.network, [...servers, this.client], install);
     const { port } = this.#resources.use(await openTunnel(this.network, clientHost, 8500));
     this.#url = `http://127.0.0.1:${port}`;
   }

@@ -1,4 +1,4 @@
-/** Plays the routine changes of a year on the production guide's cluster, while applications use it. */
+/** Plays the routine changes of a year on a cluster with an offline CA key, while applications use it. */
 import { test } from "bun:test";
 import { have, haveProgram } from "../../tools/harness/needs.ts";
 import { namespacesMissing } from "../../tools/harness/test-network.ts";
