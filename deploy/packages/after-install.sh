@@ -77,7 +77,12 @@ if [ -e $config/agent.hcl ]; then chown root:proconsul $config/agent.hcl; fi
 # systemd creates a unit's directories only since version 235.
 install -d -m 700 -o proconsul -g proconsul $data /var/lib/proconsul-snapshots
 install -d -m 750 -o proconsul -g proconsul /var/log/proconsul
-if is_fresh "$@"; then harden; fi
+# This advice is not in agent.hcl: at an upgrade, any change to that file makes dpkg prompt those who have edited it.
+if is_fresh "$@"; then
+  harden
+  echo 'To create a cluster, run "sudo proconsul cluster init -datacenter=NAME" on its first server.'
+  echo 'To join one, run the command that "sudo proconsul cluster invite" prints there.'
+fi
 
 # A running agent keeps the old program, so that operators can restart a cluster one machine at a time.
 if [ -d /run/systemd/system ]; then

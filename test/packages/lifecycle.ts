@@ -61,7 +61,8 @@ interface Manager {
   readonly name: string;
   readonly packager: Packager;
   prepare(system: SystemRoot): void;
-  install(system: SystemRoot, version: string): void;
+  /** Returns the output. */
+  install(system: SystemRoot, version: string): string;
   remove(system: SystemRoot): void;
   /** Absent if the package manager has no purge. */
   readonly purge?: (system: SystemRoot) => void;
@@ -98,7 +99,7 @@ const managers: readonly Manager[] = [
         mkdirSync(system.path(`/var/lib/dpkg/${name}`), { recursive: true });
       writeFileSync(system.path("/var/lib/dpkg/status"), `${there.join("\n")}\n`);
     },
-    install: (system, version) => void dpkg(system, "--force-confold", "-i", packageFile(version, "deb")),
+    install: (system, version) => dpkg(system, "--force-confold", "-i", packageFile(version, "deb")),
     remove: (system) => void dpkg(system, "--remove", "proconsul"),
     purge: (system) => void dpkg(system, "--purge", "proconsul"),
   },
@@ -107,7 +108,7 @@ const managers: readonly Manager[] = [
     packager: "rpm",
     prepare: (system) => void rpm(system, "--initdb"),
     // The chroot has no package database entry for libc.
-    install: (system, version) => void rpm(system, "--nodeps", "-U", packageFile(version, "rpm")),
+    install: (system, version) => rpm(system, "--nodeps", "-U", packageFile(version, "rpm")),
     remove: (system) => void rpm(system, "-e", "proconsul"),
   },
 ];
@@ -145,7 +146,7 @@ describe.each([...managers])("$name", (manager) => {
     async () => {
       using system = new SystemRoot();
       manager.prepare(system);
-      manager.install(system, versions[0]);
+      expect(manager.install(system, versions[0])).toContain("cluster init");
       expect(system.read("/etc/passwd")).toMatch(
         /^proconsul:.*:\/var\/lib\/proconsul:\/usr\/sbin\/nologin$/mu,
       );
@@ -185,7 +186,7 @@ describe.each([...managers])("$name", (manager) => {
       });
 
       const secrets = system.read("/etc/proconsul.d/00-hardening.hcl");
-      manager.install(system, versions[1]);
+      expect(manager.install(system, versions[1])).not.toContain("cluster init");
       expect(system.read(configuration)).toContain("\nbootstrap_expect = 1\n");
       expect(system.read("/etc/proconsul.d/00-hardening.hcl")).toBe(secrets);
       await serve(system, async () => {
@@ -248,7 +249,7 @@ describe.each([...managers])("$name", (manager) => {
     test(
       "ends with a hardened cluster, a client agent, DNS and the web UI",
       async () => {
-        const upgrade = (system: SystemRoot): void => manager.install(system, versions[1]);
+        const upgrade = (system: SystemRoot): void => void manager.install(system, versions[1]);
         await followProductionCluster({ install, upgrade }, async (url, token) => {
           const { page, problems } = await openPage(url);
           await page.getByText("Log in", { exact: true }).first().click();
