@@ -122,3 +122,38 @@ test("a purge stops the agent, and keeps only the operator's files", async () =>
     "",
   );
 });
+
+const asManager = "export CONSUL_HTTP_TOKEN_FILE=/etc/proconsul.d/management.token";
+
+test("cluster init replaces an idle agent with a healthy server", async () => {
+  await machine.run(`rm -rf /etc/proconsul.d ${dropIns}`);
+  expect(await machine.run("dpkg -i /package.deb")).toContain("cluster init");
+  await machine.run("systemctl start proconsul");
+  // The machine has only loopback. A strict umask must not hide the files from the agent.
+  expect(await machine.run("umask 077; proconsul cluster init -datacenter=ams -bind=127.0.0.1")).toContain(
+    "guest is a healthy server of ams.",
+  );
+  await eventually("systemctl is-active proconsul");
+  expect(await property("UnitFileState")).toBe("enabled");
+  expect(await property("NRestarts")).toBe("0");
+  expect(await machine.run("find /var/lib/proconsul /var/log/proconsul ! -user proconsul")).toBe("");
+  expect(await machine.run("cd /etc/proconsul.d; stat -c '%U:%G %a' management.token tls/ca-key.pem")).toBe(
+    "root:root 600\nroot:proconsul 640",
+  );
+  await machine.run(`${asManager}; proconsul operator security -strict`);
+});
+
+test("that server keeps its data through a reinstallation and a restart, and invites", async () => {
+  const pid = await property("MainPID");
+  await machine.run(`${asManager}; proconsul kv put kept yes`);
+  expect(await machine.run("dpkg -i /package.deb")).not.toContain("cluster init");
+  await machine.run("systemctl restart proconsul");
+  expect(await property("MainPID")).not.toBe(pid);
+  expect(await eventually(`${asManager}; proconsul kv get kept`)).toBe("yes");
+  expect(await eventually("proconsul cluster invite")).toContain("proconsul cluster join -address=");
+});
+
+test("a purge deletes the files of cluster init", async () => {
+  await machine.run("dpkg --purge proconsul");
+  expect(await machine.run("find /etc -path '/etc/proconsul.d/*'")).toBe("");
+});
