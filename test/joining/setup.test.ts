@@ -1,6 +1,6 @@
 /** One cluster's life with `cluster init` and `cluster join`. Each test builds on the ones before. */
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
-import { cpSync, existsSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { createAuthority, createCertificate } from "../../src/runtime/cli/certificates.ts";
 import { startImpostor } from "./impostor.ts";
 import { cli, LocalMachine } from "./local-machine.ts";
@@ -33,7 +33,11 @@ function manage(machine: LocalMachine, path: string, body?: string | ArrayBuffer
 }
 
 test("init makes a server that denies by default, and keeps no bootstrap setting", async () => {
+  // The agent's user can make this link, and a token looks like a node ID.
+  mkdirSync(first.path("data"), { mode: 0o700 });
+  symlinkSync(first.path("config/management.token"), first.path("data/node-id"));
   expect(await first.setUp(init)).toContain("proconsul agent -config-dir=");
+  expect(first.read("config/management.token")).not.toContain(first.read("data/node-id"));
   expect(first.read("config/cluster-node.hcl") + first.read("config/cluster-security.hcl")).not.toMatch(
     /bootstrap|initial_management/u,
   );

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import { nodeIdProblem } from "../../config/node-id.ts";
 import { pemSections, renderPem } from "../../lib/tls/pem.ts";
-import { createDirectory, writeOwned } from "../../runtime/joining/files.ts";
-import { fileNames, readOptional, writeConfigFiles, type Machine } from "./machine.ts";
+import { createDirectory, readOwned, writeOwned } from "../../runtime/joining/files.ts";
+import { fileNames, writeConfigFiles, type Machine } from "./machine.ts";
 
 const fileName = "cluster-setup";
 
@@ -27,7 +27,7 @@ export function authoritiesByHash(text: string): ReadonlyMap<string, string> {
 }
 
 export async function readProgress(machine: Machine): Promise<Progress | undefined> {
-  const text = await readOptional(machine, join(machine.dataDir, fileName));
+  const text = await readOwned(join(machine.dataDir, fileName));
   if (text === undefined) return undefined;
   const [caHash = "", machineKey = "", completedBy = ""] = text.split("\n");
   return { caHash, machineKey, completedBy };
@@ -59,7 +59,7 @@ export function saveProgress(machine: Machine, progress: Progress): Promise<void
  * It is no setting, because a server that has lost its disk must not vote under its old ID.
  */
 export async function saveNodeId(machine: Machine, config: Config, restoredId?: string): Promise<string> {
-  const stored = await readOptional(machine, join(machine.dataDir, "node-id"));
+  const stored = await readOwned(join(machine.dataDir, "node-id"));
   const candidates = [config.nodeId, restoredId, stored].map((text) => text?.trim().toLowerCase() ?? "");
   const id = candidates.find((text) => nodeIdProblem(text) === undefined) ?? randomUUID();
   for (const name of ["node-id", "node-id.copy"]) await writeDataFile(machine, name, id);

@@ -1,7 +1,8 @@
 /** Files that root writes for the agent's user. All functions reject with `FileError`. */
 import { randomUUID } from "node:crypto";
-import { lchown, chmod, mkdir, open, rename, rm } from "node:fs/promises";
+import { constants, lchown, chmod, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
@@ -25,6 +26,17 @@ export async function createDirectory(path: string, { mode, owner }: Access): Pr
     if (owner !== undefined) await lchown(path, owner.uid, owner.gid);
   } catch (cause) {
     throw new FileError(goFileErrorMessage("mkdir", path, cause), { cause });
+  }
+}
+
+/** Treats a symbolic link as a missing file: the directory's owner could point it at one of root's secrets. */
+export async function readOwned(path: string): Promise<string | undefined> {
+  try {
+    await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    return await file.readFile("utf8");
+  } catch (cause) {
+    if (errnoOf(cause) === "ENOENT" || errnoOf(cause) === "ELOOP") return undefined;
+    throw new FileError(goFileErrorMessage("open", path, cause), { cause });
   }
 }
 
