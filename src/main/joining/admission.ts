@@ -8,7 +8,7 @@ import type { AuditLog } from "../../ports/audit.ts";
 import type { JoiningHost } from "../../ports/joining.ts";
 import { systemSha256 } from "../../runtime/sha256.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { joinRefusal } from "../../server/joining/redeem.ts";
+import { joinRefusal, validateJoin } from "../../server/joining/redeem.ts";
 import { joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { invitationRedeem } from "../../wire/joining/invitations.ts";
 import type { ClusterDescription, JoinReply, JoinRequest } from "../../wire/joining/structs.ts";
@@ -73,6 +73,7 @@ export async function admitMachine(
   // The call would be forwarded, and another datacenter's invitation would release this one's keys.
   if (request.Datacenter !== datacenter)
     throw joinRefusal(`this server is in the datacenter "${datacenter}"`);
+  validateJoin(request);
   const CAKey = request.Role === "server" ? tls.signingAuthority()?.keyPem : "";
   if (CAKey === undefined)
     throw new RpcError("this server has no CA key; set tls.internal_rpc.ca_key_file on it");

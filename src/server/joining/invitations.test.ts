@@ -140,6 +140,23 @@ test("an enforced audit log that fails spends no use", async () => {
   expect(invitations.all(store)).toMatchObject([{ Used: 0 }]);
 });
 
+test("oversized fields and unknown IDs never reach the audit log", async () => {
+  let events = 0;
+  const audit: AuditLog = {
+    wants: () => true,
+    begin: () => ({ admitted: Promise.resolve(), end: () => void (events += 1) }),
+  };
+  const { invite } = await open({ joining: { ...joining, auditLog: () => audit } });
+  const { join } = await invite();
+  for (const field of ["Secret", "NodeID"])
+    expect(await rejection(join({ [field]: "a".repeat(65) }))).toThrow("Join refused");
+  expect(await rejection(join({ ID: "0".repeat(12) }))).toThrow("unknown");
+  expect(events).toBe(0);
+  expect(await rejection(join({ Secret: "wrong" }))).toThrow("unknown");
+  await join();
+  expect(events).toBe(2);
+});
+
 const older = testPool
   .members()
   .map((one) => ({ ...one, name: "older", tags: { ...one.tags, ft_proconsul: "13" } }));

@@ -39,16 +39,12 @@ import { hashSecret } from "./secrets.ts";
 export const redeemEndpoint: AnyEndpoint = endpoint({
   method: invitationRedeem,
   ignoresToken: () => true,
-  // Malformed fields never reach the audit log.
-  validate: (_server, { ID, Role, Node, MachineKey }) => {
-    if (!/^[\da-f]{12}$/u.test(ID) || !["client", "server"].includes(Role))
-      throw joinRefusal(unknownInvitationText);
-    if (MachineKey.length < 32 || MachineKey.length > 256)
-      throw joinRefusal("the machine's key must have 32 to 256 characters");
-    const problem = nodeNameProblem(Node);
-    if (problem !== undefined) throw joinRefusal(problem);
-  },
+  validate: (_server, request) => validateJoin(request),
   handle: async (server, request, { scope, job }) => {
+    // A deposed leader may have missed a revocation, and a repeat writes nothing that would reveal that.
+    await server.consensus.verifyLeader();
+    // Not audited, or anyone who reaches the RPC port could rotate the audit log's history away.
+    if (!invitations.has(scope, request.ID)) throw joinRefusal(unknownInvitationText);
     const trail = beginAudit(server, request, job.address);
     try {
       await trail?.admitted;
@@ -61,6 +57,17 @@ export const redeemEndpoint: AnyEndpoint = endpoint({
     }
   },
 });
+
+/** Bounds every field, so that malformed ones are never forwarded, hashed or audited. Throws `RpcError`. */
+export function validateJoin({ ID, Secret, Role, Node, NodeID, MachineKey }: JoinRequest): void {
+  if (!/^[\da-f]{12}$/u.test(ID) || Secret.length > 64 || !["client", "server"].includes(Role))
+    throw joinRefusal(unknownInvitationText);
+  if (MachineKey.length < 32 || MachineKey.length > 256)
+    throw joinRefusal("the machine's key must have 32 to 256 characters");
+  if (NodeID.length > 36) throw joinRefusal("the node ID must be a UUID");
+  const problem = nodeNameProblem(Node);
+  if (problem !== undefined) throw joinRefusal(problem);
+}
 
 class JoinRefusal extends RpcError {}
 
@@ -97,8 +104,6 @@ function beginAudit(
 
 async function redeem(context: ScopedContext, request: JoinRequest): Promise<NodeTokens> {
   const { server, scope } = context;
-  // A deposed leader may have missed a revocation, and a repeat writes nothing that would reveal that.
-  await server.consensus.verifyLeader();
   const invitation = authenticate(context, request);
   const { ID: InvitationID, Node, MachineKey } = request;
   const attempt = {
