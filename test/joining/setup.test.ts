@@ -46,6 +46,8 @@ test("init makes a server that denies by default, and keeps no bootstrap setting
   expect(first.log).not.toContain("skipping file");
   expect((await first.fetch("kv/a")).status).toBe(403);
   expect(await first.setUp(init)).toStartWith("0: The cluster already exists");
+  const tokens = await (await manage(first, "acl/tokens")).text();
+  for (const name of ["agent-first", "dns-first"]) expect(tokens).toContain(name);
   clientJoin = await invite();
 });
 
@@ -82,7 +84,7 @@ test("a conflict names its file and keys, and spends no use", async () => {
 test("a client resumes with a used invitation, and a server becomes a voter", async () => {
   expect(await client.setUp(clientJoin)).toStartWith("0:");
   rmSync(client.path("config/cluster-security.hcl"));
-  expect(await client.setUp([...clientJoin.slice(0, -1), "-"], clientJoin.at(-1))).toStartWith(
+  expect(await client.setUp([...clientJoin.slice(0, -1), "-"], clientJoin.join(" "))).toStartWith(
     "0: Configured",
   );
   expect(existsSync(client.path("config/tls/ca-key.pem"))).toBe(false);
@@ -90,6 +92,16 @@ test("a client resumes with a used invitation, and a server becomes a voter", as
   expect(await second.setUp(await invite("-server"))).toStartWith("0:");
   await Promise.all([client.start(), second.start()]);
   await client.until("a write", async () => (await manage(client, "kv/a", "kept")).ok);
+});
+
+test("a follower knows an agent token that was just created", async () => {
+  const NodeIdentities = [{ NodeName: "second", Datacenter: "ams" }];
+  for (let round = 0; round < 5; round++) {
+    const SecretID = crypto.randomUUID();
+    await manage(second, "agent/token/agent", JSON.stringify({ Token: SecretID }));
+    await manage(first, "acl/token", JSON.stringify({ SecretID, NodeIdentities }));
+    expect(await (await manage(second, "agent/security")).text()).not.toContain("is unknown");
+  }
 });
 
 test("after a total loss, init and a snapshot bring back an untouched client", async () => {

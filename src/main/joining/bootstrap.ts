@@ -48,11 +48,13 @@ async function createTokens(machine: Machine, request: TokenRequest): Promise<vo
   for (const json of [
     {
       SecretID: tokens.agent,
+      Name: `agent-${NodeName}`,
       Description: `Agent token of ${NodeName}`,
       NodeIdentities: [{ NodeName, Datacenter }],
     },
     {
       SecretID: tokens.dns,
+      Name: `dns-${NodeName}`,
       Description: `DNS token of ${NodeName}`,
       TemplatedPolicies: [{ TemplateName: "builtin/dns" }],
     },

@@ -8,7 +8,7 @@ import { hostPort, parseHostPort } from "../../lib/net.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { requireServerSupport } from "../../runtime/windows/system.ts";
 import { bootstrap } from "./bootstrap.ts";
-import { httpAddress, startAgent } from "./local-agent.ts";
+import { httpAddress, isAgentRunning, startAgent } from "./local-agent.ts";
 import {
   fileNames,
   inspectMachine,
@@ -113,6 +113,10 @@ async function createCluster(machine: Machine, datacenter: string | undefined): 
   const isResumed =
     progress?.completedBy === "" && authoritiesByHash((await read(fileNames.ca)) ?? "").has(progress.caHash);
   if (!isResumed) await requireUnusedData(machine, config);
+  else if (isAgentRunning(machine))
+    throw new SetupError(
+      `an agent is running on ${machine.dataDir}. A killed "cluster init" leaves one with the flag -bootstrap: stop it, and repeat the command`,
+    );
   await requireFreePorts(config);
   await requireNoSurvivor(machine, config);
 

@@ -114,7 +114,11 @@ async function configure(
 }
 
 export async function joinCluster(context: SetupContext, options: JoinOptions): Promise<void> {
-  const invitation = parseInvitation(options.invitation);
+  // A file may hold the whole output of `cluster invite`.
+  const invitation = options.invitation
+    .split(/\s+/u)
+    .map((word) => parseInvitation(word))
+    .findLast((one) => one !== undefined);
   if (invitation === undefined)
     throw new SetupError(
       'the invitation is incomplete, or from a newer release: it is the last word of the command that "cluster invite" prints',

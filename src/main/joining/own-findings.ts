@@ -6,6 +6,7 @@ import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { agentTokenRemedy, joinRemedy, nameConflictRemedy } from "../../domain/joining/remedies.ts";
 import { withWarning } from "../../http/operator/denied-registrations.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { finding } from "../../server/quorum/finding.ts";
 import type { QuorumService } from "../../server/quorum/server-quorum.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
@@ -13,6 +14,7 @@ import type { QuorumDiagnosis } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
 
 const tokenTimeoutMs = 2_000;
+const retryMs = 50;
 /** A lasting conflict recurs with each push/pull exchange. */
 const conflictAgeMaxMs = 120_000;
 
@@ -60,6 +62,23 @@ async function addOwnFindings(
   return { ...diagnosis, Findings: [...failures, ...(diagnosis.Findings ?? [])] };
 }
 
+/** Resolves a token that the leader knows, but a follower may still lack. Gives up once `signal` aborts. */
+async function onceReplicated<T>(
+  resolve: () => Promise<T>,
+  clock: Agent["clock"],
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  while (!signal.aborted) {
+    try {
+      return await resolve();
+    } catch (error) {
+      if (!hasCode(error, codes.aclNotFound)) throw error;
+    }
+    await pause(clock, retryMs, signal);
+  }
+  return undefined;
+}
+
 /** Checks that the agent token may write this node. Returns no item if it is unset, or if no server can tell. */
 export async function checkAgentToken(
   agent: Agent,
@@ -83,7 +102,13 @@ export async function checkAgentToken(
       timeout.signal,
     );
     if (Token === null) return unknown;
-    const mayWrite = (await access.authorizer(secret)).may("node:write", nodeName);
+    const authorizer = await onceReplicated(
+      async () => access.authorizer(secret),
+      agent.clock,
+      timeout.signal,
+    );
+    if (authorizer === undefined) return [];
+    const mayWrite = authorizer.may("node:write", nodeName);
     return item(
       !mayWrite,
       `the agent token ${mayWrite ? "has" : "lacks"} node:write on ${nodeName} in the datacenter ${datacenter}`,
