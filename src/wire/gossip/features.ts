@@ -91,6 +91,7 @@ export const releaseLevels: ReadonlyMap<string, number> = new Map([
   ["0.3", 10],
   ["0.4", 12],
   ["0.5", 13],
+  ["0.6", 14],
 ]);
 
 export function namespaceFeature(name: string): Feature {
