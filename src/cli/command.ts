@@ -60,6 +60,8 @@ export interface CommandContext<Table extends FlagTable = FlagTable> {
 /** Input of `defineCommand`. */
 export interface CommandDefinition<Table extends FlagTable> extends HelpPage {
   readonly flags: Table;
+  /** Also accepts options after the first argument. */
+  readonly hasTrailingFlags?: boolean;
   /** Builds an extra line printed after the usage on a flag error. */
   readonly flagErrorLine?: (message: string) => string;
   /** Returns the exit code. Rejects with `CommandFailure`. */
@@ -84,6 +86,16 @@ function ignoredWarning(count: number, hint: string | undefined): string {
   return hint === undefined ? warning : `${warning}\n${hint}`;
 }
 
+function readCommandLine<Table extends FlagTable>(
+  { flags, hasTrailingFlags }: CommandDefinition<Table>,
+  argv: readonly string[],
+): ReadFlags<Table> {
+  const read = readFlags(flags, argv);
+  if (hasTrailingFlags !== true || read.rest.length < 2) return read;
+  const again = readFlags(flags, argv.toSpliced(-read.rest.length, 1));
+  return { ...again, rest: [...read.rest.slice(0, 1), ...again.rest] };
+}
+
 export function defineCommand<Table extends FlagTable>(definition: CommandDefinition<Table>): Command {
   const help = (programName: string): string => renderHelp(definition, programName);
   return {
@@ -94,7 +106,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
       const err = (line: string): void => host.stderr.write(`${line}\n`);
       let read: ReadFlags<Table>;
       try {
-        read = readFlags(definition.flags, argv);
+        read = readCommandLine(definition, argv);
       } catch (error) {
         if (!(error instanceof FlagError)) throw error;
         err(withoutUrlSecrets(error.message));

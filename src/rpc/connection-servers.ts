@@ -17,6 +17,9 @@ import { YamuxConnection } from "./yamux-connection.ts";
 import { ConnectionBudget } from "./connection-budget.ts";
 import { SentLists } from "./patches/sent-lists.ts";
 
+const uncheckedBytesMax = 1024 * 1024;
+const uncheckedLifetimeMs = 300_000;
+
 export interface ServingLimits {
   /** Maximum concurrent requests per connection. Excess requests get an error that makes clients try another server. */
   readonly requestsPerConnectionMax: number;
@@ -82,9 +85,31 @@ export class ConnectionServers {
 
   /** Serves requests one after another. */
   serveSingle(service: RpcService, connection: Connection, rest: Uint8Array): void {
+    this.#serveSequence(this.#streamDeps(service, connection), connection, { rest });
+  }
+
+  /** Serves a caller without a certificate, which needs only one small request. */
+  serveUnchecked(service: RpcService, connection: Connection): void {
+    const deps = {
+      ...this.#streamDeps(service, connection),
+      requestBytesMax: uncheckedBytesMax,
+      budget: new ConnectionBudget({
+        requests: this.#limits.requestsPerConnectionMax,
+        heldBytes: uncheckedBytesMax,
+      }),
+    };
+    const deadline = this.#deps.clock.after(uncheckedLifetimeMs, () => connection.destroy());
+    this.#serveSequence(deps, connection, { rest: new Uint8Array(0), deadline });
+  }
+
+  #serveSequence(
+    deps: RequestStreamDeps,
+    connection: Connection,
+    { rest, deadline }: { readonly rest: Uint8Array; readonly deadline?: Disposable },
+  ): void {
     let unconsumedBytes = 0;
     let isEnded = false;
-    const stream = new RequestStream(this.#streamDeps(service, connection), {
+    const stream = new RequestStream(deps, {
       send: (bytes) => connection.write(bytes.subarray(frameHeaderBytes)),
       consume: (byteCount) => {
         unconsumedBytes -= byteCount;
@@ -106,7 +131,10 @@ export class ConnectionServers {
     connection.handle({
       data,
       ended: () => stream.ended(),
-      closed: () => stream.closed(),
+      closed: () => {
+        deadline?.[Symbol.dispose]();
+        stream.closed();
+      },
       drained: () => stream.drained(),
     });
     if (rest.length > 0) data(rest);

@@ -209,7 +209,7 @@ export class RpcListener {
       if (type !== undefined) return this.#take(caller, type, nothing);
       log.error("refused a TLS connection", { from, reason: `unknown protocol: ${protocol}` });
     } else if (insecureService !== undefined) {
-      return this.#servers.serveSingle(insecureService, connection, nothing);
+      return this.#servers.serveUnchecked(insecureService, connection);
     } else this.#refuse(rpcType.uncheckedTls, from);
     connection.destroy();
   }

@@ -2,6 +2,8 @@
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { createAuthority, createCertificate } from "../../src/runtime/cli/certificates.ts";
+import { openJoinChannel } from "../../src/runtime/joining/channel.ts";
+import { testAuthority } from "../../src/runtime/tls/testing/authority.ts";
 import { startImpostor } from "./impostor.ts";
 import { cli, LocalMachine } from "./local-machine.ts";
 
@@ -74,6 +76,16 @@ test("a server with another CA's certificate, or with a client's name, never see
   }
 });
 
+test("the join channel trusts an intermediate CA without its root", async () => {
+  const authority = await testAuthority(first.path("intermediate"), true);
+  const trust = { authority: first.read("intermediate/ca.pem"), serverName: "server.ams.consul" };
+  await using server = await startImpostor(await authority.issue([trust.serverName]), first.port + 1);
+  const port = Number(server.address.split(":")[1]);
+  const connection = await openJoinChannel({ host: "127.0.0.1", port }, trust);
+  expect(connection.remote.port).toBe(port);
+  connection.destroy();
+});
+
 test("a conflict names its file and keys, and spends no use", async () => {
   const path = second.path("config/old.hcl");
   writeFileSync(path, 'bootstrap_expect = 3\ndatacenter = "dc1"');
@@ -89,7 +101,7 @@ test("a client resumes with a used invitation, and a server becomes a voter", as
   );
   expect(existsSync(client.path("config/tls/ca-key.pem"))).toBe(false);
   expect(client.read("config/cluster-node.hcl")).toContain("use_cache = true");
-  expect(await second.setUp(await invite("-server"))).toStartWith("0:");
+  expect(await second.setUp([...(await invite("-server")), "-bind", "127.0.0.1"])).toStartWith("0:");
   await Promise.all([client.start(), second.start()]);
   await client.until("a write", async () => (await manage(client, "kv/a", "kept")).ok);
 });
@@ -113,7 +125,7 @@ test("after a total loss, init and a snapshot bring back an untouched client", a
   await first.kill();
   const id = first.read("data/node-id");
   rmSync(first.path("data"), { recursive: true });
-  expect(await first.setUp(init)).toContain("Kept the CA");
+  expect(await first.setUp(init)).toMatch(/invite -server -node=first.*Kept the CA/su);
   expect(first.read("data/node-id")).toBe(id);
   await first.start();
   expect((await manage(first, "snapshot", snapshot)).status).toBe(200);

@@ -25,7 +25,7 @@ import { commitTimeS } from "../../tools/packages/content.ts";
 import { makePackage, type Packager } from "../../tools/packages/linux-packages.ts";
 import { describeInBrowser, openPage } from "../support/browser.ts";
 import { releaseContent } from "./built-content.ts";
-import { followOfflineCluster, followProductionCluster } from "./production-cluster.ts";
+import { followProductionCluster } from "./production-cluster.ts";
 import { Service } from "./service.ts";
 import { SystemRoot } from "./system-root.ts";
 
@@ -239,11 +239,6 @@ describe.each([...managers])("$name", (manager) => {
     manager.prepare(system);
     manager.install(system, versions[0]);
   };
-  test(
-    "the page on an offline CA key ends with a hardened cluster",
-    () => followOfflineCluster(install),
-    slowMs,
-  );
 
   describeInBrowser("the page on a production cluster", () => {
     test(

@@ -201,14 +201,6 @@ export async function setUpOfflineCluster(
   return run(machines[0], "echo $CONSUL_HTTP_TOKEN");
 }
 
-export async function followOfflineCluster(install: Install): Promise<void> {
-  using network = namespaceNetwork(clientHost);
-  await using resources = new AsyncDisposableStack();
-  const create = (host: number): Machine => resources.use(new Machine(network, host));
-  const machines = [create(1), create(2), create(3), create(clientHost)] as const;
-  await setUpOfflineCluster(network, machines, install);
-}
-
 /** Follows the production page, upgrades the package, then calls `browse` with the UI's URL and a token. */
 export async function followProductionCluster(
   { install, upgrade }: Readonly<Record<"install" | "upgrade", Install>>,

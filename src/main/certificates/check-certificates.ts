@@ -44,11 +44,13 @@ function read({ tls }: Config, readTls: TlsReader = readTlsMaterial): TlsMateria
 
 function combine(
   { tls, nodeName }: Config,
-  { caKey: _, ...files }: TlsMaterial,
+  material: TlsMaterial,
   { issued, clientAuthorities, renewed }: DynamicTls,
 ): TlsMaterial {
   if (!tls.enableAgentTlsForChecks) return {};
   const { serverName, internalRpc } = tls;
+  const files = { ...material };
+  delete files.caKey;
   const pushed = [...(issued?.serverAuthorities ?? []), ...clientAuthorities];
   return {
     ...pairOf(issued ?? {}),

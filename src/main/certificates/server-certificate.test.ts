@@ -10,6 +10,7 @@ import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { createAuthority, createCertificate } from "../../runtime/cli/certificates.ts";
 import { openTempDirectory } from "../../runtime/data/scratch-folder.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
+import { signedBy } from "../../runtime/tls/testing/authority.ts";
 import { ListenerCertificate } from "./listener-certificate.ts";
 import { OwnCertificates } from "./own-certificates.ts";
 import { ServerCertificate } from "./server-certificate.ts";
@@ -115,4 +116,18 @@ test("the key of an untrusted CA, and a key on a client, are refused", () => {
   expect(() => new AgentTls(config, log)).toThrow("matches no CA");
   expect(new OwnCertificates(config).report(createdMs)[0]?.Fact).toContain("matches no CA");
   expect(() => configOf({ server: false })).toThrow("only valid on servers");
+});
+
+test("default names that a CA of the chain forbids are dropped", async () => {
+  const root = await createAuthority({ ...request, permittedDnsNames: ["consul"] });
+  const intermediate = await signedBy(root, createdMs);
+  const trusted = root.cert + intermediate.cert + ca.cert;
+  for (const { key } of [root, intermediate]) {
+    const { leaf, step } = await start({ config: configOf({ key, trusted }) });
+    expect(leaf().subjectAltName).toBe(
+      "DNS:server.ams.consul, DNS:s1.server.ams.consul, IP Address:127.0.0.1",
+    );
+    expect(await step(1)).toBe(false);
+  }
+  expect((await start({ config: configOf({ trusted }) })).leaf().subjectAltName).toContain("localhost");
 });

@@ -5,12 +5,15 @@ import type { Config } from "../../config/config.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
+import { parseIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { splitCertificates } from "../../lib/tls/pem.ts";
 import { serverNameOf, type AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { keyPairProblem } from "../../runtime/tls/key-pair.ts";
+import { keyPairProblem, parsed } from "../../runtime/tls/key-pair.ts";
 import type { PresentedCertificate } from "../../runtime/tls/listener-tls.ts";
 import type { SigningAuthority } from "../../runtime/tls/signing-authority.ts";
+import { checkNames } from "../../wire/x509/check-issued.ts";
+import { readConstraints } from "../../wire/x509/read-constraints.ts";
 
 const lifetimeDays = 365;
 const renewalShare = 2 / 3;
@@ -90,7 +93,7 @@ export class ServerCertificate implements Disposable {
     const { config, tls, clock, log, file } = this.#deps;
     const ca = new X509Certificate(certificatePem);
     const commonName = serverNameOf(config.datacenter, config.dns.domain);
-    const names = wantedNames(commonName, config.nodeName, tls.configuredCertificate);
+    const names = wantedNames(commonName, config.nodeName, { tls, ca });
     const nowMs = clock.wallMs();
     const reason = renewalReason(tls.given.renewed, { ca, names, nowMs });
     if (reason === undefined) return;
@@ -108,13 +111,11 @@ export class ServerCertificate implements Disposable {
     tls.useRenewed({ cert: chain, key });
     log.info("issued a new certificate for this server", { reason });
     // Not awaited: a hung disk must not stop renewals, and the next start can issue another.
-    file
-      ?.write(key + chain)
-      .catch((error: unknown) =>
-        log.warn("failed to store this server's certificate, which stays in use", {
-          error: messageOf(error),
-        }),
-      );
+    file?.write(key + chain).catch((error: unknown) =>
+      log.warn("failed to store this server's certificate, which stays in use", {
+        error: messageOf(error),
+      }),
+    );
   }
 }
 
@@ -132,14 +133,45 @@ function renewalReason(
   return JSON.stringify(namesOf(leaf)) === JSON.stringify(names) ? undefined : "the names have changed";
 }
 
-/** Returns the names of `cert_file`, or else those of `tls cert create -server -node`. */
-function wantedNames(serverName: string, nodeName: string, configured: string | undefined): Names {
+/** Returns the names of `cert_file`, or else those of `tls cert create -server -node` that the CAs permit. */
+function wantedNames(
+  serverName: string,
+  nodeName: string,
+  { tls, ca }: { readonly tls: AgentTls; readonly ca: X509Certificate },
+): Names {
+  const configured = tls.configuredCertificate;
   const nodeNames = /^[\w-]+(?:\.[\w-]+)*$/u.test(nodeName) ? [`${nodeName}.${serverName}`] : [];
   const { dnsNames, ipAddresses } =
     configured === undefined
-      ? { dnsNames: [...nodeNames, "localhost"], ipAddresses: ["127.0.0.1"] }
+      ? permittedNames(
+          { dnsNames: [...nodeNames, "localhost"], ipAddresses: ["127.0.0.1"] },
+          chainOf(ca, tls),
+        )
       : namesOf(new X509Certificate(configured));
   return { dnsNames: [...new Set([serverName, ...dnsNames])], ipAddresses };
+}
+
+/** Returns `ca`, and the trusted CAs above it. */
+function chainOf(ca: X509Certificate, { authorities }: AgentTls): readonly X509Certificate[] {
+  const trusted = authorities
+    .flatMap(splitCertificates)
+    .flatMap((pem) => parsed(() => new X509Certificate(pem)) ?? []);
+  const chain = new Set([ca]);
+  for (const child of chain) for (const parent of trusted) if (child.checkIssued(parent)) chain.add(parent);
+  return [...chain];
+}
+
+function permittedNames({ dnsNames, ipAddresses }: Names, chain: readonly X509Certificate[]): Names {
+  const constraints = chain.flatMap(({ raw }) => parsed(() => readConstraints(raw)) ?? []);
+  const permits = (names: Parameters<typeof checkNames>[0]): boolean =>
+    constraints.every((one) => checkNames(names, one) === undefined);
+  return {
+    dnsNames: dnsNames.filter((name) => permits({ dnsNames: [name], ipAddresses: [] })),
+    ipAddresses: ipAddresses.filter((text) => {
+      const ip = parseIp(text);
+      return ip !== undefined && permits({ dnsNames: [], ipAddresses: [ip] });
+    }),
+  };
 }
 
 /** Skips the names that the runtime quotes, which are no host names. */

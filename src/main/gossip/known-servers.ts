@@ -24,8 +24,9 @@ export interface KnownServers extends Disposable {
 
 /** Runs until disposed. Ignores servers stored under another `retry_join`, which may be another cluster's. */
 export async function trackKnownServers({ config, lan, file, log }: KnownServersDeps): Promise<KnownServers> {
-  const warn = (error: unknown): undefined =>
-    void log.warn("failed to access the file of known servers", { error: messageOf(error) });
+  const warn = (error: unknown): undefined => {
+    log.warn("failed to access the file of known servers", { error: messageOf(error) });
+  };
   const header = JSON.stringify(config.join.retryLan);
   const [storedHeader, ...stored] = ((await file?.read().catch(warn)) ?? "").split("\n");
   let known: readonly string[] = storedHeader === header ? stored : [];

@@ -1,7 +1,9 @@
 /** Finds a server that the invitation's CA vouches for, and presents the invitation to it. */
+import { isCloudQuery } from "../../config/join-query.ts";
+import { makingCallPrefix } from "../../domain/errors/code.ts";
 import { joinRefused } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { ProconsulError } from "../../lib/errors.ts";
+import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import { silentLog, type Log } from "../../lib/log.ts";
 import { hostPort, parseHostPort, type NetAddress } from "../../lib/net.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
@@ -34,30 +36,34 @@ export function parseServerAddress(text: string): NetAddress {
   return parseHostPort(text) ?? { host: text.replace(/^\[|\]$/gu, ""), port: defaultPort };
 }
 
+function reasonOf(error: unknown): string {
+  return escapeInline(messageOf(error).replaceAll(makingCallPrefix, ""));
+}
+
 function describeFailure(address: string, error: unknown): string {
   if (!(error instanceof ProconsulError)) throw error;
-  return `  ${address}: ${escapeInline(error.message)}`;
+  return `  ${address}: ${reasonOf(error)}`;
 }
 
 async function resolveServers(
   addresses: readonly string[],
   failures: string[],
 ): Promise<readonly NetAddress[]> {
-  const log: Log = {
-    ...silentLog,
-    named: () => log,
-    error: (message, fields) => void failures.push(`  ${message}: ${fields?.["error"] ?? ""}`),
-  };
+  const collect: Log["warn"] = (message, fields) =>
+    void failures.push(`  ${[message, ...Object.values(fields ?? {})].join(": ")}`);
+  const log: Log = { ...silentLog, named: () => log, warn: collect, error: collect };
+  const deps = { clock, log, signal: new AbortController().signal };
   const servers: NetAddress[] = [];
-  for (const text of await resolveJoinAddresses(
-    { clock, log, signal: new AbortController().signal },
-    addresses,
-  )) {
-    const { host: name, port } = parseServerAddress(text);
-    try {
-      for (const host of await systemNet.resolve(name)) servers.push({ host, port });
-    } catch (error) {
-      failures.push(describeFailure(text, error));
+  for (const address of addresses) {
+    // A port that a cloud returns is the gossip port.
+    const port = isCloudQuery(address) ? defaultPort : parseServerAddress(address).port;
+    for (const text of await resolveJoinAddresses(deps, [address])) {
+      try {
+        const hosts = await systemNet.resolve(parseServerAddress(text).host);
+        servers.push(...hosts.map((host) => ({ host, port })));
+      } catch (error) {
+        failures.push(describeFailure(text, error));
+      }
     }
   }
   return servers;
@@ -110,7 +116,7 @@ export async function enroll({ servers, trust }: FoundCluster, request: JoinRequ
     try {
       return await callOnce(await openJoinChannel(server, trust), clock, call);
     } catch (error) {
-      if (hasCode(error, joinRefused)) throw error;
+      if (hasCode(error, joinRefused)) throw new SetupError(reasonOf(error), { cause: error });
       failures.push(describeFailure(hostPort(server), error));
     }
   }

@@ -18,7 +18,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { foreignData, requireFreePorts, requireUnusedData } from "./preflight.ts";
+import { foreignData, requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
 import { authoritiesByHash, newProgress, readProgress, saveNodeId, saveProgress } from "./progress.ts";
 import {
   loadWrittenConfig,
@@ -95,6 +95,17 @@ async function requireNoSurvivor({ host, previous }: Machine, config: Config): P
   }
 }
 
+/** The first server has no `retry_join`, so it cannot tell its own loss from the cluster's. */
+function announceRebuild({ host, out, dataDir }: Machine, { datacenter, nodeName }: Config): void {
+  out(
+    `Warning: creating ${datacenter} again, empty, with its old keys. That is right only if every server is lost.`,
+  );
+  out(`If another server survives, interrupt this command, stop this machine's agent, and empty ${dataDir}.`);
+  out(
+    `Then join with an invitation from that server:\n  ${host.programName} cluster invite -server -node=${nodeName}`,
+  );
+}
+
 async function createCluster(machine: Machine, datacenter: string | undefined): Promise<void> {
   const { host, out, configDir, securityText } = machine;
   const read = (name: string): Promise<string | undefined> => readOptional(machine, join(configDir, name));
@@ -119,6 +130,8 @@ async function createCluster(machine: Machine, datacenter: string | undefined): 
     );
   await requireFreePorts(config);
   await requireNoSurvivor(machine, config);
+  const isRestored = securityText !== undefined && !isResumed;
+  if (isRestored) announceRebuild(machine, config);
 
   await moveGeneratedAside(machine);
   const managementToken = (await read(fileNames.managementToken))?.trim() || randomUUID();
@@ -136,7 +149,7 @@ async function createCluster(machine: Machine, datacenter: string | undefined): 
   out(
     `Created the datacenter ${config.datacenter}, with ${config.nodeName} at ${config.addresses.advertiseLan}.`,
   );
-  if (securityText !== undefined && !isResumed)
+  if (isRestored)
     out("Kept the CA, the gossip key and the tokens. Restore your snapshot before you invite servers.");
 }
 
@@ -156,6 +169,7 @@ function printNextCommand(machine: Machine): void {
 export async function initCluster(context: SetupContext, datacenter: string | undefined): Promise<void> {
   requireServerSupport();
   const machine = await inspectMachine(context);
+  warnOfReadOnlyData(machine);
   const { previous, configDir, securityText, flags, out } = machine;
   if (securityText !== undefined) {
     if (previous.bool("server") === false)

@@ -17,7 +17,7 @@ import {
   writeConfigFiles,
   type Machine,
 } from "./machine.ts";
-import { requireFreePorts, requireUnusedData } from "./preflight.ts";
+import { requireFreePorts, requireUnusedData, warnOfReadOnlyData } from "./preflight.ts";
 import { authoritiesByHash, newProgress, readProgress, saveNodeId, saveProgress } from "./progress.ts";
 import {
   nodeSettings,
@@ -130,6 +130,7 @@ export async function joinCluster(context: SetupContext, options: JoinOptions): 
   if (options.addresses.length === 0) throw new SetupError("give a server's address with -address");
   if (options.isServer) requireServerSupport();
   const machine = await inspectMachine(context);
+  warnOfReadOnlyData(machine);
   await requireSameCluster(machine, invitation);
   if (machine.securityText !== undefined && (await readProgress(machine))?.completedBy === invitation.id)
     machine.out("This machine has already joined. No file has changed.");

@@ -7,7 +7,7 @@ import { NetworkError } from "../../lib/errors/network-error.ts";
 import { hostPort } from "../../lib/net.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { isAgentRunning, openLocalApi, systemctl } from "./local-agent.ts";
-import { readOptional, SetupError, type Machine } from "./machine.ts";
+import { packageDataDir, readOptional, SetupError, type Machine } from "./machine.ts";
 
 export async function requireFreePorts({ addresses, server }: Config): Promise<void> {
   const { serfLanBind, serfWanBind, rpcBind, dns, http, https, grpc, grpcTls } = addresses;
@@ -26,6 +26,15 @@ export async function requireFreePorts({ addresses, server }: Config): Promise<v
       });
     }
   }
+}
+
+/** Only a warning, because a drop-in may already allow the directory. */
+export function warnOfReadOnlyData({ hasUnit, dataDir, out }: Machine): void {
+  if (!hasUnit || `${dataDir}/`.startsWith(`${packageDataDir}/`)) return;
+  out(
+    `Warning: the unit needs permission to write ${dataDir}. Unless it has that, add with "systemctl edit proconsul":`,
+  );
+  out(`  [Service]\n  ReadWritePaths=${JSON.stringify(dataDir)}`);
 }
 
 export function foreignData({ dataDir }: Machine): SetupError {

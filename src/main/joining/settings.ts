@@ -141,11 +141,16 @@ function renderFile(title: string, settings: FlatSettings): string {
   return [header, ...renderBlock(tree), ""].join("\n");
 }
 
+/** HCL reads no escape and no closing quote between `${` and `}`. */
+function renderValue(value: SettingValue | undefined): string {
+  return JSON.stringify(value).replaceAll("${", String.raw`\u0024{`);
+}
+
 function renderBlock(tree: SettingTree): readonly string[] {
   return Object.entries(tree).flatMap(([key, value]) =>
     isTree(value)
       ? [`${key} {`, ...renderBlock(value).map((line) => `  ${line}`), "}"]
-      : [`${key} = ${JSON.stringify(value)}`],
+      : [`${key} = ${renderValue(value)}`],
   );
 }
 

@@ -101,20 +101,22 @@ interface Transports {
   readonly opened: Opened;
 }
 
+/** TLS applies to RPC only. Gossip has its own encryption. */
+function rpcNet({ net, config, tls }: ServerCoreDeps): ServerCoreDeps["net"] {
+  const bound = fromBindAddress(net, config);
+  return tls?.secured(bound) ?? bound;
+}
+
 async function assemble(
   deps: ServerCoreDeps & Pick<ServerDeps, "external">,
   { lan, wan, federation, opened }: Transports,
 ): Promise<AgentCore> {
-  const { config, clock, log, tls } = deps;
-  const bound = fromBindAddress(deps.net, config);
-  // TLS applies to RPC only. Gossip has its own encryption.
-  const net = tls?.secured(bound) ?? bound;
+  const { config, clock, log } = deps;
+  const net = rpcNet(deps);
   const pool = openRpcPool({ ...deps, net }, { lan, federation });
   const grpc = lazyGrpcCaller(net);
-  opened.add(() => {
-    pool.close();
-    grpc.close();
-  });
+  opened.add(() => grpc.close());
+  opened.add(() => pool.close());
   opened.adopt(trackServerFailures({ pool, grpc }, lan));
   const timeouts = new ConfiguredTimeouts(config);
   const transport = raftTransport({ ...deps, net }, lan);

@@ -21,7 +21,9 @@ export async function openJoinChannel(
   trust: ServerTrust | "unverified",
 ): Promise<Connection> {
   const verifies = trust !== "unverified";
-  const context = createSecureContext(verifies ? { ca: [trust.authority] } : {});
+  const context = createSecureContext(
+    verifies ? { ca: [trust.authority], allowPartialTrustChain: true } : {},
+  );
   const connection = await systemNet.connect(to, { timeoutMs });
   assert(connection instanceof SocketConnection, "TLS requires a native socket");
   connection.write(Uint8Array.of(rpcType.uncheckedTls));

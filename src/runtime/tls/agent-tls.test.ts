@@ -225,7 +225,7 @@ describe("the client rejects and logs a server", () => {
     expect(lines.all).toEqual([
       expect.stringMatching(/^no TLS connection to a server to=127\.0\.0\.1:\d+ .*reason=/u),
     ]);
-    expect(lines.all[0]).toEndWith(`reason=${reason}`);
+    expect(lines.all[0]).toEndWith(`reason=${reason} suggested_action=run proconsul operator diagnose`);
   });
 
   test("one without TLS", async () => {

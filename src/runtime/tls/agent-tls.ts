@@ -291,7 +291,12 @@ export class AgentTls implements RpcTls {
   #logOnce(address: string, { message, certificate }: TlsHandshakeError): void {
     if (this.#loggedErrors.get(address) === message) return;
     this.#loggedErrors.set(address, message);
-    this.#log.error("no TLS connection to a server", { to: address, certificate, reason: message });
+    this.#log.error("no TLS connection to a server", {
+      to: address,
+      certificate,
+      reason: message,
+      suggested_action: "run proconsul operator diagnose",
+    });
   }
 }
 

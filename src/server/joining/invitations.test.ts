@@ -106,7 +106,7 @@ test("revoked and expired invitations refuse a repeat, and leave no rows", async
   await revoked.revoke();
   expect(await rejection(revoked.join())).toThrow("revoked");
   expect([...rollbackObstacles(context, 13)].map(({ Kind }) => Kind)).toContain("invitations");
-  await clock.advance(3_600_000);
+  clock.advance(3_600_000);
   expect(await rejection(expired.join({ Node: "db" }))).toThrow("has expired");
   const reaper = invitationReaper(context, silentLog);
   reaper.start();

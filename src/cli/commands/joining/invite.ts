@@ -10,6 +10,7 @@ import {
   optionalStringFlag,
   stringFlag,
 } from "../../../lib/go/flag-table.ts";
+import { parseIp, renderIp } from "../../../lib/ip.ts";
 import { shellWord } from "../../../lib/text/shell-word.ts";
 import { clientFlags, clientOf, clientSettings } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
@@ -58,20 +59,28 @@ management token that "cluster init" has stored. Only the join command, which ho
   },
 });
 
+function isLoopback(host: string): boolean {
+  const ip = parseIp(host);
+  return ip === undefined ? host === "localhost" : /^(?:127\.|::1$)/u.test(renderIp(ip));
+}
+
 /** `advice` explains why the client has no token. */
 async function connectAsManager(
   context: Context,
 ): Promise<{ readonly client: HttpClient; readonly advice: string }> {
   const settings = await clientSettings(context);
   const { endpoint } = settings;
-  const isLocal = endpoint.kind === "unix" || /^(?:localhost|127(?:\.\d+){3}|::1)$/u.test(endpoint.host);
-  if (settings.token !== "" || !isLocal) return { client: clientOf(context, settings), advice: "" };
+  const isLocal = endpoint.kind === "unix" || isLoopback(endpoint.host);
+  if (settings.token !== "") return { client: clientOf(context, settings), advice: "" };
+  if (!isLocal)
+    return { client: clientOf(context, settings), advice: "\nNo token was sent. Pass -token-file." };
+  const path = `${context.flags["config-dir"]}/management.token`;
   try {
-    const token = await readTokenFile(`${context.flags["config-dir"]}/management.token`, context.host.files);
+    const token = await readTokenFile(path, context.host.files);
     return { client: clientOf(context, { ...settings, token }), advice: "" };
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    const advice = `\nNo token was sent (${error.message}). Run this as root where "cluster init" ran, or pass -token-file.`;
+    const advice = `\nNo token was sent (${error.message}). Pass -token-file, or put the management token in ${path}.`;
     return { client: clientOf(context, settings), advice };
   }
 }

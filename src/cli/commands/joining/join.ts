@@ -29,6 +29,7 @@ ${machineHelp}`,
     "invitation-file": optionalStringFlag("File that holds the invitation.", "path"),
     ...machineFlags,
   },
+  hasTrailingFlags: true,
   run: async ({ host, flags, args, out }) => {
     const word = takeArgument(args, "at-most-one");
     const join = async (): Promise<void> => {

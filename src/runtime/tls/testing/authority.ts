@@ -72,7 +72,8 @@ export function tlsConfig(
   return testLoad(`${flags} -config-file f.json`, { "f.json": file }).config;
 }
 
-async function signedBy(
+/** Issues an intermediate CA, unless `leaf` says otherwise. */
+export async function signedBy(
   root: CertificatePair,
   nowMs: number,
   leaf: Partial<CertificateSpec> = {},
