@@ -46,7 +46,7 @@ export class RequestContexts {
       ? addressedSources(recorded, request, this.#namer)
       : recorded;
     const call: Rpc["call"] = (method, args, signal) => {
-      // A change stream would otherwise keep the room of its first reply.
+      // A change stream would otherwise keep the memory of its first reply.
       job.release();
       return rpc.call({ ...method, job }, args, signal);
     };

@@ -37,7 +37,7 @@ export function jsonResponse(
   };
 }
 
-/** Like `jsonResponse`, for an immutable value of any size. A large one takes turns and room. */
+/** Like `jsonResponse`, for an immutable value of any size. A large one takes turns and memory. */
 export function valueResponse<T>(
   request: RoutedRequest,
   [codec, value]: readonly [Codec<T>, NoInfer<T>],

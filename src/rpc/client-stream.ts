@@ -68,7 +68,7 @@ interface Pending {
   timer: Disposable;
   readonly unlisten: () => void;
   readonly remote: Disposable | undefined;
-  /** Received bytes that the stream has not acknowledged, because the reply waits for room. */
+  /** Received bytes that the stream has not acknowledged, because the reply waits for memory. */
   withheldBytes: number;
 }
 
@@ -180,7 +180,7 @@ export class ClientStream implements YamuxStreamHandler {
     }
   }
 
-  /** Keeps the window shut while a large reply waits for room, so that the rest of it stays at the server. */
+  /** Keeps the window shut while a large reply waits for memory, so that the rest of it stays at the server. */
   #acknowledge(byteCount: number): void {
     const pending = this.#pending;
     const job = pending?.method.job;

@@ -48,7 +48,7 @@ const requestContentLimits = { valuesMax: 4_000_000, mapsMax: 250_000 };
  * An unread reply then counts only against its connection. Around an election, two servers may forward to each other,
  * and each would wait for the other to read.
  */
-const unreadRoomMsMax = 15_000;
+const unreadReplyMsMax = 15_000;
 
 /** A request whose header is read. `reader` is at its argument. */
 interface Received {
@@ -108,7 +108,7 @@ export class RequestStream {
   /** Backpressure: the next request waits until the peer has read the last response. */
   #isStalled = false;
   #isClosed = false;
-  /** The last request. It keeps its room until the peer has read the reply. */
+  /** The last request. It keeps its memory until the peer has read the reply. */
   #job: Job | undefined;
   /** Ends with the job. */
   #listRead: ListRead | undefined;
@@ -355,7 +355,7 @@ export class RequestStream {
     this.#done();
   }
 
-  /** Returns false for a read whose reply exceeds the connection's budget. It runs again once there is room. */
+  /** Returns false for a read whose reply exceeds the connection's budget. It runs again once there is memory. */
   #admit(bytes: number): boolean {
     const { budget } = this.#deps;
     const pair = this.#repeatable;
@@ -421,7 +421,7 @@ export class RequestStream {
     else if (this.#frameRead === undefined) this.#trace?.open("sending");
     else this.#trace?.during("sending", this.#frameRead.promise);
     if (!isTaken && this.#job?.holdsMemory === true)
-      this.#unreadTimer ??= clock.after(unreadRoomMsMax, () => this.#endJob());
+      this.#unreadTimer ??= clock.after(unreadReplyMsMax, () => this.#endJob());
     if (this.#frameRead !== undefined) return;
     this.#isStalled = !isTaken;
     if (!isTaken) return;

@@ -26,7 +26,7 @@ import type { ReplicationGuard } from "./federation/guard/guard.ts";
 import type { Checks } from "../wire/acl/access.ts";
 import { enforce } from "../acl/declared-checks.ts";
 import type { OpenMirrorSource } from "../ports/mirror-source.ts";
-import { requireRoom } from "./space/admission.ts";
+import { requireDiskSpace } from "./space/admission.ts";
 import type { Job } from "../lib/scheduling/slicer.ts";
 import type { JoiningHost } from "../ports/joining.ts";
 import type { SurveyedServer } from "../wire/structs/quorum.ts";
@@ -263,7 +263,7 @@ export function endpoint<Q, R>(declared: Endpoint<Q, R>): AnyEndpoint {
       if (requires.some(({ when }) => when?.(request) !== false))
         enforce(caller.authorizer, requires, request);
       if (feature !== undefined) server.consensus.gate.require(feature);
-      if (addsData === "always") requireRoom(server.consensus, () => true);
+      if (addsData === "always") requireDiskSpace(server.consensus, () => true);
       return declared.handle(server, request, caller);
     } catch (error) {
       return Promise.reject(error as Error);

@@ -341,7 +341,7 @@ export class Server implements RpcService {
     const { access, store, clock } = this.#context;
     const readsPeers = this.#endpoints.get(name)?.readsPeers === true;
     const scope = store.peer(readsPeers ? ((request as CommonRequest).PeerName ?? "") : "");
-    // The agent's own calls, such as cache refreshes, need no room and are never abandoned.
+    // The agent's own calls, such as cache refreshes, need no memory and are never abandoned.
     const ownJob = job === undefined || isPrioritized === true ? clock.slicer.startJob("") : job;
     ownJob.trace = job?.trace;
     if (isPrioritized === true) ownJob.prioritize();

@@ -1,5 +1,5 @@
 /** An injected bug that proves that the load scenario detects starvation. */
-import { Room } from "../../../src/lib/scheduling/room.ts";
+import { MemoryBudget } from "../../../src/lib/scheduling/memory-budget.ts";
 import type { Claim } from "../../../src/lib/scheduling/slicer.ts";
 import { patched, type Mutation } from "../scenario.ts";
 
@@ -10,7 +10,7 @@ export const loadMutations: readonly Mutation[] = [
 /** Keeps a claim out of the room's queue until it fits, so that it holds up no smaller one. */
 function admitFirstFit(): Disposable {
   const retries = new Set<() => void>();
-  const withFirstFit = (room: Room, claim: Claim): Claim => ({
+  const withFirstFit = (room: MemoryBudget, claim: Claim): Claim => ({
     ...claim,
     acquire: (bytes, signal) => {
       const fits = (): boolean =>
@@ -29,10 +29,10 @@ function admitFirstFit(): Disposable {
     },
   });
   return patched(
-    Room.prototype,
+    MemoryBudget.prototype,
     "open",
     (open) =>
-      function (this: Room, ...given) {
+      function (this: MemoryBudget, ...given) {
         return withFirstFit(this, open.apply(this, given));
       },
   );

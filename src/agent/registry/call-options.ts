@@ -7,7 +7,7 @@ export interface Tenancy {
   /** Defaults to the token's. */
   readonly namespace?: string | undefined;
   /** Rejects if a namespace other than the default one has no room for a registration. */
-  readonly requireRoom?: (growth: Growth) => Promise<void>;
+  readonly requireQuota?: (growth: Growth) => Promise<void>;
 }
 
 /** A resolved caller. */

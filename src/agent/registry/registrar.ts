@@ -181,7 +181,7 @@ export class Registrar {
     ).then(async (resolved) => {
       const namespace = options.namespace ?? resolved[0]?.authorizer.tokenNamespace ?? "";
       const callers = resolved.map((one) => ({ ...one, service: withNamespace(one.service, namespace) }));
-      if (namespace !== "") await options.requireRoom?.(growthOf(this.#deps.state, namespace, callers));
+      if (namespace !== "") await options.requireQuota?.(growthOf(this.#deps.state, namespace, callers));
       for (const { service, token, authorizer } of callers) {
         const isAllowed = authorizer.in(service.Namespace ?? "").may("service:write", service.Service);
         const prefetch = isAllowed ? this.#defaults.prefetch(service, token) : undefined;
@@ -230,9 +230,9 @@ export class Registrar {
     const { CheckID, ServiceID } = given.check;
     const admit = (tenant: Tenant): Tenant | Promise<Tenant> => {
       const { namespace } = tenant;
-      if (namespace === "" || request.requireRoom === undefined) return tenant;
+      if (namespace === "" || request.requireQuota === undefined) return tenant;
       const Checks = Number(this.#deps.state.check(qualifiedId(namespace, CheckID)) === undefined);
-      return request.requireRoom({ namespace, Instances: 0, Checks }).then(() => tenant);
+      return request.requireQuota({ namespace, Instances: 0, Checks }).then(() => tenant);
     };
     const input = whenResolved(
       this.#tenantOf(request.token, ServiceID === "" ? "" : request.namespace),

@@ -3,7 +3,7 @@ import { isStranger } from "../../acl/authorizer.ts";
 import { mayReadLocalCheck } from "../../acl/local-registration.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { agentCheckApi } from "../../wire/api/agent.ts";
-import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespaces/agent-namespace.ts";
+import { agentTenant, shownRow, requireQuota, namedNamespace } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { checkBody, updateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
@@ -84,7 +84,7 @@ async function register(agent: Agent, received: RoutedRequest): Promise<HttpResp
     agent.registrar.registerCheck({
       ...body,
       namespace: namedNamespace(request),
-      requireRoom: (growth) => requireRoom(request, growth),
+      requireQuota: (growth) => requireQuota(request, growth),
       token: givenTokenOf(request),
     }),
   );

@@ -5,7 +5,7 @@ import type { ServiceOptions } from "../../agent/registry/call-options.ts";
 import { millisecondNs } from "../../lib/duration.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import { agentServiceApi } from "../../wire/api/agent.ts";
-import { agentTenant, shownRow, requireRoom, namedNamespace } from "../namespaces/agent-namespace.ts";
+import { agentTenant, shownRow, requireQuota, namedNamespace } from "../namespaces/agent-namespace.ts";
 import { pathSuffix } from "../request-fields.ts";
 import { serviceBody, serviceUpdateBody } from "./agent-body.ts";
 import { filterOf, type FilterCompiler } from "./agent-filter.ts";
@@ -106,7 +106,7 @@ async function register(agent: Agent, received: RoutedRequest): Promise<HttpResp
   const replace = request.query.all("replace-existing-checks")[0];
   const options: ServiceOptions = {
     namespace: namedNamespace(request),
-    requireRoom: (growth) => requireRoom(request, growth),
+    requireQuota: (growth) => requireQuota(request, growth),
     // Not `definition.Token`: users submit files that contain one and expect their own token to apply.
     token: givenTokenOf(request),
     replaceExistingChecks: replace === "" || replace === "true",

@@ -59,7 +59,7 @@ export function shownRow<Row extends { readonly Namespace?: string }>(request: R
  * Throws `RpcError` if the namespace is missing or full. Without an answer from the servers the registration proceeds,
  * as it does in the default namespace.
  */
-export async function requireRoom(request: RoutedRequest, { namespace, ...added }: Growth): Promise<void> {
+export async function requireQuota(request: RoutedRequest, { namespace, ...added }: Growth): Promise<void> {
   const { rpc, datacenter } = request.context;
   const ask = async (AllowStale: boolean): Promise<string> => {
     const args = AdmissionRequest.make({

@@ -1,4 +1,4 @@
-/** Builds a body in turns, and decides by its bytes whether it needs room and whether it is streamed. */
+/** Builds a body in turns, and decides by its bytes whether it needs memory and whether it is streamed. */
 import type { SlicedItems, SlicedWork } from "../../lib/async/sliced-work.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { smallReplyBytesMax } from "../../lib/scheduling/job.ts";
@@ -12,7 +12,7 @@ const partBytesMax = 160 * 1024;
 
 type Parts = SlicedItems<Uint8Array>;
 
-/** Waits for room, and then for the caller's turn. The reply to a write waits only for the turn. */
+/** Waits for memory, and then for the caller's turn. The reply to a write waits only for the turn. */
 export async function admitLarge(job: Job, bytes = wholeBodyBytesMax): Promise<void> {
   await job.reserve(bytes);
   await job.checkpoint("renderings");

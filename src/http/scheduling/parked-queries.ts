@@ -15,7 +15,7 @@ import { restOf, SharedQuery, type BlockingCall, type Outcome } from "./shared-q
 
 /** Sharing costs two RPCs, so this many equal queries run alone. */
 const aloneCountMax = 2;
-/** A larger response takes a turn and room for each caller. */
+/** A larger response takes a turn and memory for each caller. */
 const copiedBytesMax = 64 * 1024;
 /** A consistent read needs its own quorum check, and the agent cache shares its queries itself. */
 const unshared = /(?:^|&)(?:consistent|cached)(?:[=&]|$)/u;

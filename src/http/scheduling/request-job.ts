@@ -1,4 +1,4 @@
-/** Ties an HTTP request to its job: names its caller, counts its upload, and keeps its room until it is answered. */
+/** Ties an HTTP request to its job: names its caller, counts its upload, and keeps its memory until it is answered. */
 import { hashText } from "../../lib/retention/recurrence.ts";
 import type { Claim, Job, Slicer } from "../../lib/scheduling/slicer.ts";
 import type { HttpRequest, HttpResponse } from "../types.ts";
@@ -55,7 +55,7 @@ export class RequestJob {
     });
   }
 
-  /** Returns a promise if large bytes that needed no rendering, such as a raw value, must wait for room and a turn. */
+  /** Returns a promise if large bytes that needed no rendering, such as a raw value, wait for memory and a turn. */
   admit({ body }: HttpResponse): Promise<void> | undefined {
     if (!(body instanceof Uint8Array) || body.length <= smallReplyBytesMax || this.job.holdsMemory)
       return undefined;

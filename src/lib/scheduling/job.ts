@@ -1,13 +1,13 @@
-/** Runs one request's long work in its caller's turns, and holds the room for its reply. */
+/** Runs one request's long work in its caller's turns, and holds the memory for its reply. */
 import { isSliced, type MaybeSliced, type SlicedWork } from "../async/sliced-work.ts";
 import { AbandonedError } from "./callers.ts";
-import type { Room } from "./room.ts";
+import type { MemoryBudget } from "./memory-budget.ts";
 import type { Claim, Job, ReadCaller, SharedBytes, SlicerQueue } from "./slicer.ts";
 import type { TimeSlices } from "./time-slices.ts";
 import type { LoadMonitor } from "../load/load-monitor.ts";
 import type { RequestTrace } from "../load/request-trace.ts";
 
-/** A reply up to this size needs no room. It is also the window of an RPC stream, which arrives unasked. */
+/** A reply up to this size needs no memory. It is also the window of an RPC stream, which arrives unasked. */
 export const smallReplyBytesMax: number = 256 * 1024;
 /** A read counts as large once it has computed for this long, since its size is known only at the end. */
 const smallReadMsMax = 8;
@@ -18,8 +18,8 @@ const arrivals: SharedBytes = { bytes: Infinity };
 export interface Resources {
   readonly slices: TimeSlices;
   /** For replies and uploads. */
-  readonly transfers: Room;
-  readonly proposals: Room;
+  readonly transfers: MemoryBudget;
+  readonly proposals: MemoryBudget;
   readonly load: LoadMonitor;
 }
 
@@ -35,7 +35,7 @@ export class ScheduledJob implements Job {
   readonly #resources: Resources;
   #isPrioritized = false;
   #reader: ReadCaller | undefined;
-  #needsRoom = true;
+  #needsMemory = true;
   #claim: Claim | undefined;
   #admission: Promise<void> | undefined;
   #sourceClaim: Claim | undefined;
@@ -56,7 +56,7 @@ export class ScheduledJob implements Job {
 
   prioritize(): void {
     this.#isPrioritized = true;
-    this.#needsRoom = false;
+    this.#needsMemory = false;
   }
 
   startRead(caller: ReadCaller): void {
@@ -103,7 +103,7 @@ export class ScheduledJob implements Job {
 
   reserve(bytes = Infinity): Promise<void> | undefined {
     if (this.#claim !== undefined) return this.#admission;
-    if (this.#reader === undefined || !this.#needsRoom || bytes <= smallReplyBytesMax) return undefined;
+    if (this.#reader === undefined || !this.#needsMemory || bytes <= smallReplyBytesMax) return undefined;
     const claim = (this.#claim = this.#openReply());
     // After a release, the work that waited goes on and asks again.
     this.#admission = claim.acquire(bytes, this.#reader.signal)?.then(
@@ -114,14 +114,14 @@ export class ScheduledJob implements Job {
   }
 
   hold(bytes: number): void {
-    if (!this.#needsRoom) return;
+    if (!this.#needsMemory) return;
     if (this.source) (this.#sourceClaim ??= this.#openReply(this.source)).resize(this.source.bytes);
     (this.#claim ??= this.#openReply()).resize(bytes);
     this.#arrival?.[Symbol.dispose]();
   }
 
   receive(bytes: number): Promise<void> | undefined {
-    if (this.#claim !== undefined || this.#reader === undefined || !this.#needsRoom) return this.#admission;
+    if (this.#claim !== undefined || this.#reader === undefined || !this.#needsMemory) return this.#admission;
     this.#arrival ??= this.#resources.transfers.open(`${this.#caller} arrivals`, () => true, arrivals);
     return this.#arrival.resize(bytes) ? undefined : this.reserve();
   }
@@ -140,9 +140,9 @@ export class ScheduledJob implements Job {
     this.#claim = this.#sourceClaim = this.#arrival = this.#admission = this.source = undefined;
   }
 
-  /** With concurrent calls, the first reply would hold room while the second waits for it elsewhere. */
+  /** With concurrent calls, the first reply would hold memory while the second waits for it elsewhere. */
   callRemote(): Disposable {
-    if ((this.#remoteCount += 1) > 1) this.#needsRoom = false;
+    if ((this.#remoteCount += 1) > 1) this.#needsMemory = false;
     this.release();
     return { [Symbol.dispose]: () => void (this.#remoteCount -= 1) };
   }
@@ -160,7 +160,7 @@ export class ScheduledJob implements Job {
   }
 
   [Symbol.dispose](): void {
-    this.#needsRoom = false;
+    this.#needsMemory = false;
     this.release();
   }
 

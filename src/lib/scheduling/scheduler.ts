@@ -1,7 +1,7 @@
 /** Shares the thread and the memory of one process among its callers. See docs/internals/scheduler.md. */
 import { monotonicMs, wallMs, type BaseClock, type Clock } from "../clock.ts";
 import { ScheduledJob, type Resources } from "./job.ts";
-import { Room, type RoomUsage } from "./room.ts";
+import { MemoryBudget, type BudgetUsage } from "./memory-budget.ts";
 import { TimeSlices } from "./time-slices.ts";
 import { LoadMonitor } from "../load/load-monitor.ts";
 
@@ -24,19 +24,19 @@ export class Scheduler extends ScheduledJob {
     const resources = {
       load: new LoadMonitor(clock),
       slices: new TimeSlices(clock, stepsMax),
-      transfers: new Room(clock, budgetBytes * (1 - proposalPart)),
-      proposals: new Room(clock, budgetBytes * proposalPart),
+      transfers: new MemoryBudget(clock, budgetBytes * (1 - proposalPart)),
+      proposals: new MemoryBudget(clock, budgetBytes * proposalPart),
     };
     super(resources, "", "");
     this.#resources = resources;
     this.prioritize();
   }
 
-  budgets(): Readonly<Record<"transfers" | "proposals", RoomUsage>> {
+  budgets(): Readonly<Record<"transfers" | "proposals", BudgetUsage>> {
     return { transfers: this.#resources.transfers.usage(), proposals: this.#resources.proposals.usage() };
   }
 
-  /** The claims that hold room or wait for it. */
+  /** The claims that hold memory or wait for it. */
   get claimCount(): number {
     return this.#resources.transfers.claimCount + this.#resources.proposals.claimCount;
   }

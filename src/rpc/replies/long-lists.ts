@@ -58,7 +58,7 @@ export class LongReply {
 
 /**
  * `outline.message` starts with headroom. Large rows are encoded as the peer reads them. So is the reply to a write,
- * which cannot wait for room.
+ * which cannot wait for memory.
  */
 export async function prepareLongReply(
   retention: Retention,
@@ -73,7 +73,7 @@ export async function prepareLongReply(
   return new LongReply(outlineParts({ message, lists }), message.length + smallReplyBytesMax);
 }
 
-/** Encodes each list once for all callers. Waits for room once the encoding is large. */
+/** Encodes each list once for all callers. Waits for memory once the encoding is large. */
 async function encodeShared(retention: Retention, job: Job, outline: Outline): Promise<LongReply> {
   // An embedded list shows its size only at its end.
   if (

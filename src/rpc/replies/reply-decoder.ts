@@ -41,7 +41,7 @@ export class ReplyDecoder {
     this.#retention = retention;
   }
 
-  /** Decodes a large reply once the job has room for its rows, and makes them the job's source. */
+  /** Decodes a large reply once the job has memory for its rows, and makes them the job's source. */
   async decodeFor<R>(job: Job, codec: Decoder<R>, bytes: Uint8Array): Promise<R> {
     const bytesMax = decodedFactor * bytes.length;
     await job.reserve(bytesMax);

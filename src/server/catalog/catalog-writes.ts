@@ -14,7 +14,7 @@ import { removesInstance, reportsFailure, startsMaintenance } from "../namespace
 import { checkRegisteredChecks, limitRegistration } from "../namespaces/row-limits.ts";
 import { delegateConsensus } from "../mixed-cluster.ts";
 import { consensusIn } from "../namespaces/binding.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { addsRows } from "../space/new-data.ts";
 import { features } from "../../wire/gossip/features.ts";
 import {
@@ -41,7 +41,7 @@ const register = endpoint({
     }
     const isUndo = (): boolean => repeatsRegistration(scope, body);
     if (isUndo() && (await confirmNoOp(server, caller, isUndo))) return {};
-    requireRoom(server.consensus, () => addsRows(scope, body));
+    requireDiskSpace(server.consensus, () => addsRows(scope, body));
     const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
     const consensus = inSequence(server, caller);
     const refusal = await propose(consensus, registerCommand, logged).catch((error: unknown) => {

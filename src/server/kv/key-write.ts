@@ -18,7 +18,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { mirrorAccessor } from "../../domain/mirrors.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 /** Only a caller's writes are checked against the mirrors. A caller without an authorizer has no name in histories. */
@@ -96,7 +96,7 @@ function logWrite<Body extends LeaderFields, Result>(
   const { command, body: given, largeBytes: capacity } = write;
   const { keys } = command;
   try {
-    if (write.addsData !== undefined) requireRoom(consensus, write.addsData, capacity);
+    if (write.addsData !== undefined) requireDiskSpace(consensus, write.addsData, capacity);
   } catch (error) {
     if (capacity === undefined) reportRefusedRenewal(leader, write);
     throw error;

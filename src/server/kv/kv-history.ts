@@ -46,7 +46,7 @@ import { admitKeyWrite, proposeKeyWrite } from "./key-write.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { extendedTxnCommand } from "../../fsm/txn/commands.ts";
 import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 function recordingOf({ server, scope }: ScopedContext, key: string): string {
@@ -122,7 +122,7 @@ async function revert(server: ServerContext, request: KeyRevertRequest, caller: 
   if (wanted === undefined)
     throw new RpcError(`${codes.unknownVersion.text}: key ${quoteGoBytes(Key)} has no version ${Version}`);
   const { Deleted, Value, Flags } = wanted;
-  requireRoom(server.consensus, () => !Deleted);
+  requireDiskSpace(server.consensus, () => !Deleted);
   const isItem = !Deleted && parentOfSequenceKey(Key) !== undefined;
   const last = isItem ? await caller.job.run(kvDeletedEntry(caller.scope, Key)) : undefined;
   if (last?.Item !== undefined && last.Item.State !== "") {

@@ -36,7 +36,7 @@ import {
 import { parseUpdate, type LeaseRows } from "./definition.ts";
 import { Renewals } from "./renewals.ts";
 import { proposeTxn } from "../txn/propose-txn.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
 
 const leasesMax = 50_000;
@@ -70,7 +70,7 @@ export class LeaseStore {
             throw leaseConflict(agentNodeText(lease.Node));
           if (this.renewals.size >= leasesMax && !this.renewals.has(lease))
             throw new RpcError(`${codes.leaseLimit.text}: a datacenter holds at most ${leasesMax}`);
-          requireRoom(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
+          requireDiskSpace(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
           return ops;
         },
         lease,
@@ -125,7 +125,7 @@ export class LeaseStore {
       new CatalogAuthorizer(store, authorizer).writeService(lease.Node, stored);
       const service = parseUpdate(stored, update);
       const ops = updateOps(store, lease.Node, service);
-      requireRoom(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
+      requireDiskSpace(this.#server.consensus, () => ops.some((op) => txnOpAddsData(store, op)));
       updated = toUpdatedService(lease.Node, service);
       return ops;
     };

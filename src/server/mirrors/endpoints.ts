@@ -24,7 +24,7 @@ import { unlessRefused } from "../refused.ts";
 import { sourceSettings, toStoredMirror } from "./definition.ts";
 import { copiedFeeds, feedsOf, haltedFeeds, loopProblem } from "./feeds.ts";
 import { proposeKeyWrite } from "../kv/key-write.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 
 /** Longest wait of a write for the source. The running mirror checks again. */
 const loopCheckMs = 2_000;
@@ -73,7 +73,7 @@ async function write(server: ServerContext, request: MirrorWriteRequest, caller:
   const Mirror = toStoredMirror(request.Mirror, existing);
   for (const { TargetPrefix } of [Mirror, existing ?? Mirror])
     enforce(caller.authorizer, treeWrite, TargetPrefix);
-  requireRoom(server.consensus, () => true);
+  requireDiskSpace(server.consensus, () => true);
   const problem = loopProblem(caller.scope, Mirror, copiedFeeds(Mirror, await askFeeds(server, Mirror)));
   if (problem !== undefined) throw conflict(problem);
   const command = MirrorCommand.make({ Op: "put", Name, ModifyIndex, Mirror });

@@ -46,7 +46,7 @@ import { newChecksError } from "./row-limits.ts";
 import { permits } from "../../acl/declared-checks.ts";
 import { serviceRead } from "../../wire/acl/row-checks.ts";
 import { servicesIndex } from "../../state/catalog/tables.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { namespaceFeature } from "../../wire/gossip/features.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 
@@ -77,7 +77,7 @@ async function write(
   if (problem !== undefined) throw new RpcError(`${codes.invalidNamespace.text}: ${problem}`);
   // Comes before the errors of the default policies.
   server.consensus.gate.require(namespaceFeature(row.Name));
-  requireRoom(server.consensus, () => true);
+  requireDiskSpace(server.consensus, () => true);
   const Policy = stored === undefined ? managementPolicy(server) : null;
   const logged = {
     ...row,

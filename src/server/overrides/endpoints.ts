@@ -34,7 +34,7 @@ import { shownOverride, overrideListEndpoint } from "./list.ts";
 
 /** Services that a refusal names. */
 const namedMax = 5;
-/** Larger targets wait for room in the log, and are encoded in time slices. */
+/** Larger targets wait for memory, and are encoded in time slices. */
 const smallTargetsBytesMax = 8 * 1024;
 /** Size of a command without its targets. */
 const termsBytesMax = 1024;

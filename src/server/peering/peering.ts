@@ -19,7 +19,7 @@ import { checkDirection, checkNewPeer, readToken } from "./peering-rules.ts";
 import { awaitCa } from "../authority/await-ca.ts";
 import { enforce } from "../../acl/declared-checks.ts";
 import { peerWrite } from "../../wire/acl/row-checks.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 
 /** Throws `GrpcError` without the service mesh, whose certificates a new peering needs. */
 function requireAuthority({ authority }: ServerContext): void {
@@ -97,7 +97,7 @@ const establish = peeringEndpoint({
     checkNewPeer(request);
     const token = await readToken(request.PeeringToken);
     enforce(caller.authorizer, peerWrite, "");
-    requireRoom(server.consensus, () => true);
+    requireDiskSpace(server.consensus, () => true);
     await awaitCa(server, caller);
     const { serverName } = ownTrust(caller.scope, server.settings.datacenter);
     if (serverName === token.ServerName) {

@@ -41,7 +41,7 @@ import { runQuery, runNearest } from "./prepared-query-run.ts";
 import { failOver } from "./query-failover.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { collectSliced, mapSliced } from "../../lib/async/sliced-work.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 
 /** The index of replies that do not support blocking. */
 const noIndex = 1;
@@ -51,7 +51,7 @@ const apply = endpoint({
   handle: async (server, request, caller) => {
     const startMs = server.clock.monotonicMs();
     const query = checkedQuery(server, request, caller);
-    requireRoom(server.consensus, () => request.Op !== "delete");
+    requireDiskSpace(server.consensus, () => request.Op !== "delete");
     const logged: PreparedQueryRequest = { ...request, Query: query, Token: "" };
     const result = await propose(server.consensus, preparedQueryCommand, logged);
     unlessRefused(result, "raft apply failed: ");

@@ -46,7 +46,7 @@ import type { Authorizer } from "../../acl/authorizer.ts";
 import { collectSliced } from "../../lib/async/sliced-work.ts";
 import { foldName } from "../../state/store/fold-name.ts";
 import { sessions } from "../../state/sessions/table.ts";
-import { requireRoom } from "../space/admission.ts";
+import { requireDiskSpace } from "../space/admission.ts";
 import { outgrows } from "../space/new-data.ts";
 
 const ttlMsMax = 24 * 3600e3;
@@ -58,7 +58,7 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   if (request.Op === "create" && request.Session.LockDelay > 0) requireRoomForDelays(server, caller);
   if (request.Op === "create")
     checkRowSize(caller.scope, "a session", { before: null, after: request.Session });
-  requireRoom(server.consensus, () => request.Op === "create" && outgrows(undefined, request.Session));
+  requireDiskSpace(server.consensus, () => request.Op === "create" && outgrows(undefined, request.Session));
   const ttlMs = checkedTtlMs(server, request.Session.TTL);
   const Session = {
     ...request.Session,

@@ -1,4 +1,4 @@
-/** Shares frozen states among subscribers, and holds room for those that must outlast a request. */
+/** Shares frozen states among subscribers, and holds memory for those that must outlast a request. */
 import { must } from "../../lib/assert.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { RetainedMap } from "../../lib/retention/retention.ts";
@@ -72,7 +72,7 @@ export class FrozenStates {
   }
 
   /** Resolves with true on admission, or with false once another request holds a state that suits this one. */
-  async waitForRoom(admission: Promise<void>, wanted: Wanted): Promise<boolean> {
+  async waitForMemory(admission: Promise<void>, wanted: Wanted): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const wake = (): void => resolve(false);
     this.#waiting.set(wake, wanted);

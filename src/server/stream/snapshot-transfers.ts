@@ -7,7 +7,7 @@ import { firstPosition, sharingKeyOf, versionOf, type FrozenState, type Position
 import type { FrozenStates } from "./frozen-states.ts";
 import type { Subscription } from "./stream-events.ts";
 
-/** Characters after which a chunk ends. A reply of this size needs no room. */
+/** Characters after which a chunk ends. A reply of this size needs no memory. */
 const chunkUnits = 128 * 1024;
 /** A further transfer ends the oldest one. */
 const transfersMax = 65_536;
@@ -50,7 +50,7 @@ export class SnapshotTransfers {
     this.#states = states;
   }
 
-  /** Returns the first chunk. If more follow, it first waits for room for their state. */
+  /** Returns the first chunk. If more follow, it first waits for memory for their state. */
   async start(call: ChunkCall): Promise<Content> {
     const { caller } = call;
     const start: Start = { version: versionOf(caller.scope), claim: undefined };
@@ -61,7 +61,7 @@ export class SnapshotTransfers {
         await caller.refresh?.();
         const outcome = await this.#tryStart(call, start);
         if (!("admission" in outcome)) return outcome;
-        if (!(await this.#states.waitForRoom(outcome.admission, wanted))) {
+        if (!(await this.#states.waitForMemory(outcome.admission, wanted))) {
           start.claim?.[Symbol.dispose]();
           start.claim = undefined;
         }
@@ -72,7 +72,7 @@ export class SnapshotTransfers {
     }
   }
 
-  /** Drops the state if there is no room for it, so that a waiting request holds no rows. */
+  /** Drops the state if there is no memory for it, so that a waiting request holds no rows. */
   async #tryStart(call: ChunkCall, start: Start): Promise<Content | { readonly admission: Promise<void> }> {
     const { server, caller } = call;
     const { epoch, ...subscription } = call.authorize();

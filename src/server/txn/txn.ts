@@ -25,7 +25,7 @@ import { countTreeKeys } from "./txn-trees.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
 import { afterWork } from "../../lib/async/sliced-work.ts";
 
-/** No other request shares the results of a read, so one of this size waits for room before it starts. */
+/** No other request shares the results of a read, so one of this size waits for memory before it starts. */
 const longReadKeysMin = 4_096;
 
 function apply(server: ServerContext, request: TxnRequest, caller: Caller): Promise<TxnResponse> {

@@ -44,7 +44,7 @@ interface Traits<Q, R> {
   readonly isRetainable?: true;
   /** The list of a read's reply that Proconsul's agents exchange as patches. */
   readonly list?: ReplyList;
-  /** Runs in the agent's own share of the thread, and needs no room: renewals, check updates and token resolution. */
+  /** Runs in the agent's own share of the thread, and needs no memory: renewals, check updates and token resolution. */
   readonly isPrioritized?: true;
   /** Successive calls must reach the same server, so they do not rotate among read replicas. */
   readonly isSticky?: true;

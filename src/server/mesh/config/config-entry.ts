@@ -49,7 +49,7 @@ import { changeStamp } from "../../change-stamp.ts";
 import { isStranger, type Authorizer } from "../../../acl/authorizer.ts";
 import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { checkEntryLimits } from "../../namespaces/entry-limits.ts";
-import { requireRoom } from "../../space/admission.ts";
+import { requireDiskSpace } from "../../space/admission.ts";
 import { withStableIndex } from "../../steady-read.ts";
 
 function knownKind(kind: string): ConfigKind {
@@ -110,7 +110,7 @@ const apply = endpoint({
     if (before !== undefined && isSameEntry(before, Entry)) return true;
     refuseIfConsulPanics({ server, scope: caller.scope }, Entry);
     refuseUnenforceable({ server, scope: caller.scope }, Entry, before);
-    requireRoom(server.consensus, () => true);
+    requireDiskSpace(server.consensus, () => true);
     const Op = request.Op === "upsert-cas" ? request.Op : "upsert";
     const Stamp = changeStamp(server, { caller });
     const done = await proposeConfigEntry((server.unbound ?? server).consensus, {

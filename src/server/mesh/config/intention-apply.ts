@@ -26,7 +26,7 @@ import { requireMigratedIntentions } from "./legacy-intentions.ts";
 import { deleteCasMinor, findConsulBefore } from "../../older-consul.ts";
 import { Refusal } from "../../../state/store/refusal.ts";
 import { intentionWrite } from "../../../wire/acl/row-checks.ts";
-import { requireRoom } from "../../space/admission.ts";
+import { requireDiskSpace } from "../../space/admission.ts";
 import type { MaybeSliced, SlicedWork } from "../../../lib/async/sliced-work.ts";
 
 /** Maximum check-and-set attempts under contention. */
@@ -198,7 +198,7 @@ async function write(
     if (changed.kind === "refused") throw new RpcError(changed.why);
     const { entry } = changed;
     if (entry === before) return;
-    requireRoom(server.consensus, () => op !== "delete");
+    requireDiskSpace(server.consensus, () => op !== "delete");
     const isGone = entry === undefined;
     if (isGone && findConsulBefore(server, deleteCasMinor) !== undefined) {
       // The mutation is atomic too, and that server applies it.

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { ManualClock, settled } from "../testing/manual-clock.ts";
-import { Room } from "./room.ts";
+import { MemoryBudget } from "./memory-budget.ts";
 
 /** A share is 100 bytes, and a claim counts as at most 50. A claim's first letter names its caller. */
 function setUp({ isBusy = true } = {}) {
   const clock = new ManualClock();
-  const room = new Room(clock, 400);
+  const room = new MemoryBudget(clock, 400);
   const admitted: string[] = [];
   const claim = (name: string, bytes = 50, signal?: AbortSignal) => {
     const opened = room.open(name.charAt(0), () => isBusy);

@@ -32,14 +32,14 @@ interface Entry {
   settle?: (isAdmitted: boolean) => void;
 }
 
-export interface RoomUsage {
+export interface BudgetUsage {
   readonly totalBytes: number;
   /** May exceed the total, since claims grow without waiting. */
   readonly heldBytes: number;
   readonly waitingCount: number;
 }
 
-export class Room {
+export class MemoryBudget {
   readonly totalBytes: number;
   readonly shareBytes: number;
   readonly #clock: BaseClock;
@@ -63,7 +63,7 @@ export class Room {
     return this.#entries.size;
   }
 
-  usage(): RoomUsage {
+  usage(): BudgetUsage {
     const usage = { totalBytes: this.totalBytes, heldBytes: 0, waitingCount: 0 };
     for (const { heldBytes, waiting } of this.#accounts.values()) {
       usage.heldBytes += heldBytes;
