@@ -2,12 +2,14 @@
 import type { WatchRetry } from "../client/http/retry.ts";
 import { pollMs } from "../client/watch/watch.ts";
 import { pause } from "../lib/async/pause.ts";
+import type { BaseClock } from "../lib/clock.ts";
 import { consulErrorOf, toConsulError, type Call } from "./failures.ts";
 import type { FollowOptions, WatchOptions } from "./options.ts";
-import { callerSignal, clock } from "./runtime.ts";
+import { callerSignal } from "./runtime.ts";
 import type { Query, Result, SharedQueries } from "./watches/shared-queries.ts";
 
 interface WatchDeps {
+  readonly clock: BaseClock;
   readonly call: Call;
   readonly retry: WatchRetry;
   readonly queries: SharedQueries;
@@ -15,7 +17,7 @@ interface WatchDeps {
 
 /** Yields the current value, then each changed one. Ends when the signal aborts. Waits only while its consumer does. */
 export async function* watchChanges<T>(
-  { call, retry, queries }: WatchDeps,
+  { clock, call, retry, queries }: WatchDeps,
   query: Query<T>,
   options: WatchOptions,
 ): AsyncGenerator<T, void, void> {

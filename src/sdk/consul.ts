@@ -3,6 +3,7 @@
  *
  * Runs in any runtime that has `fetch`.
  */
+import { brand } from "./brand.ts";
 import type { Call, Method, ParametersOf, PathOf, ResponseOf, Watch } from "./calls.ts";
 import { discover } from "./discovery/discover.ts";
 import { Exchange } from "./exchange.ts";
@@ -52,6 +53,15 @@ const closeMs = 10_000;
 
 /** Client for a cluster's HTTP API. Sends nothing until the first call. */
 export class Consul implements AsyncDisposable {
+  static {
+    brand(Consul, "Consul");
+  }
+
+  /** @internal Lets the process end although watches and workers still retry. */
+  static setDetached(consul: Consul, isDetached: boolean): void {
+    consul.#exchange.loopClock.setDetached(isDetached);
+  }
+
   readonly #exchange: Exchange;
   /** The KV store, with text values: `await consul.kv.get("color")`. `kv.json()` and `kv.bytes()` have other values. */
   readonly kv: Kv<string>;

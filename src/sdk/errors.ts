@@ -1,3 +1,5 @@
+import { brand } from "./brand.ts";
+
 /**
  * Cause of a `ConsulError`. The codes are the same in every runtime.
  *
@@ -91,6 +93,7 @@ type Details = (
 /** Error of a failed call. An aborted call rejects with its signal's reason instead. */
 export class ConsulError extends Error {
   static {
+    brand(ConsulError, "ConsulError");
     // Set on the prototype because the stack is captured before fields are set. A literal, because bundlers rename
     // classes.
     Object.defineProperty(ConsulError.prototype, "name", { value: "ConsulError" });

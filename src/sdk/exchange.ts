@@ -17,9 +17,12 @@ import { watchChanges } from "./changes.ts";
 import { addressesOf } from "./connection/addresses.ts";
 import { AgentLink } from "./connection/agent-link.ts";
 import { AgentPool } from "./connection/agent-pool.ts";
+import { toOwnRealm } from "./connection/bodies.ts";
 import { Credentials } from "./connection/credentials.ts";
 import { Delivery, retriesDefault } from "../client/http/delivery.ts";
 import { withIdempotencyKey } from "./connection/idempotency.ts";
+import { retryAfterMs } from "./connection/retry-after.ts";
+import { DetachableClock } from "./detachable-clock.ts";
 import { Scheduler } from "./connection/scheduler.ts";
 import { agentWaitMs } from "./connection/waits.ts";
 import { ConsulError } from "./errors.ts";
@@ -69,16 +72,20 @@ interface Plan {
 
 const callMs = 30_000;
 const backoff = { firstMs: 100, maxMs: 1_500 };
+/** A watch has no timeout that would limit its `Retry-After`. */
+const watchDelayMsMax = 60_000;
 const waitSpread = 1 + waitJitterShare;
 const decoder = new TextDecoder();
 
 export class Exchange {
   readonly agents: AgentPool;
   readonly lifetime: Lifetime = new Lifetime(clock);
+  /** Clock of the loops that retry without end, such as watches and workers. */
+  readonly loopClock: DetachableClock = new DetachableClock();
   readonly #defaults: ConsulOptions;
   readonly #scheduler: Scheduler;
   readonly #credentials: Credentials;
-  readonly #queries = new SharedQueries(clock);
+  readonly #queries = new SharedQueries(this.loopClock);
 
   constructor(options: ConsulOptions) {
     this.#defaults = {
@@ -113,7 +120,8 @@ export class Exchange {
       succeeded: () => void (failureCount = 0),
       recordFailure: (error) => {
         failureCount += 1;
-        return { ...classifier.recordFailure(error), retryMs: this.retryMs(failureCount - 1) };
+        const retryMs = this.retryMs(failureCount - 1) + Math.min(retryAfterMs(error), watchDelayMsMax);
+        return { ...classifier.recordFailure(error), retryMs };
       },
     };
   }
@@ -156,7 +164,8 @@ export class Exchange {
         const target = request.target.startsWith(pathPrefix)
           ? request.target.slice(pathPrefix.length)
           : request.target;
-        const keyed = withIdempotencyKey(classify({ ...request, target }), options.idempotencyKey);
+        const body = toOwnRealm(request.body);
+        const keyed = withIdempotencyKey(classify({ ...request, target, body }), options.idempotencyKey);
         return this.#deliver({ ...keyed, signal }, options);
       },
       close: () => {},
@@ -254,7 +263,12 @@ export class Exchange {
     const key = JSON.stringify([watched.key, token, datacenter, namespace, consistency]);
     return this.lifetime.follow(options, (signal) =>
       watchChanges(
-        { call: this.call(watched.name), retry: this.retryPolicy(), queries: this.#queries },
+        {
+          clock: this.loopClock,
+          call: this.call(watched.name),
+          retry: this.retryPolicy(),
+          queries: this.#queries,
+        },
         { ...watched, key, topic: () => this.#streamTopic(watched.topic, options) },
         { ...options, signal },
       ),
@@ -321,7 +335,10 @@ export class Exchange {
     const retries = options.retries ?? this.#defaults.retries;
     const timeMs = this.timeoutMs(options) + waitMs;
     const endMs = clock.monotonicMs() + timeMs;
-    const policy = { clock, retries, retryMs: (count: number) => this.retryMs(count) };
+    const retryMs = (count: number, error: unknown): number => this.retryMs(count) + retryAfterMs(error);
+    const policy = { clock, retries, retryMs };
+    const isRetryable = (error: unknown): boolean =>
+      isTransientError(error) && retryAfterMs(error) <= Math.max(0, endMs - clock.monotonicMs());
     let delivery: Delivery | undefined;
     const track = (request: ClassifiedRequest): Delivery =>
       (delivery = new Delivery(request, { ...policy, endMs }));
@@ -331,9 +348,7 @@ export class Exchange {
     signal.throwIfAborted();
     try {
       const limits = { retries: retries ?? retriesDefault, signal: deadline.signal };
-      const result = await (isRead
-        ? retry({ ...policy, ...limits, isRetryable: isTransientError }, attempt)
-        : attempt());
+      const result = await (isRead ? retry({ ...policy, ...limits, isRetryable }, attempt) : attempt());
       deadline.release();
       return result;
     } catch (error) {

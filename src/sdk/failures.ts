@@ -4,6 +4,7 @@ import { isTransient, problemOf, type Problem } from "../client/http/problem.ts"
 import { ProconsulError } from "../lib/errors.ts";
 import { codeOfKind, ConsulError, type ConsulErrorCode } from "./errors.ts";
 import { ClientClosedError, closedError } from "./lifetime.ts";
+import { isError } from "./runtime.ts";
 
 /** The failed call, for error messages. */
 export interface Call {
@@ -68,5 +69,5 @@ function codeOf(problem: Problem | undefined): ConsulErrorCode {
 
 /** Returns an error and its chain of causes. */
 export function causesOf(error: unknown): readonly Error[] {
-  return error instanceof Error ? [error, ...causesOf(error.cause)] : [];
+  return isError(error) ? [error, ...causesOf(error.cause)] : [];
 }

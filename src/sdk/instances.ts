@@ -10,7 +10,8 @@ export function instancesCall(service: string, { tag, filter, peer }: InstanceOp
 }
 
 /** Converts the response to `instancesCall`. */
-export function toInstances(rows: unknown, { port: portName, scheme = "http" }: InstanceOptions): Instance[] {
+export function toInstances(rows: unknown, options: InstanceOptions): Instance[] {
+  const { port: portName, scheme = "http", datacenter = "", peer = "" } = options;
   return ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
     if (Node === null || Service === null) return [];
     const named = Service.Ports ?? [];
@@ -22,6 +23,9 @@ export function toInstances(rows: unknown, { port: portName, scheme = "http" }: 
     return {
       id: Service.ID,
       node: Node.Node,
+      namespace: Service.Namespace ?? "default",
+      datacenter: datacenter === "" || peer !== "" ? Node.Datacenter : datacenter,
+      ...(peer === "" ? {} : { peer }),
       address,
       port,
       ports: Object.fromEntries(named.map(({ Name, Port }) => [Name, Port])),

@@ -1,5 +1,5 @@
 /** Blocking HTTP requests for `exit` listeners: a worker thread sends them while this thread waits. */
-import { hostProcess } from "./runtime.ts";
+import { hostProcess, isError } from "./runtime.ts";
 
 export interface PlainRequest {
   readonly url: string;
@@ -49,7 +49,7 @@ export function putSync(requests: readonly PlainRequest[], timeoutMs: number): b
     return Atomics.load(state, 0) !== states.failed;
   } catch (error) {
     // A permission model may forbid workers. Throwing would change the exit code.
-    if (error instanceof Error) return false;
+    if (isError(error)) return false;
     throw error;
   }
 }

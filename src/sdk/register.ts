@@ -1,4 +1,5 @@
 /** Registers a service instance and keeps it registered with TTL heartbeats. */
+import { RequestTimeout } from "../client/http/request-timeout.ts";
 import { pause } from "../lib/async/pause.ts";
 import { messageOf } from "../lib/errors.ts";
 import { ConsulError } from "./errors.ts";
@@ -236,16 +237,12 @@ class RegisteredInstance {
 
   /** Runs the caller's health function with a timeout. Never rejects. */
   async #probe(): Promise<Health> {
-    const done = new AbortController();
+    using done = new RequestTimeout(clock, this.#stop.signal);
     const late = async (): Promise<Health> => {
-      await pause(clock, this.#intervalMs, AbortSignal.any([done.signal, this.#stop.signal]));
+      await pause(clock, this.#intervalMs, done.signal);
       return { Status: "critical", Output: `health function took over ${Math.round(this.#intervalMs)} ms` };
     };
-    try {
-      return await Promise.race([healthOf(this.#service), late()]);
-    } finally {
-      done.abort();
-    }
+    return await Promise.race([healthOf(this.#service), late()]);
   }
 }
 

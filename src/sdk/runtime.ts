@@ -63,7 +63,7 @@ export function callerSignal({ signal }: { readonly signal?: AbortSignal | undef
       events.setMaxListeners(signalListenersMax, signal);
   } catch (error) {
     // Node rejects signals of other implementations, such as jsdom's.
-    if (!(error instanceof Object && "code" in error)) throw error;
+    if (!(isError(error) && "code" in error)) throw error;
   }
   return signal;
 }
@@ -86,7 +86,14 @@ export function variable(name: string): string | undefined {
     const value = environmentValue(hostProcess?.env ?? {}, name);
     return value === "" ? undefined : value;
   } catch (error) {
-    if (error instanceof Error) return undefined;
+    if (isError(error)) return undefined;
     throw error;
   }
+}
+
+/** Also accepts an error of another realm. Under Jest, those of Node's own modules fail `instanceof Error`. */
+export function isError(value: unknown): value is Error {
+  return (
+    typeof value === "object" && value !== null && "message" in value && typeof value.message === "string"
+  );
 }

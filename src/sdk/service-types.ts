@@ -114,6 +114,12 @@ export interface Instance {
   readonly id: string;
   /** Name of its node. */
   readonly node: string;
+  /** Namespace in which it was found. */
+  readonly namespace?: string;
+  /** Datacenter of its node. */
+  readonly datacenter?: string;
+  /** Cluster peer from which it is imported, if any. */
+  readonly peer?: string;
   /** Address of the instance, or else of its node. */
   readonly address: string;
   /** The named port that was requested, or else the default port; 0 if there is none. */

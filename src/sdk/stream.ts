@@ -7,7 +7,7 @@ import { StreamPolledError } from "./connection/scheduler.ts";
 import type { Exchange } from "./exchange.ts";
 import { consulErrorOf, toConsulError } from "./failures.ts";
 import type { StreamEvent, StreamOptions } from "./options.ts";
-import { callerSignal, clock } from "./runtime.ts";
+import { callerSignal } from "./runtime.ts";
 
 /** Yields the current rows of `topics`, then their changes. */
 export async function* streamRows(
@@ -31,7 +31,7 @@ export async function* streamRows(
   };
   const options = {
     topics,
-    clock,
+    clock: exchange.loopClock,
     retry: exchange.retryPolicy(),
     withRows: true,
     ...exchange.consistency(settings),

@@ -42,7 +42,7 @@ export interface TestAgent extends AsyncDisposable {
   readonly consul: Consul;
   /** Returns the agent's stdout and stderr so far. */
   output(this: void): string;
-  /** Kills the agent immediately, like a crash, and removes its data. */
+  /** Kills the agent immediately, like a crash, and removes its data. `consul` no longer keeps the process alive. */
   stop(this: void): Promise<void>;
   /**
    * Kills the agent if it runs, starts it on the same ports, and waits until it is ready, which needs a leader. It
@@ -139,12 +139,16 @@ function start(location: AgentLocation, options: AgentOptions): Started {
   let running = launch(identity, options);
   let stopping: Promise<void> | undefined;
   let restarting: Promise<void> | undefined;
-  const stop = (): Promise<void> =>
-    (stopping ??= running.kill("remove").then(() => rmSync(folder, { recursive: true, force: true })));
+  const stop = (): Promise<void> => {
+    // Closing the client would end the watches that a restart resumes.
+    Consul.setDetached(agent.consul, true);
+    return (stopping ??= running.kill("remove").then(() => rmSync(folder, { recursive: true, force: true })));
+  };
   const isStopped = (): boolean => stopping !== undefined;
   const restart = async (): Promise<void> => {
     const ending = stopping ?? running.kill("keep");
     stopping = undefined;
+    Consul.setDetached(agent.consul, false);
     await ending;
     if (isStopped()) throw new Error("the agent was stopped during its restart");
     mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -120,6 +120,8 @@ function writeTypes(folder: string, entries: Entries): void {
         // Rewrites `.ts` specifiers to the published script names.
         const types = text
           .replaceAll(relativeImport, `$1$2.${kind}js"`)
+          // Private fields would make the classes of the two packages incompatible.
+          .replaceAll(/^ *#private;\n/gmu, "")
           // Side-effect imports have no types.
           .replaceAll(/^import "[^"]+";\n/gmu, "");
         const file = join(folder, name.replace(/ts$/u, `${kind}ts`));

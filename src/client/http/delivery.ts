@@ -93,7 +93,7 @@ export class Delivery {
 
 function rejectOutage(reply: BufferedReply): HttpReply {
   const text = new TextDecoder().decode(reply.bytes).trim();
-  if (isOutageResponse(reply.status, text)) throw new StatusError(reply.status, text);
+  if (isOutageResponse(reply.status, text)) throw new StatusError(reply.status, text).withRetryAfter(reply);
   return reply;
 }
 

@@ -9,12 +9,19 @@ export class StatusError extends ProconsulError {
   readonly body: string;
   /** Method and path, such as `PUT /v1/kv/x`. Omits the query, which may hold secrets. */
   readonly request: string | undefined;
+  /** The `Retry-After` header. */
+  retryAfter: string | undefined;
 
   constructor(status: number, body: string, request?: string) {
     super(`Unexpected response code: ${status} (${body})`);
     this.status = status;
     this.body = body;
     this.request = request;
+  }
+
+  withRetryAfter(reply: { header(name: string): string | undefined }): this {
+    this.retryAfter = reply.header("retry-after");
+    return this;
   }
 }
 

@@ -179,7 +179,7 @@ export class HttpClient {
       const text = decoder.decode(await readAll(reply.body, errorBodyBytesMax)).trim();
       const cause = this.#likelyCause(request, reply.status);
       const body = [text, cause].filter((part) => part !== "").join("; ");
-      throw new StatusError(reply.status, body, `${request.method} ${request.path}`);
+      throw new StatusError(reply.status, body, `${request.method} ${request.path}`).withRetryAfter(reply);
     }
     return {
       status: reply.status,

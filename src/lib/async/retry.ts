@@ -11,7 +11,7 @@ export interface RetryPolicy {
   readonly endMs?: number;
   isRetryable(error: unknown): boolean;
   /** Returns the delay before a retry; `count` starts at 0. */
-  retryMs(count: number): number;
+  retryMs(count: number, error: unknown): number;
   /** Called before each delay. */
   onRetry?(error: unknown): void;
 }
@@ -26,7 +26,7 @@ export async function retry<T>(policy: RetryPolicy, attempt: () => Promise<T>): 
       return await attempt();
     } catch (error) {
       if (count >= retries || !policy.isRetryable(error)) throw error;
-      const delayMs = policy.retryMs(count);
+      const delayMs = policy.retryMs(count, error);
       if (isOver(delayMs)) throw error;
       policy.onRetry?.(error);
       await pause(clock, delayMs, signal);

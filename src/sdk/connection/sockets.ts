@@ -18,10 +18,7 @@ interface Modules {
   readonly tls: Connector;
   readonly "timers/promises": { readonly scheduler: { yield(): Promise<void> } };
   readonly stream: { pipeline(source: object, sink: object, onEnd: () => void): void };
-  readonly zlib: {
-    readonly constants: { readonly Z_SYNC_FLUSH: number };
-    createUnzip(options: object): AsyncIterable<Uint8Array>;
-  };
+  readonly zlib: { createUnzip(): AsyncIterable<Uint8Array> };
 }
 
 /** Both are the same as in Node's `fetch`. */
@@ -78,9 +75,7 @@ async function poll(): Promise<void> {
 }
 
 function decompress(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  const zlib = load("zlib");
-  // Accepts an empty body, as `fetch` does.
-  const output = zlib.createUnzip({ finishFlush: zlib.constants.Z_SYNC_FLUSH });
+  const output = load("zlib").createUnzip();
   // The reader of `output` gets any error.
   load("stream").pipeline(body, output, () => undefined);
   return output;

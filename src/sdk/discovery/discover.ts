@@ -114,7 +114,7 @@ class ServiceDiscovery implements Discovery {
       } catch (error) {
         if (!(error instanceof ConsulError)) throw error;
         onError(error);
-        await pause(clock, restartMs, signal);
+        await pause(exchange.loopClock, restartMs, signal);
       }
     }
   }

@@ -62,6 +62,7 @@ export async function fetchWithFailover(
     else balancer.outliers.recordFailure(url, nowMs);
     if (outcome.kind === "response" && !retryStatuses.includes(outcome.response.status))
       return outcome.response;
+    if (outcome.kind === "timeout") init.signal?.throwIfAborted();
     if (outcome.kind !== "unsent") deliveryCount += 1;
     const isSafe = isRepeatable || deliveryCount === 0;
     const hasTries = tried.size < triesMax && deliveryCount < (maxTries ?? deliveriesMax);

@@ -1,12 +1,18 @@
 /** Sends a request to one instance, and reports how far it got. */
-import { clock } from "../runtime.ts";
-import { fetchFailureOf, type FetchFailure } from "./fetch-failure.ts";
+import { clock, isError } from "../runtime.ts";
+import { isUnsent } from "../connection/unsent.ts";
 import { canFollowRedirect, followRedirect } from "./redirect.ts";
+import { isRequestFault, watchBody } from "./request-faults.ts";
+import { linkSignal } from "./signal-link.ts";
 
 export type Outcome =
   | { readonly kind: "response"; readonly response: Response }
-  /** `hasResponded`: the instance sent a redirect, whose target failed. */
-  | { readonly kind: FetchFailure | "timeout"; readonly cause: unknown; readonly hasResponded: boolean };
+  /** `broken`: the request may have arrived. `hasResponded`: the instance sent a redirect, whose target failed. */
+  | {
+      readonly kind: "unsent" | "broken" | "timeout";
+      readonly cause: unknown;
+      readonly hasResponded: boolean;
+    };
 
 interface TryPolicy {
   readonly isRepeatable: boolean;
@@ -14,37 +20,35 @@ interface TryPolicy {
   readonly tryTimeoutMs: number | undefined;
 }
 
-/** Rejects with the reason of the caller's signal, or with an error that is not the network's. */
+/** Rejects if the request, its body or its signal caused the failure. A signal that times out gives `timeout`. */
 export async function tryInstance(url: string, given: RequestInit, policy: TryPolicy): Promise<Outcome> {
   const { isRepeatable, tryTimeoutMs } = policy;
-  const init = { ...given };
+  if (given.signal?.aborted === true) given.signal.throwIfAborted();
+  const body = { hasFailed: false };
+  const init = watchBody(given, () => void (body.hasFailed = true));
   const timeout = new AbortController();
   // Only the timer ends with this function. The caller's signal still aborts the body.
   using timer = tryTimeoutMs === undefined ? undefined : clock.after(tryTimeoutMs, () => timeout.abort());
-  if (timer !== undefined)
-    init.signal = given.signal ? combine(given.signal, timeout.signal) : timeout.signal;
+  const link = timer !== undefined && given.signal ? linkSignal(given.signal, timeout) : undefined;
+  if (timer !== undefined) init.signal = link?.signal ?? timeout.signal;
   const mayRedirectWrite = !isRepeatable && (init.redirect ?? "follow") === "follow";
   const followsHere = mayRedirectWrite && canFollowRedirect(init);
   let hasResponded = false;
+  let response: Response | undefined;
   try {
     const first = await fetch(url, followsHere ? { ...init, redirect: "manual" } : init);
     hasResponded = true;
-    return { kind: "response", response: followsHere ? await followRedirect(first, url, init) : first };
+    response = followsHere ? await followRedirect(first, url, init) : first;
+    return { kind: "response", response };
   } catch (cause) {
+    const reason: unknown = given.signal?.reason;
+    if (isError(reason) && reason.name === "TimeoutError") return { kind: "timeout", cause, hasResponded };
     given.signal?.throwIfAborted();
     if (timeout.signal.aborted) return { kind: "timeout", cause, hasResponded };
-    const kind = fetchFailureOf(cause);
-    if (kind === undefined) throw cause;
+    if (body.hasFailed || isRequestFault(cause, init)) throw cause;
     const mayBeRedirected = followsHere ? hasResponded : mayRedirectWrite;
-    return { kind: mayBeRedirected ? "broken" : kind, cause, hasResponded };
+    return { kind: !mayBeRedirected && isUnsent(cause) ? "unsent" : "broken", cause, hasResponded };
+  } finally {
+    link?.release(response);
   }
 }
-
-function combine(caller: AbortSignal, timeout: AbortSignal): AbortSignal {
-  // Node 20 collects an `AbortSignal.timeout` without listeners, even if another signal depends on it.
-  caller.addEventListener("abort", retainSignal, { once: true });
-  return AbortSignal.any([caller, timeout]);
-}
-
-/** One function for all requests, so that a shared signal gets one listener. */
-function retainSignal(): void {}

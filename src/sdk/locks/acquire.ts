@@ -148,6 +148,8 @@ async function acquireInTime(
 
 /** Releases the lock, ignoring errors if it was already lost. */
 async function releaseLock(lock: SharedLock, lost: AbortSignal, call: Call): Promise<void> {
+  // Keeps the process alive for the caller, even if the lock's clock is detached.
+  using _alive = clock.after(Infinity, () => {});
   const wasLost = lost.aborted;
   try {
     await lock.release();
@@ -164,7 +166,7 @@ export function sharedOptions(
   const { name = "proconsul/client", waitMs, value, ttlMs, lockDelayMs, onError } = options;
   return {
     client: exchange.client({ ...options, idempotencyKey: undefined }),
-    clock,
+    clock: exchange.loopClock,
     sessionName: name,
     tryMs: waitMs,
     monitorRetryCount: undefined,

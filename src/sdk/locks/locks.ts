@@ -7,7 +7,6 @@ import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import type { HeldLock, KeyLockOptions, LeadOptions, SemaphoreOptions, SemaphoreSlot } from "../held.ts";
 import { toKey } from "../keys.ts";
-import { clock } from "../runtime.ts";
 import { acquire, checkedOnRead } from "./acquire.ts";
 import { describeHolder } from "./lock-holder.ts";
 import { barrierWait } from "../../client/locks/barrier.ts";
@@ -121,11 +120,14 @@ export async function* lead(
       term = await acquireLock(exchange, key, { ...options, shared: false, isScoped: true });
     } catch (error) {
       if (!isAborted()) report(error);
-      await pause(clock, electionRetryMs, signal);
+      await pause(exchange.loopClock, electionRetryMs, signal);
       continue;
     }
     try {
-      if (!isAborted()) yield withSignal(term, signal);
+      if (isAborted()) return;
+      // `AbortSignal.any` would leave a record of each term on the campaign's signal.
+      using termScope = exchange.lifetime.scope({ stage: "work" }, { signal });
+      yield withSignal(term, termScope.signal);
     } finally {
       await term.release().catch(report);
     }

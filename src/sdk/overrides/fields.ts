@@ -21,6 +21,9 @@ const selectorFields: Fields<OverrideSelector> = { node: true, id: true, service
 const instanceFields: Fields<Instance> = {
   id: true,
   node: true,
+  namespace: true,
+  datacenter: true,
+  peer: true,
   address: true,
   port: true,
   ports: true,

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { must } from "../../lib/assert.ts";
+import { Consul } from "../consul.ts";
 import type { Exchange } from "../exchange.ts";
 import { openOverrides } from "./overrides.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
@@ -35,4 +37,30 @@ test("list refuses an unknown selector field", async () => {
 test("the fields of an instance do not narrow a service", async () => {
   const target = { service: "web", tags: ["v2"] };
   expect(await rejection(openOverrides({} as Exchange).drain(target))).toThrow('unknown target field "tags"');
+});
+
+test("a call on an instance reaches no namesake", async () => {
+  const queries: string[] = [];
+  const row = {
+    Node: { Node: "n", Address: "a", Datacenter: "dc2" },
+    Service: { ID: "web", Address: "", Namespace: "staging" },
+  };
+  const fetch = (url: string): Promise<Response> => {
+    if (url.includes("/v1/override")) queries.push(new URL(url).search);
+    return Promise.resolve(Response.json([row]));
+  };
+  const consul = new Consul({ fetch });
+  const instance = must((await consul.instances("web"))[0], "an instance is listed");
+  const imported = must((await consul.instances("web", { peer: "east" }))[0], "an instance is listed");
+  const { overrides } = new Consul({ fetch, namespace: "other", datacenter: "dc1" });
+  await overrides.setWeight(instance, 2);
+  for (const method of ["drain", "undrain", "resetWeight", "list"] as const) {
+    await overrides[method](instance);
+    expect(await rejection(overrides[method](imported))).toThrow("the peer east");
+    expect(await rejection(overrides[method](instance, { namespace: "default" }))).toThrow(
+      "staging, not default",
+    );
+  }
+  expect(queries).toHaveLength(5);
+  for (const query of queries) expect(query).toMatch(/dc=dc2.*ns=staging/u);
 });

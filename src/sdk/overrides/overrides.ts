@@ -7,6 +7,7 @@ import { checkFields } from "../known-fields.ts";
 import type { CallOptions } from "../options.ts";
 import type { RouteCall } from "../route-call.ts";
 import type { Override } from "../routes.schema.ts";
+import type { Instance } from "../service-types.ts";
 import { callFields, drainFields, selectorFieldsOf, weightFields } from "./fields.ts";
 import type { OverrideOptions, Overrides, OverrideSelector } from "./types.ts";
 
@@ -21,16 +22,17 @@ const paths = {
   },
 } as const;
 
-type Route = Omit<RouteCall, "method">;
+type Target = OverrideSelector & Pick<Instance, "namespace" | "datacenter" | "peer">;
+type Route = Omit<RouteCall, "method"> & { readonly target: Target };
 
 export function openOverrides(exchange: Exchange): Overrides {
   const send = async (
-    call: RouteCall,
+    { target, ...call }: RouteCall & Route,
     options: CallOptions = {},
     fields = callFields,
   ): Promise<Override[]> => {
     checkFields(options, fields, "overrides: unknown option");
-    const { value } = await exchange.request(call, options);
+    const { value } = await exchange.request(call, scopedTo(target, options));
     // Consul without its UI responds with an empty 404.
     if (value === undefined)
       throw new ConsulError("overrides: the agent must run Proconsul 0.5 or newer", {
@@ -42,7 +44,7 @@ export function openOverrides(exchange: Exchange): Overrides {
     list: async (selector = {}, options) => {
       checkFields(selector, selectorFieldsOf(selector), "overrides: unknown selector field");
       const path = "/v1/overrides" satisfies RoutePath;
-      return send({ method: "GET", path, parameters: queryOf(selector) }, options);
+      return send({ method: "GET", path, target: selector, parameters: queryOf(selector) }, options);
     },
     drain: async (target, options = {}) => {
       const route = routeOf("drain", target, { ...termsOf(options), force: options.force });
@@ -55,6 +57,23 @@ export function openOverrides(exchange: Exchange): Overrides {
     },
     resetWeight: async (target, options) => send({ method: "DELETE", ...routeOf("weight", target) }, options),
   };
+}
+
+/** Directs a call to an instance's namespace and datacenter. Throws `TypeError` if it would reach a namesake. */
+function scopedTo(target: Target, options: CallOptions): CallOptions {
+  if (target.peer)
+    throw new TypeError(
+      `overrides: ${target.id} is imported from the peer ${target.peer}; call that cluster instead`,
+    );
+  const scoped = { ...options };
+  for (const name of ["namespace", "datacenter"] as const) {
+    const [actual, requested] = [target[name], options[name]];
+    if (!actual) continue;
+    if (requested && requested.toLowerCase() !== actual.toLowerCase())
+      throw new TypeError(`overrides: ${target.id} is in the ${name} ${actual}, not ${requested}`);
+    scoped[name] = actual;
+  }
+  return scoped;
 }
 
 function queryOf({ node, id, service, filter }: OverrideSelector): RouteCall["parameters"] {
@@ -71,10 +90,10 @@ function routeOf(
   for (const name of ["node", "id", "service", "filter"] as const)
     if (name in target && !target[name]) throw new TypeError(`overrides: ${name} must not be empty`);
   if (target.all !== true)
-    return { path: paths[kind].instances, parameters: { ...queryOf(target), ...terms } };
+    return { target, path: paths[kind].instances, parameters: { ...queryOf(target), ...terms } };
   if ((target.id ?? target.service ?? target.filter) !== undefined)
     throw new TypeError("overrides: all cannot be combined with id, service or filter");
-  return { path: paths[kind].node, parameters: { node: target.node, ...terms } };
+  return { target, path: paths[kind].node, parameters: { node: target.node, ...terms } };
 }
 
 function termsOf({ reason, durationMs }: OverrideOptions): RouteCall["parameters"] {

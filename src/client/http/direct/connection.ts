@@ -1,8 +1,8 @@
 /** One HTTP/1.1 connection, with one request at a time. It writes each request once. */
 import { assert } from "../../../lib/assert.ts";
-import { DecodeError } from "../../../lib/errors.ts";
+import { DecodeError, messageOf } from "../../../lib/errors.ts";
 import { ResponseParser } from "../../../wire/http/response-parser.ts";
-import { networkError } from "../fetch-transport.ts";
+import { NetworkError } from "../../../lib/errors/network-error.ts";
 import type { HttpReply, HttpRequest } from "../transport.ts";
 import { ResponseBody } from "./response-body.ts";
 
@@ -35,6 +35,16 @@ interface Pending {
   readonly onIdle: OnIdle;
   readonly resolve: (reply: DirectReply) => void;
   readonly reject: (error: Error) => void;
+}
+
+export class ConnectionError extends NetworkError {
+  /** False if no byte of the request was written. */
+  readonly isSent: boolean;
+
+  constructor(cause: unknown, { isSent }: { readonly isSent: boolean }) {
+    super(messageOf(cause), { errno: "", address: undefined, cause });
+    this.isSent = isSent;
+  }
 }
 
 export class Connection {
@@ -82,7 +92,10 @@ export class Connection {
     this.#socket.destroy();
     this.#onClose();
     if (pending === undefined) return;
-    const error = networkError(cause ?? Object.assign(new Error("socket hang up"), { code: "ECONNRESET" }));
+    const error = new ConnectionError(
+      cause ?? Object.assign(new Error("socket hang up"), { code: "ECONNRESET" }),
+      { isSent: this.#unsent === undefined },
+    );
     pending.reject(error);
     pending.body.end(error);
   }

@@ -8,7 +8,7 @@ import { networkError } from "../fetch-transport.ts";
 import { readAll } from "../http-client.ts";
 import type { HttpReply, HttpRequest, HttpTransport } from "../transport.ts";
 import type { ConnectionPool, Dialer } from "./connection-pool.ts";
-import type { Connection } from "./connection.ts";
+import { ConnectionError, type Connection } from "./connection.ts";
 import { encodeRequest } from "./request-bytes.ts";
 import type { ResponseBody } from "./response-body.ts";
 
@@ -55,17 +55,26 @@ export class DirectTransport implements HttpTransport {
     try {
       return this.#pool.acquire(this.#sockets);
     } catch (cause) {
-      throw networkError(cause);
+      throw new ConnectionError(cause, { isSent: false });
     }
   }
 
   async *#decompress(body: ResponseBody): AsyncGenerator<Uint8Array> {
     try {
-      for await (const chunk of this.#sockets.decompress(body)) yield new Uint8Array(chunk);
+      const first = await body.next();
+      // An empty body is no gzip stream, but `fetch` accepts it.
+      if (first.done === true) return;
+      for await (const chunk of this.#sockets.decompress(prepend(first.value, body)))
+        yield new Uint8Array(chunk);
     } catch (cause) {
       throw cause instanceof NetworkError ? cause : networkError(cause);
     } finally {
       await body.return();
     }
   }
+}
+
+async function* prepend(first: Uint8Array, rest: ResponseBody): AsyncGenerator<Uint8Array> {
+  yield first;
+  yield* rest;
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
-import { fetchFailureOf, type FetchFailure } from "./fetch-failure.ts";
+import { isUnsent } from "./unsent.ts";
 
 const coded = (code: string, syscall = "", text = ""): Error =>
   Object.assign(new Error(text), { code, syscall });
 const deno = (text: string): Error => new Error(`error sending request for url (http://a/): ${text}`);
 const unreachable = coded("EHOSTUNREACH", "connect");
 
-const cases: readonly (readonly [string, Error, FetchFailure | undefined])[] = [
+const cases: readonly (readonly [string, Error, "unsent" | "broken" | undefined])[] = [
   ["an unreachable host", unreachable, "unsent"],
   ["a host that became unreachable", coded("EHOSTUNREACH", "read"), "broken"],
   ["all addresses of a name", new AggregateError([unreachable, coded("ETIMEDOUT", "connect")]), "unsent"],
@@ -27,5 +27,8 @@ const cases: readonly (readonly [string, Error, FetchFailure | undefined])[] = [
 
 for (const [name, cause, kind] of cases)
   test(`classifies ${name}`, () => {
-    expect([cause, new TypeError("fetch failed", { cause })].map(fetchFailureOf)).toEqual([kind, kind]);
+    expect([cause, new TypeError("fetch failed", { cause })].map(isUnsent)).toEqual([
+      kind === "unsent",
+      kind === "unsent",
+    ]);
   });

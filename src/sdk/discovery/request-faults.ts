@@ -1,0 +1,69 @@
+/** Recognizes the rejections of `fetch` that the request caused. All others are the network's. */
+import { detailsOf } from "../connection/unsent.ts";
+import { causesOf } from "../failures.ts";
+import { isError } from "../runtime.ts";
+import { hasStreamedBody } from "./redirect.ts";
+
+/** Arguments that `Request` accepts and `fetch` refuses, such as a wrong `Content-Length`. */
+const argumentCodes = /^(?:ERR_INVALID_ARG|UND_ERR_(?:INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH))/u;
+/** The instance responded, and the request's `redirect` or `integrity` refuses the response. */
+const refusedResponse = /redirect(?:ed)? (?:count|mode|too many)|unexpected ?redirect|integrity mismatch/iu;
+
+/** Validates only after a rejection, so that a call that succeeds builds no second `Request`. */
+export function isRequestFault(error: unknown, init: RequestInit): boolean {
+  const causes = causesOf(error);
+  // A Node stream keeps its error.
+  const bodyError: unknown = Reflect.get(new Object(init.body), "errored");
+  return (
+    !isValid(init) ||
+    causes.some((cause) => cause === bodyError) ||
+    causes.map(detailsOf).some(({ code, text }) => argumentCodes.test(code) || refusedResponse.test(text))
+  );
+}
+
+function isValid(init: RequestInit): boolean {
+  const body = hasStreamedBody(init) ? new ReadableStream<Uint8Array>() : (init.body ?? null);
+  try {
+    // An invalid address is the instance's fault.
+    const { method } = new Request("http://localhost/", { ...init, body, signal: null });
+    return body === null || (method !== "GET" && method !== "HEAD");
+  } catch (error) {
+    if (isError(error)) return false;
+    throw error;
+  }
+}
+
+/** Returns a copy whose streamed body calls `onError` if its source fails. Throws `TypeError` for a locked stream. */
+export function watchBody(init: RequestInit, onError: () => void): RequestInit {
+  const source: unknown = init.body;
+  // node-fetch needs a Node stream as it is.
+  if (!hasStreamedBody(init) || typeof source !== "object" || source === null || "pipe" in source)
+    return { ...init };
+  const reader = readerOf(source);
+  const body = new ReadableStream<Uint8Array>(
+    {
+      pull: async (controller) => {
+        const { done, value } = await reader.read().catch((error: unknown) => {
+          onError();
+          throw error;
+        });
+        if (done === true || value === undefined) controller.close();
+        else controller.enqueue(typeof value === "string" ? new TextEncoder().encode(value) : value);
+      },
+      cancel: (reason) => reader.cancel(reason),
+    },
+    { highWaterMark: 0 },
+  );
+  return { ...init, body };
+}
+
+interface Reader {
+  read(): Promise<{ readonly done?: boolean; readonly value?: Uint8Array | string | undefined }>;
+  cancel(reason: unknown): Promise<void>;
+}
+
+function readerOf(source: object): Reader {
+  if ("getReader" in source) return (source as { getReader(): Reader }).getReader();
+  const iterator = (source as AsyncIterable<Uint8Array | string, undefined>)[Symbol.asyncIterator]();
+  return { read: async () => await iterator.next(), cancel: async () => void (await iterator.return?.()) };
+}
