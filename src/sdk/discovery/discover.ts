@@ -11,6 +11,7 @@ import { waitForAgent } from "../wait-for-agent.ts";
 import { Balancer } from "./balancer.ts";
 import { failoverOptions, fetchWithFailover } from "./failover.ts";
 import { toPlainInit } from "./request-init.ts";
+import { SignalLinks } from "./signal-link.ts";
 
 /** Delay after an error that ends a watch, such as a denied token. */
 const restartMs = 5_000;
@@ -39,6 +40,7 @@ class ServiceDiscovery implements Discovery {
   readonly #source: Source;
   readonly #balancer = new Balancer();
   readonly #connections = new FreshConnections();
+  readonly #signals = new SignalLinks();
   readonly #tracking: Disposable;
   readonly #closed = new AbortController();
   readonly #waiters = new Set<() => void>();
@@ -87,7 +89,13 @@ class ServiceDiscovery implements Discovery {
     if (!path.startsWith("/")) throw new TypeError(`fetch: the path must start with a slash: ${path}`);
     const { name, failover } = this.#source;
     const options = failoverOptions(init, failover);
-    const upstream = { name, balancer: this.#balancer, connections: this.#connections, first: this.pick() };
+    const upstream = {
+      name,
+      balancer: this.#balancer,
+      connections: this.#connections,
+      signals: this.#signals,
+      first: this.pick(),
+    };
     return await fetchWithFailover(upstream, { path, init: toPlainInit(init) }, options);
   };
 

@@ -6,6 +6,7 @@ import { clock } from "../runtime.ts";
 import type { FailoverOptions, Instance } from "../service-types.ts";
 import type { Balancer } from "./balancer.ts";
 import { discard, hasStreamedBody } from "./redirect.ts";
+import type { SignalLinks } from "./signal-link.ts";
 import { tryInstance, type Outcome } from "./try-instance.ts";
 
 const safeMethods = ["GET", "HEAD", "OPTIONS"];
@@ -16,6 +17,7 @@ interface Upstream {
   readonly name: string;
   readonly balancer: Balancer;
   readonly connections: FreshConnections;
+  readonly signals: SignalLinks;
   readonly first: Instance;
 }
 
@@ -41,7 +43,7 @@ function isListOf(list: unknown, type: "string" | "number"): boolean {
 
 /** Tries each instance at most once, and settles like the last try. */
 export async function fetchWithFailover(
-  { name, balancer, connections, first }: Upstream,
+  { name, balancer, connections, signals, first }: Upstream,
   { path, init }: { readonly path: string; readonly init: RequestInit },
   { tryTimeoutMs, maxTries, retryMethods = [], retryStatuses = [] }: FailoverOptions,
 ): Promise<Response> {
@@ -56,7 +58,7 @@ export async function fetchWithFailover(
   for (let { url } = first; ;) {
     tried.add(url);
     const sent = isRepeatable ? init : connections.apply(init);
-    const outcome = await tryInstance(url + path, sent, { isRepeatable, tryTimeoutMs });
+    const outcome = await tryInstance(url + path, sent, { signals, isRepeatable, tryTimeoutMs });
     const nowMs = clock.monotonicMs();
     if (outcome.kind === "response" || outcome.hasResponded) balancer.outliers.recordResponse(url);
     else balancer.outliers.recordFailure(url, nowMs);

@@ -1,6 +1,6 @@
 /** Passes the caller's abort to a request and its response body, and leaves nothing on a long-lived signal. */
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
-import { hostProcess } from "../runtime.ts";
+import { callerSignal, hostProcess } from "../runtime.ts";
 
 interface SignalLink {
   readonly signal: AbortSignal;
@@ -8,24 +8,38 @@ interface SignalLink {
   release(response: Response | undefined): void;
 }
 
-/** Shared by all clients, so that a signal gets one listener. */
-const followers = new WeakMap<AbortSignal, Set<AbortController>>();
-let bodies: FinalizationRegistry<() => void> | undefined;
+export class SignalLinks {
+  /** A signal has one listener while it has followers. That listener also keeps `#bodies` from being collected. */
+  readonly #followers = new WeakMap<AbortSignal, Set<AbortController>>();
+  #bodies: FinalizationRegistry<() => void> | undefined;
 
-export function linkSignal(caller: AbortSignal, own: AbortController): SignalLink {
-  // Only Node's `AbortSignal.any` leaks. It also lets an `AbortSignal.timeout` be collected before it fires.
-  const isNode = hostProcess?.pid !== undefined && !("Bun" in globalThis) && !("Deno" in globalThis);
-  const linked = getOrCreate(followers, caller, () => listen(caller));
-  if (!isNode) return { signal: AbortSignal.any([caller, own.signal]), release: () => {} };
-  linked.add(own);
-  const unlink = (): void => void linked.delete(own);
-  return {
-    signal: own.signal,
-    release: (response) => {
-      const body: unknown = response?.body;
-      if (typeof body !== "object" || body === null) unlink();
-      else (bodies ??= new FinalizationRegistry(run)).register(body, unlink);
-    },
+  link(caller: AbortSignal, own: AbortController): SignalLink {
+    // Node's `AbortSignal.any` leaves a record of each call on the caller's signal.
+    const isNode = hostProcess?.pid !== undefined && !("Bun" in globalThis) && !("Deno" in globalThis);
+    if (!isNode) {
+      caller.addEventListener("abort", retainSignal, { once: true });
+      return { signal: AbortSignal.any([caller, own.signal]), release: () => {} };
+    }
+    const followers = getOrCreate(this.#followers, caller, () => new Set());
+    if (followers.size === 0) callerSignal({ signal: caller }).addEventListener("abort", this.#forward);
+    followers.add(own);
+    const unlink = (): void => {
+      followers.delete(own);
+      if (followers.size === 0) caller.removeEventListener("abort", this.#forward);
+    };
+    return {
+      signal: own.signal,
+      release: (response) => {
+        const body: unknown = response?.body;
+        if (typeof body !== "object" || body === null) unlink();
+        else (this.#bodies ??= new FinalizationRegistry(run)).register(body, unlink);
+      },
+    };
+  }
+
+  readonly #forward = ({ target }: Event): void => {
+    const caller = target as AbortSignal;
+    for (const follower of this.#followers.get(caller) ?? []) follower.abort(caller.reason);
   };
 }
 
@@ -33,11 +47,5 @@ function run(cleanup: () => void): void {
   cleanup();
 }
 
-function listen(caller: AbortSignal): Set<AbortController> {
-  const linked = new Set<AbortController>();
-  const forward = (): void => {
-    for (const controller of linked) controller.abort(caller.reason);
-  };
-  caller.addEventListener("abort", forward, { once: true });
-  return linked;
-}
+/** Keeps an `AbortSignal.timeout` from being collected. One function, so that a shared signal gets one listener. */
+function retainSignal(): void {}

@@ -3,7 +3,7 @@ import { clock, isError } from "../runtime.ts";
 import { isUnsent } from "../connection/unsent.ts";
 import { canFollowRedirect, followRedirect } from "./redirect.ts";
 import { isRequestFault, watchBody } from "./request-faults.ts";
-import { linkSignal } from "./signal-link.ts";
+import type { SignalLinks } from "./signal-link.ts";
 
 export type Outcome =
   | { readonly kind: "response"; readonly response: Response }
@@ -15,6 +15,7 @@ export type Outcome =
     };
 
 interface TryPolicy {
+  readonly signals: SignalLinks;
   readonly isRepeatable: boolean;
   /** Limits the time until the response's head. */
   readonly tryTimeoutMs: number | undefined;
@@ -29,7 +30,7 @@ export async function tryInstance(url: string, given: RequestInit, policy: TryPo
   const timeout = new AbortController();
   // Only the timer ends with this function. The caller's signal still aborts the body.
   using timer = tryTimeoutMs === undefined ? undefined : clock.after(tryTimeoutMs, () => timeout.abort());
-  const link = timer !== undefined && given.signal ? linkSignal(given.signal, timeout) : undefined;
+  const link = timer !== undefined && given.signal ? policy.signals.link(given.signal, timeout) : undefined;
   if (timer !== undefined) init.signal = link?.signal ?? timeout.signal;
   const mayRedirectWrite = !isRepeatable && (init.redirect ?? "follow") === "follow";
   const followsHere = mayRedirectWrite && canFollowRedirect(init);
