@@ -1,7 +1,7 @@
 /** The pinned release, and the tests of each release that must fail against the working tree. */
 import type { Release } from "./verdict.ts";
 
-export const lastRelease = "0dc25a9a";
+export const lastRelease = "9a9e86e4";
 
 const rollout = "test/cli/sites-rollout";
 const history = "_rollouts/shop/.history";
@@ -64,8 +64,9 @@ const failuresOf03: Release["failures"] = [
 ];
 
 export const releases: readonly Release[] = [
+  { commit: lastRelease, tests: 994, failures: [] },
   {
-    commit: lastRelease,
+    commit: "0dc25a9a",
     tests: 945,
     failures: [
       {
