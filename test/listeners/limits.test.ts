@@ -60,7 +60,7 @@ test("http_config takes effect", async () => {
     "yes",
     null,
   ]);
-  expect((await get("/v1/status/leader", { "X-Long": "a".repeat(9_000) })).status).toBe(431);
+  expect((await get("/v1/status/leader", { "X-Long": "a".repeat(5_000) })).status).toBe(431);
 });
 
 test("refusals are counted by reason", async () => {

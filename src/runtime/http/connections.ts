@@ -18,8 +18,6 @@ import { FieldRenderer } from "../../wire/http/response-head.ts";
 /** Grace period for responses in progress when the listener closes. */
 const closeGraceMs = 250;
 const headBytesMaxDefault = 1024 * 1024;
-/** Go reads this much beyond the limit, so a small limit still admits ordinary requests. */
-const headSlackBytes = 4096;
 const unreadMsDefault = 300_000;
 
 /** Plain data, so that other threads can get a copy. */
@@ -57,7 +55,7 @@ export class HttpConnections {
   constructor(limits: ConnectionLimits, { refused, permitWords, retention }: ConnectionsDeps) {
     this.#shared = {
       refused,
-      headBytesMax: (limits.headerBytesMax ?? headBytesMaxDefault) + headSlackBytes,
+      headBytesMax: limits.headerBytesMax ?? headBytesMaxDefault,
       unreadMs: limits.unreadMs ?? unreadMsDefault,
       date: new HttpDate(),
       fields: new FieldRenderer(),

@@ -148,7 +148,7 @@ test("sends 100 Continue when the handler reads the body", async () => {
 test("refuses a large head or body, and keeps the connection", async () => {
   const { open, refusals } = await serve(echo, { headerBytesMax: 500 });
   const session = open();
-  expect((await sendHttp2(session, `/${"a".repeat(4_596)}`)).status).toBe(431);
+  expect((await sendHttp2(session, `/${"a".repeat(500)}`)).status).toBe(431);
   expect((await sendHttp2(session, "/", { body: Buffer.alloc(9_000_000) })).status).toBe(400);
   expect((await sendHttp2(session, "/")).status).toBe(200);
   await until("the refusal", () => refusals.join() === "head");

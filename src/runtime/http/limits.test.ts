@@ -111,7 +111,7 @@ test("an idle connection is closed without counting a rejection", async () => {
 });
 
 test.each([
-  { what: "too long a head", text: head("/a", `A: ${"a".repeat(6_000)}\r\n\r\n`), reason: "head" },
+  { what: "too long a head", text: head("/a", `A: ${"a".repeat(2_000)}\r\n\r\n`), reason: "head" },
   { what: "too many fields", text: head("/a", `${"A: b\r\n".repeat(1_001)}\r\n`), reason: "head" },
   { what: "nonsense", text: "nonsense\r\n\r\n", reason: "malformed" },
 ] as const)("$what", async ({ what, text, reason }) => {

@@ -223,13 +223,10 @@ describe("rejects and closes on", () => {
 
   test("a head above the limit", async () => {
     const small = await listening({ headerBytesMax: 500 });
-    expect(await exchange(post(`A: ${"b".repeat(4_400)}\r\nContent-Length: 1\r\n`, "c"), small)).toStartWith(
-      "HTTP/1.1 200 ",
-    );
-    expect(await exchange(`${get("/e", `A: ${"b".repeat(4_596)}\r\n`)}`, small)).toStartWith("HTTP/1.1 431 ");
-    expect(await exchange(`GET /${"b".repeat(4_600)}`, small)).toStartWith("HTTP/1.1 431 ");
+    expect(await exchange(`${get("/e", `A: ${"b".repeat(500)}\r\n`)}`, small)).toStartWith("HTTP/1.1 431 ");
+    expect(await exchange(`GET /${"b".repeat(600)}`, small)).toStartWith("HTTP/1.1 431 ");
     // The limit applies only to the head.
-    expect(await exchange(post("Content-Length: 6000\r\n", "c".repeat(6000)), small)).toStartWith(
+    expect(await exchange(post("Content-Length: 2000\r\n", "c".repeat(2000)), small)).toStartWith(
       "HTTP/1.1 200 ",
     );
   });
