@@ -33,7 +33,8 @@ function redirect(file: string, target: string, part: Part): void {
     file,
     `import { appendFileSync } from "node:fs";
 export * from ${JSON.stringify(join(root, target))};
-appendFileSync(process.env.${usageVariable} ?? "/dev/null", "${part}\\n");
+// Tests give Deno no write access.
+if (!("Deno" in globalThis)) appendFileSync(process.env.${usageVariable} ?? "/dev/null", "${part}\\n");
 `,
   );
 }
