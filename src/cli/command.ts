@@ -13,7 +13,8 @@ import { renderTable } from "./output/columns.ts";
 import type { CliHost, InterruptSignal } from "./host.ts";
 import { inlineFor } from "./output/terminal.ts";
 import { renderHelp, type HelpPage } from "../lib/go/help-page.ts";
-import { unknownFlagAdvice } from "./help/guessed-flags.ts";
+import { noAgentHint } from "./help/no-agent.ts";
+import { flagAdvice } from "./help/guessed-flags.ts";
 
 /** Fails a command: prints `message` to stderr and exits with `exitCode`. */
 export class CommandFailure extends ProconsulError {
@@ -111,9 +112,9 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         if (!(error instanceof FlagError)) throw error;
         err(withoutUrlSecrets(error.message));
         if (error instanceof UnknownFlagError && error.meant !== undefined) return 1;
-        if (error instanceof UnknownFlagError) err(unknownFlagAdvice(error.flagName, definition.flags));
-        else if (error.advice === undefined) host.stderr.write(renderFlagUsage(definition.flags));
-        else err(error.advice);
+        const hasAdvice = error instanceof UnknownFlagError || error.advice !== undefined;
+        if (hasAdvice || host.stderr.isTerminal === true) err(flagAdvice(error, definition.flags));
+        else host.stderr.write(renderFlagUsage(definition.flags));
         if (definition.flagErrorLine !== undefined) err(definition.flagErrorLine(error.message));
         return 1;
       }
@@ -142,7 +143,8 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
       } catch (error) {
         if (!(error instanceof CommandFailure)) throw error;
         err(withoutUrlSecrets(error.message));
-        if (hint !== undefined) err(hint);
+        const advice = hint ?? noAgentHint(error.message, host, read.values);
+        if (advice !== undefined) err(advice);
         if (error.helpTo === "stderr") err(`\n${help(host.programName)}`);
         if (error.helpTo === "stdout") host.stdout.write(`${help(host.programName)}\n`);
         return error.endedBy === undefined ? error.exitCode : await host.endBy(error.endedBy);

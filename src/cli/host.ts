@@ -310,6 +310,8 @@ export interface CliHost {
   randomBytes(count: number): Uint8Array;
   /** Calls `fn` for each interrupt until disposed. Meanwhile, interrupts do not terminate the process. */
   onInterrupt(fn: (signal: InterruptSignal) => void): Disposable;
+  /** Calls `fn` when the user presses q or Ctrl-C, until disposed. Does nothing unless stdin is a terminal. */
+  onQuitKey?(fn: () => void): Disposable;
   /**
    * Terminates the process by re-raising the signal. Unlike an exit code, this also stops the calling shell's loop or
    * script. Resolves with the equivalent exit code if the signal has no effect.

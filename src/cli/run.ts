@@ -21,11 +21,24 @@ function renderEntries(title: string, entries: readonly RegistryEntry[]): string
   return `${title}\n${rows.join("")}`;
 }
 
+/** Follows the list, where a short terminal still shows it. Scripts take lines indented by four for commands. */
+function renderFirstSteps(program: string): string {
+  return `  To start:
+  $ ${program} agent -dev             Runs a trial agent, with a UI on port 8500
+  $ ${program} cluster init           Sets up a secure cluster's first server
+
+  When something is wrong:
+  $ ${program} operator diagnose      Finds the cluster's problems and remedies
+  $ ${program} health service NAME    Shows which instances fail, and why
+  $ ${program} top                    Shows the heaviest callers
+`;
+}
+
 /** Renders the list of commands under `parent` ("" for top level), with a trailing newline. */
 function renderOverview(programName: string, parent: string): string {
   const usage = `Usage: ${programName} [--version] [--help] <command> [<args>]`;
   const footer = `  Run "${programName} help <command>" for its examples and flags.`;
-  return `${usage}\n\n${renderEntries("Available commands are:", childrenOf(parent))}\n${footer}\n`;
+  return `${usage}\n\n${renderEntries("Available commands are:", childrenOf(parent))}\n${renderFirstSteps(programName)}\n${footer}\n`;
 }
 
 function renderPage(page: string, name: string): string {

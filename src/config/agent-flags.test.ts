@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { FlagError } from "../lib/go/flags.ts";
-import { agentFlags, agentHelp, agentUsage, parseAgentArgs } from "./agent-flags.ts";
+import { agentFlags, agentHelp, parseAgentArgs } from "./agent-flags.ts";
 import { ConfigError } from "./problems.ts";
 import { consulSurface } from "../../tools/recordings.ts";
 
@@ -82,5 +82,4 @@ test("the help page names every flag and fits 80 columns", () => {
   for (const name of Object.keys(agentFlags)) expect(help).toContain(`\n  -${name}`);
   for (const line of help.split("\n")) expect(line.length).toBeLessThanOrEqual(80);
   expect(help).toContain("  -node-meta=<key:value>\n");
-  expect(agentUsage()).toStartWith("Usage:\n  -advertise value\n    \t");
 });

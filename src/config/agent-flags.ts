@@ -1,6 +1,5 @@
 /** Flags of the `agent` command. Flags that set a key are generated from the key tables. */
 import { unreachable } from "../lib/assert.ts";
-import { renderFlagUsage } from "../lib/go/flag-help.ts";
 import {
   listFlag,
   optionalBoolFlag,
@@ -144,7 +143,7 @@ function migrateDeprecatedFlags(
 type AgentFlagValues = FlagValues<typeof ownFlags> & FlagValues<FlagTable>;
 
 /**
- * Parses the arguments after `agent`. Throws `FlagError` for an invalid flag (Consul prints `agentUsage()` after it)
+ * Parses the arguments after `agent`. Throws `FlagError` for an invalid flag
  * and `ConfigError` for positional arguments.
  */
 export function parseAgentArgs(argv: readonly string[]): AgentArgs {
@@ -202,11 +201,6 @@ An agent is one node of a cluster: a client, or with -server one of the servers 
 /** The help page of `agent -help`. */
 export function agentHelp(): string {
   return renderHelp(agentPage, "proconsul");
-}
-
-/** Usage text printed after a flag error. */
-export function agentUsage(): string {
-  return renderFlagUsage(agentFlags);
 }
 
 /** Hides the values of the flags that may hold secrets. One stray word turns all later flags into arguments. */

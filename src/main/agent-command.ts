@@ -4,8 +4,9 @@
  * Exit codes match Consul: 0 after a graceful leave, 2 after SIGQUIT, 1 otherwise. See also `stopExitCode`.
  */
 import { metricsText } from "../agent/metrics/metrics-text.ts";
+import { flagAdvice } from "../cli/help/guessed-flags.ts";
 import type { CliHost } from "../cli/host.ts";
-import { agentUsage, parseAgentArgs, type AgentArgs } from "../config/agent-flags.ts";
+import { agentFlags, parseAgentArgs, type AgentArgs } from "../config/agent-flags.ts";
 import type { Config } from "../config/config.ts";
 import { reloadedDebugConfig } from "../config/debug-config.ts";
 import { scriptCheckWarnings } from "../config/exposure.ts";
@@ -82,7 +83,9 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
       host.stderr.write(`${error.message}\n`);
     } else if (error instanceof FlagError) {
       const { message } = error;
-      host.stderr.write(`${message}\n${agentUsage()}==> error parsing flags: ${message}\n`);
+      host.stderr.write(
+        `${message}\n${flagAdvice(error, agentFlags)}\n==> error parsing flags: ${message}\n`,
+      );
     } else if (error instanceof ProconsulError) host.stderr.write(`==> ${error.message}\n`);
     else throw error;
     return 1;

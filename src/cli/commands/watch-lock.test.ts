@@ -39,7 +39,9 @@ describe("watch", () => {
     ],
     [
       ["-type=nodes"],
-      `Error querying Consul agent: Get "http://127.0.0.1:8500/v1/status/leader": dial tcp 127.0.0.1:8500: connect: connection refused\n`,
+      expect.stringContaining(
+        `Error querying Consul agent: Get "http://127.0.0.1:8500/v1/status/leader": dial tcp 127.0.0.1:8500: connect: connection refused\n`,
+      ),
     ],
   ])("%j fails", async (argv, stderr) => {
     expect(await runFake(["watch", ...argv])).toMatchObject({ exit: 1, stdout: "", stderr });
@@ -195,7 +197,9 @@ describe("lock", () => {
     [["-monitor-retry=-1", "p", "x"], "Number for 'monitor-retry' must be >= 0\n"],
     [
       ["p", "x"],
-      `Error querying Consul agent: Get "http://127.0.0.1:8500/v1/agent/self": dial tcp 127.0.0.1:8500: connect: connection refused\n`,
+      expect.stringContaining(
+        `Error querying Consul agent: Get "http://127.0.0.1:8500/v1/agent/self": dial tcp 127.0.0.1:8500: connect: connection refused\n`,
+      ),
     ],
   ])("%j fails", async (argv, stderr) => {
     expect(await runFake(["lock", ...argv])).toMatchObject({ exit: 1, stdout: "", stderr });

@@ -1,5 +1,6 @@
 /** Answers the flags that users of other tools guess. */
 import type { FlagTable } from "../../lib/go/flag-table.ts";
+import { UnknownFlagError, type FlagError } from "../../lib/go/flags.ts";
 
 /** Guessed names, and the flag to use if the command has it. */
 const guesses: readonly (readonly [guessed: readonly string[], meant: string])[] = [
@@ -14,11 +15,17 @@ const guesses: readonly (readonly [guessed: readonly string[], meant: string])[]
   [["service"], "name"],
   [["service-id", "instance"], "id"],
   [["duration", "ttl", "until"], "for"],
+  [["config", "conf", "c"], "config-file"],
+  [["data", "dir"], "data-dir"],
+  [["name", "node-name"], "node"],
+  [["port"], "http-port"],
   [["tag", "tags"], "add-tag"],
 ];
 
-/** Returns the line that follows the error for an unknown flag. */
-export function unknownFlagAdvice(name: string, table: FlagTable): string {
+/** Returns the line that follows a flag error. */
+export function flagAdvice(error: FlagError, table: FlagTable): string {
+  if (error.advice !== undefined) return error.advice;
+  const name = error instanceof UnknownFlagError ? error.flagName : "";
   const found = guesses.find(
     ([guessed, meant]) => guessed.includes(name) && Object.hasOwn(table, meant.replace(/=.*/u, "")),
   );

@@ -80,6 +80,8 @@ export interface FakeWorld {
   readonly screenHeight?: number;
   /** Presses Ctrl-C when it aborts. */
   readonly interrupt?: AbortSignal;
+  /** Presses q as soon as the command listens for it. */
+  readonly pressesQuit?: boolean;
   /** Standard output and error are a terminal. */
   readonly isTerminal?: boolean;
   /** Existing directories, besides those implied by `files`. */
@@ -270,6 +272,7 @@ function fakeMachine(
   CliHost,
   | "defaultShell"
   | "operatorName"
+  | "onQuitKey"
   | "makeFifo"
   | "outputOf"
   | "become"
@@ -281,6 +284,10 @@ function fakeMachine(
   return {
     defaultShell: ["/bin/sh", "-c"],
     operatorName: () => "operator@host",
+    onQuitKey: (fn) => {
+      if (world.pressesQuit === true) fn();
+      return { [Symbol.dispose]: () => undefined };
+    },
     loadSitesPage: async () => new Map(),
     makeFifo: () => Promise.resolve(),
     outputOf: async (argv) => {

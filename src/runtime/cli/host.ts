@@ -166,6 +166,23 @@ function onInterrupt(fn: (signal: InterruptSignal) => void): Disposable {
   return onSignals(Object.fromEntries(watched.map((name) => [name, () => fn(name)])));
 }
 
+/** In raw mode, Ctrl-C, Ctrl-\ and Ctrl-Z arrive as bytes instead of signals. */
+function onQuitKey(fn: () => void): Disposable {
+  const { stdin } = process;
+  if (!stdin.isTTY) return { [Symbol.dispose]: () => undefined };
+  const onData = (typed: Buffer): void => {
+    if (["q", "\u0003", "\u001C"].some((key) => typed.includes(key))) fn();
+    else if (typed.includes("\u001A") && !isWindows) {
+      stdin.setRawMode(false);
+      process.kill(0, "SIGTSTP");
+      stdin.setRawMode(true);
+    }
+  };
+  // The error listener stays: restoring the mode of a closed terminal fails too.
+  stdin.on("error", fn).on("data", onData).setRawMode(true);
+  return { [Symbol.dispose]: () => void stdin.off("data", onData).setRawMode(false).pause() };
+}
+
 /** Time for a fatal signal to take effect. PID 1 of a container survives it. */
 const signalMs = 200;
 
@@ -289,6 +306,7 @@ export function openCliHost(deps: CliDeps): CliHost {
       return endBy(signal);
     },
     screenWidth,
+    onQuitKey,
     screenHeight,
     spawn: spawnLater,
     makeFifo: async (path) => (await import("../process/fifo.ts")).makeFifo(path),

@@ -1,9 +1,21 @@
 /** Deletes a key or a tree of keys. */
-import { kvDelete, type KvDeletion } from "../../../client/kv/kv.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { ProconsulError } from "../../../lib/errors.ts";
+import { kvDelete, kvKeys, type KvDeletion } from "../../../client/kv/kv.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import { boolFlag, uintFlag } from "../../../lib/go/flag-table.ts";
 import { withProgress } from "../../output/progress.ts";
+
+/** Returns false if the read fails, since the deletion has succeeded. */
+async function hasKeys(client: HttpClient, folder: string): Promise<boolean> {
+  try {
+    return (await kvKeys(client, folder, { separator: "/" })).length > 0;
+  } catch (error) {
+    if (error instanceof ProconsulError) return false;
+    throw error;
+  }
+}
 
 export const kvDeleteCommand = defineCommand({
   usage: "kv delete [options] KEY_OR_PREFIX",
@@ -48,6 +60,11 @@ matches "food" and "foo/bar".`,
     );
     if (cas && !done) throw new CommandFailure(`Error! Did not delete key ${key}: CAS failed`);
     context.out(recurse ? `Success! Deleted keys with prefix: ${key}` : `Success! Deleted key: ${key}`);
+    const folder = key.replace(/\/?\*?$/u, "/");
+    if (!recurse && context.host.stderr.isTerminal === true && (await hasKeys(client, folder)))
+      context.err(
+        `Hint: the keys below ${JSON.stringify(folder)} remain. To delete them, use -recurse with that prefix.`,
+      );
     return 0;
   },
 });

@@ -94,7 +94,7 @@ Value            hi
     expect((await run(["kv", "get", "a"], replying("rpc error: Permission denied\n", 403))).stderr).toBe(
       "Error querying Consul agent: Unexpected response code: 403 (rpc error: Permission denied)\n",
     );
-    expect((await run(["kv", "get", "a"], {})).stderr).toBe(
+    expect((await run(["kv", "get", "a"], {})).stderr).toStartWith(
       'Error querying Consul agent: Get "http://127.0.0.1:8500/v1/kv/a": dial tcp 127.0.0.1:8500: connect: connection refused\n',
     );
   });

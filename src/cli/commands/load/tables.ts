@@ -14,7 +14,7 @@ import { renderByteSize } from "../../output/byte-size.ts";
 export interface TableOptions {
   readonly isSlow: boolean;
   readonly by: readonly Grouping[];
-  /** For a screen: shortens tokens and times, and begins with `leadingTitles`. */
+  /** For a screen: shortens tokens and times, omits `ownOperation`, and begins with `leadingTitles`. */
   readonly isBrief: boolean;
 }
 
@@ -23,6 +23,8 @@ const titles: Readonly<Record<Grouping, string>> = { operation: "Operation", nod
 /** A narrow terminal cuts the last columns, so these come first on a screen. */
 const leadingTitles = ["Thread", "Duration", "Phases", "Token", "Node", "Operation"];
 const briefDescriptionMax = 20;
+/** The requests of `top` itself, which would lead the list of a quiet cluster. */
+const ownOperation = /^(?:Operator\.Load|GET \/v1\/(?:agent|operator)\/load)$/u;
 
 /** Returns the header and the rows, or nothing if there is no row. */
 export function tableOf(
@@ -35,7 +37,9 @@ export function tableOf(
     : ["Thread", "Requests", "Errors", "Bytes", "Watches", ...by.map((name) => titles[name])];
   const rows = isSlow
     ? Slow.map((row) => slowCells(row, isBrief))
-    : Callers.map((row) => callerCells(row, options));
+    : Callers.filter(({ Operation }) => !isBrief || !ownOperation.test(Operation)).map((row) =>
+        callerCells(row, options),
+      );
   const leading = isBrief ? leadingTitles.filter((title) => header.includes(title)) : [];
   const columns = [...new Set([...leading, ...header])].map((title) => header.indexOf(title));
   return rows.length === 0 ? [] : [header, ...rows].map((row) => columns.map((at) => row[at] || "-"));

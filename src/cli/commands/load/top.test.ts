@@ -132,3 +132,14 @@ test("no text controls the screen, and a revoked token ends the command", async 
   expect(stdout).not.toContain("\u001B]");
   expect(stdout).not.toMatch(/(?<!\\n)FORGED/u);
 });
+
+test("q quits, and only the screen leaves out top's own requests", async () => {
+  const respond = (): FakeReply => ({
+    body: JSON.stringify({ Callers: [{ Operation: "Operator.Load" }, caller] }),
+  });
+  const { exit, stdout } = await top("", { ...terminal, respond, pressesQuit: true });
+  expect(exit).toBe(0);
+  expect(stdout).toContain("KVS.List");
+  expect(stdout).not.toContain("Operator.Load");
+  expect((await top("", { respond })).stdout).toContain("Operator.Load");
+});

@@ -37,7 +37,8 @@ export const topCommand = defineCommand({
     $ {program} top -slow
     $ {program} top -local
 
-Refreshes in a terminal until Ctrl-C. Prints once in a pipe, or with -format=json, which has both lists.
+Refreshes in a terminal until q or Ctrl-C, and leaves out its own requests there.
+Prints once in a pipe, or with -format=json, which has both lists.
 Needs no leader, and names the servers that did not answer.
 The token requires operator:read, or agent:read for -local.`,
   flags,
@@ -108,9 +109,11 @@ async function refresh(
   const stop = new AbortController();
   const interrupts = host.onInterrupt(() => stop.abort());
   context.defer(() => interrupts[Symbol.dispose]());
+  const keys = host.onQuitKey?.(() => stop.abort());
+  context.defer(() => keys?.[Symbol.dispose]());
   const title = given.slow ? "Slow requests" : "Callers of the last minute";
   const frameOf = (report: LoadReport): readonly string[] => [
-    `${title} at ${new Date(host.clock.wallMs()).toISOString().slice(11, 19)} UTC. Ctrl-C quits; -once prints all.`,
+    `${title} at ${new Date(host.clock.wallMs()).toISOString().slice(11, 19)} UTC. q quits; -once prints all.`,
     ...warningsOf(report, given.slow),
     ...linesOf(context, report, { by: selector.by, isBrief: true }),
   ];

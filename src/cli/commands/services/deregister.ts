@@ -32,7 +32,7 @@ unless one is {} or has an empty "services" list.`,
     const services =
       args.length === 0
         ? [{ ID: flags.id, Name: "", Namespace: undefined }]
-        : await readServiceFiles(context, args);
+        : await readServiceFiles(context, args, "id");
     const client = await connect(context);
     for (const service of services) {
       const id = (service.ID ?? "") === "" ? service.Name : (service.ID ?? "");

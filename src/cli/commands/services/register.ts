@@ -110,7 +110,7 @@ no service, unless one is {} or has an empty "services" list.`,
       throw new CommandFailure("Service registration requires arguments or -id, not both.");
     }
     const registrations =
-      args.length === 0 ? [single] : withFlags(await readServiceFiles(context, args), single);
+      args.length === 0 ? [single] : withFlags(await readServiceFiles(context, args, "name"), single);
     const client = await connect(context);
     for (const registration of registrations) {
       const name = String(registration["Name"]);

@@ -11,15 +11,24 @@ const emptyList = /^(?:\{(?:"services":\[\])?\}|services=\[\])$/u;
 
 /**
  * Reads the services of `paths`, and prints warnings. Fails if a file is invalid, or if there is no service and no file
- * says so explicitly.
+ * says so explicitly. `nameFlag` is suggested for a missing file that looks like a service's name.
  */
 export async function readServiceFiles(
   context: TenancyContext,
   paths: readonly string[],
+  nameFlag?: "id" | "name",
 ): Promise<readonly ServiceDefinition[]> {
   const { host, err } = context;
   const found = await host.config.services(paths);
-  if (found.kind === "invalid") throw new CommandFailure(`Error: ${found.problem}`);
+  if (found.kind === "invalid") {
+    const [word = ""] = paths;
+    const isName = /^\w[\w.:-]*$/u.test(word) && !/\.(?:json|hcl)$/u.test(word);
+    if (nameFlag !== undefined && isName && !(await host.files.exists(word)))
+      throw new CommandFailure(
+        `Error: there is no file "${word}". To name a service, use -${nameFlag}=${word}.`,
+      );
+    throw new CommandFailure(`Error: ${found.problem}`);
+  }
   for (const warning of found.warnings) err(warning);
   requireSameNamespace(
     context,
