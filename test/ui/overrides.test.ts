@@ -233,6 +233,58 @@ describeInBrowser("drains and weights", () => {
   );
 
   test(
+    "drains exactly the selection, all or nothing, and calls it drained",
+    async () => {
+      for (const [node, ID] of [
+        ["r1", "/a"],
+        ["r2", "/a"],
+        ["r2", 'b"'],
+      ] as const)
+        await register(node, { Service: "cart", ID });
+      const page = await open("services/cart");
+      await button(page, "Select all 3").click();
+      await button(page, "Drain 3 selected instances").click();
+      await button(page, "Drain").click();
+      await button(page, "Drain anyway").waitFor();
+      await confirm(page, "Cancel");
+      expect(await passing("cart")).toHaveLength(3);
+      await page.getByLabel("Select /a").last().uncheck();
+      await button(page, "Drain 2 selected instances").click();
+      await confirm(page, "Drain");
+      expect(await passing("cart")).toEqual(["/a"]);
+      await page.getByRole("table").getByText("drained", { exact: true }).nth(1).waitFor();
+      expect(await page.locator("main").innerText()).not.toContain("maintenance");
+      await followLink(page, urlOf("nodes"));
+      await page.getByRole("row", { name: /r2.*1 drained/u }).waitFor();
+      await followLink(page, urlOf("services/cart"));
+      await button(page, "Select all 3").click();
+      await button(page, "Undrain 2 selected instances").click();
+      await confirm(page, "Undrain");
+      expect(await passing("cart")).toHaveLength(3);
+    },
+    timeoutMs,
+  );
+
+  test(
+    "the menu and the search find callers, slow requests and backups",
+    async () => {
+      const page = await open("services");
+      for (const [typed, name] of [
+        ["callers", "Top callers"],
+        ["慢请求", "Slow requests"],
+        ["snapshot", "Backups"],
+      ] as const) {
+        await page.keyboard.press("Control+k");
+        await page.getByRole("combobox", { name: "Search" }).fill(typed);
+        await page.getByRole("option", { name }).click();
+        await page.getByRole("heading", { name, level: 1 }).waitFor();
+        await page.locator("nav [aria-current=page]", { hasText: name }).waitFor();
+      }
+    },
+    timeoutMs,
+  );
+
+  test(
     "waits for changes with a blocking query",
     async () => {
       await register("idle-host", { ID: "idle-1", Service: "idle" });

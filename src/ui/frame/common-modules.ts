@@ -3,7 +3,6 @@
  * costing a request.
  */
 import "../../client/agent/agent.ts";
-import "../../client/catalog/removal.ts";
 import "../../lib/text/exact-json.ts";
 import "../../lib/duration.ts";
 import "../../lib/go/duration.ts";
@@ -15,7 +14,6 @@ import "../model/health/health.ts";
 import "../model/metrics-provider.ts";
 import "../model/names.ts";
 import "../model/web-links.ts";
-import "../parts/action-badge.tsx";
 import "../parts/age.tsx";
 import "../parts/changing.tsx";
 import "../parts/command-line.tsx";
@@ -29,7 +27,6 @@ import "../parts/icon.tsx";
 import "../parts/loaded.tsx";
 import "../parts/page-style.ts";
 import "../parts/page-title.tsx";
-import "../parts/rows/row-page.tsx";
 import "../parts/search-field.tsx";
 import "../parts/status-badge.tsx";
 import "../parts/tabs.tsx";

@@ -5,7 +5,7 @@ export const groups = [
   ["catalog", ["services", "nodes", "keys", "sessions", "queries"]],
   ["mesh", ["map", "intentions", "config", "peers"]],
   ["access", ["tokens", "policies", "roles", "methods"]],
-  ["operations", ["cluster", "events", "logs", "metrics", "watch"]],
+  ["operations", ["cluster", "backups", "callers", "slow", "events", "logs", "metrics", "watch"]],
 ] as const;
 
 export type ItemName = "overview" | "activity" | (typeof groups)[number][1][number];
@@ -39,6 +39,9 @@ export const items: Readonly<Record<ItemName, Item>> = {
   roles: { route: { page: "accessTab", tab: "roles" } },
   methods: { route: { page: "accessTab", tab: "auth-methods" } },
   cluster: { keys: "g c", route: { page: "cluster" }, pages: ["servers"] },
+  backups: { route: { page: "backups" } },
+  callers: { route: { page: "callers" } },
+  slow: { route: { page: "slow" } },
   events: { route: { page: "events" } },
   logs: { route: { page: "logs" } },
   metrics: { route: { page: "metrics" } },

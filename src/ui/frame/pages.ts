@@ -28,6 +28,7 @@ const more: PageEntry = { load: () => import("../pages/tools/more.tsx") };
 const events: PageEntry = { load: () => import("../pages/tools/events.tsx") };
 const logs: PageEntry = { load: () => import("../pages/tools/logs.tsx") };
 const metrics: PageEntry = { load: () => import("../pages/metrics/metrics.tsx") };
+const load: PageEntry = { load: () => import("../pages/metrics/load.tsx") };
 const watch: PageEntry = { load: () => import("../pages/tools/watch.tsx") };
 const queries: PageEntry = { load: () => import("../pages/queries/queries.tsx") };
 const access: PageEntry = { load: () => import("../pages/acl/access.tsx") };
@@ -59,6 +60,9 @@ export const pageEntries: Readonly<Record<Route["page"], PageEntry>> = {
   events,
   logs,
   metrics,
+  callers: load,
+  slow: load,
+  backups: cluster,
   watch,
   more,
   intentions,

@@ -22,6 +22,15 @@ interface Target {
   readonly query?: Query;
 }
 
+/** Further search terms of pages, in both languages. */
+const keywords: Partial<Record<Route["page"], string>> = {
+  backups: "backups snapshots restore 备份 快照 恢复",
+  callers: "top callers load clients 负载最高的调用方",
+  slow: "slow requests latency 慢请求 延迟",
+};
+const searchText = ({ name, route }: Target): string =>
+  route.page in keywords ? `${name} ${keywords[route.page]}` : name;
+
 const shownMax = 12;
 const aclTabs = { policy: "policies", role: "roles", token: "tokens" } as const;
 
@@ -127,7 +136,7 @@ function useTargets(typed: string): readonly Target[] {
       .filter(({ Address }) => isAddress(typed.trim()) && Address.startsWith(host))
       .map(({ Node, Address }) => toTarget("node", `${Node} (${Address})`, { page: "node", node: Node })),
   ];
-  return [...byAddress, ...bestMatches(typed, all, { nameOf: ({ name }) => name, countMax: shownMax })].slice(
+  return [...byAddress, ...bestMatches(typed, all, { nameOf: searchText, countMax: shownMax })].slice(
     0,
     shownMax,
   );

@@ -67,6 +67,20 @@ export function findEntry(
   return entriesOf(recordsOf(onNode, [subject])).find((entry) => entry.kind === kind);
 }
 
+/** A filter has at most 1,024 comparisons, and an instance takes two. */
+export const selectionMax = 500;
+
+/** A filter ends a string even at `\"`, and reads `"/a"` as a JSON pointer, so punctuation is escaped by its code. */
+const quote = (name: string): string =>
+  `"${name.replaceAll(/["\\/\p{Cc}]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`)}"`;
+
+/** Builds a filter for exactly these instances, so that one request changes all of them or none. */
+export function selectionFilter(subjects: readonly Subject[]): string {
+  return subjects
+    .map(({ Node, ServiceID }) => `(Node.Node == ${quote(Node)} and Service.ID == ${quote(ServiceID)})`)
+    .join(" or ");
+}
+
 export type Draft = Readonly<Record<"weight" | "reason" | "duration", string>>;
 
 /** Returns the first invalid field. An empty duration means no end. */

@@ -49,7 +49,7 @@ export function CheckList({
   /** Returns the check's owner, if it has a page. */
   readonly ownerOf?: (check: Check) => CheckOwner | undefined;
 }): JSX.Element {
-  usePageStyle(checksStyle);
+  useCheckStyle();
   const words = useText(text);
   if (checks.length === 0) return <p class="panel">{words.none}</p>;
   return (
@@ -150,4 +150,9 @@ function OutputBox({ output }: { readonly output: string }): JSX.Element {
 function targetOf({ Definition }: Check): string {
   const targets = ["HTTP", "TCP", "UDP", "GRPC"].map((name) => Definition[name]);
   return targets.find((target): target is string => typeof target === "string" && target !== "") ?? "";
+}
+
+/** A second importer of the stylesheet would make it a chunk of its own, which costs a request. */
+export function useCheckStyle(): void {
+  usePageStyle(checksStyle);
 }

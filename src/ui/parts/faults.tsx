@@ -21,7 +21,8 @@ const text = messages({
     full: "A disk is full. Free up space or move the service's data.",
     other: "",
     unreachable: "The node's agent is unreachable. Check that the host and its network are up.",
-    maintenance: "No traffic is routed here until the drain or maintenance ends.",
+    maintenance: "No traffic is routed here until maintenance ends.",
+    drained: "No traffic is routed here until the drain ends.",
     silent: "No check output.",
     same: (count: number) => `${plural(count, "instance", "instances")} affected`,
     more: (count: number) => `and ${plural(count, "more reason", "more reasons")}`,
@@ -39,7 +40,8 @@ const text = messages({
     full: "磁盘已满。请清理空间，或让服务写到别处。",
     other: "",
     unreachable: "节点的 Agent 不可达。请确认主机和网络正常。",
-    maintenance: "摘流或维护结束前不会接收流量。",
+    maintenance: "维护结束前不会接收流量。",
+    drained: "摘流结束前不会接收流量。",
     silent: "检查没有输出。",
     same: (count: number) => `影响 ${count} 个实例`,
     more: (count: number) => `另有 ${count} 个原因`,
@@ -48,7 +50,9 @@ const text = messages({
 
 /** Returns the advice for a failure; "" if it is unclassified. */
 export function adviceFor(health: HealthStatus, failure: Failure, words: (typeof text)[Language]): string {
-  return health === "unreachable" || health === "maintenance" ? words[health] : words[failure];
+  return health === "unreachable" || health === "maintenance" || health === "drained"
+    ? words[health]
+    : words[failure];
 }
 
 export function Advice({

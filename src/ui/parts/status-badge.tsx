@@ -11,6 +11,7 @@ const text = messages({
     critical: "failing",
     unreachable: "unreachable",
     maintenance: "in maintenance",
+    drained: "drained",
     unknown: "no checks",
   },
   zh: {
@@ -19,6 +20,7 @@ const text = messages({
     critical: "异常",
     unreachable: "不可达",
     maintenance: "维护中",
+    drained: "已摘流",
     unknown: "无检查",
   },
 });

@@ -1,6 +1,6 @@
 /** Groups failing checks by reason, across instances. */
 import type { Check } from "../../../client/catalog/rows.ts";
-import { compareStatuses, healthOfCheck, type HealthStatus } from "./health.ts";
+import { compareStatuses, healthOfCheck, isPlanned, type HealthStatus } from "./health.ts";
 import { failureOf, summarizeOutput, sameReasonKey, targetOf, type Failure } from "./reason.ts";
 
 /** One failure reason and its extent. */
@@ -51,7 +51,7 @@ function keyOf(check: Check): string {
 
 /** Returns a check's output. Maintenance checks carry their reason in `Notes`. */
 export function checkOutput(check: Check): string {
-  return check.Output === "" && healthOfCheck(check) === "maintenance" ? check.Notes : check.Output;
+  return check.Output === "" && isPlanned(healthOfCheck(check)) ? check.Notes : check.Output;
 }
 
 /** Classifies a check's failure. A TTL check without output has not expired: it is new, or was failed by hand. */

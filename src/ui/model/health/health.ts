@@ -1,22 +1,24 @@
 /** Health statuses: severity order and aggregation. */
 import type { Check } from "../../../client/catalog/rows.ts";
+import { isDrainCheck } from "../../../domain/overrides/drain-check.ts";
 
 /** Check status as the API spells it. */
 export type Health = "critical" | "warning" | "passing";
 
 /**
- * Displayed status: `unreachable` if the node's `serfHealth` check fails, `maintenance` in maintenance mode, `unknown`
- * without checks.
+ * Displayed status: `unreachable` if the node's `serfHealth` check fails, `maintenance` in maintenance mode, `drained`
+ * during a drain, `unknown` without checks.
  */
-export type HealthStatus = Health | "unreachable" | "maintenance" | "unknown";
+export type HealthStatus = Health | "unreachable" | "maintenance" | "drained" | "unknown";
 
 const ranks: Readonly<Record<HealthStatus, number>> = {
   critical: 0,
   unreachable: 1,
   warning: 2,
   maintenance: 3,
-  passing: 4,
-  unknown: 5,
+  drained: 4,
+  passing: 5,
+  unknown: 6,
 };
 
 /** Sorts by severity, worst first. */
@@ -27,6 +29,11 @@ export function compareStatuses(one: HealthStatus, other: HealthStatus): number 
 /** Reports if a status is an unplanned failure. Failing and unreachable instances are equally unavailable. */
 export function isFailing(health: HealthStatus): boolean {
   return health === "critical" || health === "unreachable";
+}
+
+/** Reports if an instance is out of traffic on purpose. */
+export function isPlanned(health: HealthStatus): boolean {
+  return health === "maintenance" || health === "drained";
 }
 
 /** Returns the terms that `status:` matches in a search. Bookmarked searches may contain the alias `away`. */
@@ -58,12 +65,13 @@ export function isGossipCheck({ CheckID }: Pick<Check, "CheckID">): boolean {
   return CheckID === "serfHealth";
 }
 
-/** Returns a check's displayed status. Gossip and maintenance checks have their own. */
-export function healthOfCheck(check: Pick<Check, "CheckID" | "Status">): HealthStatus {
+/** Returns a check's displayed status. Gossip, drain and maintenance checks have their own. */
+export function healthOfCheck(check: Pick<Check, "CheckID" | "Status" | "Type" | "ServiceID">): HealthStatus {
   const { CheckID } = check;
   const health = toHealth(check.Status);
   if (health === "passing") return health;
   if (isGossipCheck(check)) return "unreachable";
+  if (isDrainCheck(check)) return "drained";
   return CheckID === "_node_maintenance" || CheckID.startsWith("_service_maintenance:")
     ? "maintenance"
     : health;
@@ -89,13 +97,13 @@ export interface Verdict {
 }
 
 /**
- * Aggregates the checks of an instance or node. Unreachable and maintenance take precedence, because they explain any
- * other failure.
+ * Aggregates the checks of an instance or node. Unreachable, maintenance and drained take precedence, because they
+ * explain any other failure.
  */
 export function verdictOf(checks: readonly Check[]): Verdict {
   const marked = (health: HealthStatus): Check | undefined =>
     checks.filter((check) => healthOfCheck(check) === health).toSorted(compareChecks)[0];
-  for (const health of ["unreachable", "maintenance", "critical", "warning"] as const) {
+  for (const health of ["unreachable", "maintenance", "drained", "critical", "warning"] as const) {
     const reason = marked(health);
     if (reason !== undefined) return { health, reason, sinceMs: reason.LastTransition };
   }

@@ -8,6 +8,7 @@ import { check, service, unreachableCheck } from "../testing/kit.ts";
 const second = { Node: "n2", ServiceID: "web-2" };
 const ofNode = { ServiceID: "", ServiceName: "" };
 const maintenance = check({ CheckID: "_service_maintenance:web-1" });
+const drain = check({ CheckID: "_service_maintenance:web-1:drain", Type: "drain" });
 const nodeMaintenance = check({ ...ofNode, CheckID: "_node_maintenance" });
 
 test.each<[string, Check[], string]>([
@@ -15,6 +16,8 @@ test.each<[string, Check[], string]>([
   ["warning", [check({ Status: "warning" })], "warning 1"],
   ["failing", [check()], "critical 1"],
   ["down", [check(), check(second)], "critical 2 down"],
+  ["drained", [drain], "drained 1"],
+  ["failing beside a drain", [drain, check(second)], "critical 1 down"],
   ["in maintenance", [maintenance], "maintenance 1"],
   ["failing on a node in maintenance", [check(), nodeMaintenance], "maintenance 1"],
   ["failing beside maintenance", [maintenance, check(second)], "critical 1 down"],

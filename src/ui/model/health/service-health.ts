@@ -1,6 +1,14 @@
 /** Status of each service, for the overview, the service list and the mesh map. */
 import type { Check, ServiceSummary } from "../../../client/catalog/rows.ts";
-import { compareStatuses, isFailing, verdictOf, worstOf, type HealthStatus, type Verdict } from "./health.ts";
+import {
+  compareStatuses,
+  isFailing,
+  isPlanned,
+  verdictOf,
+  worstOf,
+  type HealthStatus,
+  type Verdict,
+} from "./health.ts";
 
 /** Status of the instances of one service. */
 export interface ServiceStatus extends Verdict {
@@ -10,6 +18,7 @@ export interface ServiceStatus extends Verdict {
   readonly total: number;
   /** Number of instances in maintenance, which the agent counts as critical. */
   readonly maintainedCount: number;
+  readonly drainedCount: number;
   /** True if the service fails and no instance can serve requests. */
   readonly isDown: boolean;
 }
@@ -91,12 +100,11 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
   const sizeOf = (fits: (health: HealthStatus) => boolean): number =>
     unhealthy?.filter((one) => fits(one.health)).length ?? 0;
   // A node can have several instances, which only the agent's counts reveal. Consul's agents have no such counts.
-  const failingCount = isFailing(health)
-    ? Math.max(1, sizeOf(isFailing), critical - sizeOf((one) => one === "maintenance"))
-    : 0;
+  const failingCount = isFailing(health) ? Math.max(1, sizeOf(isFailing), critical - sizeOf(isPlanned)) : 0;
+  const drainedCount = sizeOf((one) => one === "drained");
   const maintainedCount = Math.max(
     sizeOf((one) => one === "maintenance"),
-    first === undefined ? 0 : critical - failingCount,
+    first === undefined ? 0 : critical - failingCount - drainedCount,
   );
   const warnedCount = Math.max(
     1,
@@ -106,6 +114,7 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
   const total = Math.max(summary.InstanceCount, unhealthy?.length ?? 0);
   const counts: Partial<Record<HealthStatus, number>> = {
     maintenance: maintainedCount,
+    drained: drainedCount,
     warning: warnedCount,
   };
   return {
@@ -116,6 +125,7 @@ function statusOf(summary: ServiceSummary, unhealthy: readonly Verdict[] | undef
     count: failingCount > 0 ? failingCount : (counts[health] ?? total),
     total,
     maintainedCount,
-    isDown: failingCount > 0 && total > 0 && failingCount + maintainedCount >= total,
+    drainedCount,
+    isDown: failingCount > 0 && total > 0 && failingCount + maintainedCount + drainedCount >= total,
   };
 }

@@ -52,6 +52,7 @@ export function instanceBlocks({
   count,
   total,
   maintainedCount,
+  drainedCount,
   summary,
 }: ServiceHealth): readonly (readonly [HealthStatus, number])[] {
   const critical = isFailing(health) ? count : 0;
@@ -60,7 +61,8 @@ export function instanceBlocks({
     ["critical", critical],
     ["warning", warning],
     ["maintenance", maintainedCount],
-    [health === "unknown" ? health : "passing", total - critical - warning - maintainedCount],
+    ["drained", drainedCount],
+    [health === "unknown" ? health : "passing", total - critical - warning - maintainedCount - drainedCount],
   ] as const;
   return blocks.filter(([, size]) => size > 0);
 }

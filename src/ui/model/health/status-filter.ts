@@ -9,6 +9,7 @@ export const statusFilters = [
   "warning",
   "passing",
   "maintenance",
+  "drained",
   "unknown",
   "imported",
 ] as const;

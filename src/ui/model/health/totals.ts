@@ -52,11 +52,16 @@ export interface Summary {
   readonly unreachableNodeCount: number;
   readonly failingNodeCount: number;
   readonly maintenanceCount: number;
+  readonly drainedCount: number;
   /** True if ACLs filtered the results, so "all" and "none" cannot be claimed. */
   readonly isPartial: boolean;
 }
 
-export function summaryOf(issues: readonly HealthIssue[], { services }: Totals, isPartial: boolean): Summary {
+export function summaryOf(
+  issues: readonly HealthIssue[],
+  { services, instances }: Totals,
+  isPartial: boolean,
+): Summary {
   const count = (fits: (issue: HealthIssue) => boolean): number => issues.filter(fits).length;
   return {
     serviceCount: services.total,
@@ -67,6 +72,7 @@ export function summaryOf(issues: readonly HealthIssue[], { services }: Totals, 
     unreachableNodeCount: count(({ health, isServer }) => health === "unreachable" && !isServer),
     failingNodeCount: count(({ kind, health }) => kind === "node" && health === "critical"),
     maintenanceCount: count(({ health }) => health === "maintenance"),
+    drainedCount: instances.drained ?? 0,
     isPartial,
   };
 }

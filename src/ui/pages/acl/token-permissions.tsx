@@ -10,12 +10,11 @@ import { useText, useUi } from "../../parts/ui.ts";
 import { renderNode, renderService } from "./identities.ts";
 import { useServerErrorText } from "../../parts/rows/use-disabled-reason.ts";
 import { text } from "./token-text.ts";
-import { usePageStyle } from "../../parts/page-style.ts";
-import checksStyle from "../../style/checks.css" with { type: "text" };
+import { useCheckStyle } from "../../parts/check-list.tsx";
 import { text as adviceText } from "../../parts/missing-rule-advice.tsx";
 
 export function TokenPermissions({ token }: { readonly token: ExpandedAclToken }): JSX.Element {
-  usePageStyle(checksStyle);
+  useCheckStyle();
   const words = useText(text);
   const { ExpandedPolicies: policies = [], ExpandedRoles: roles = [] } = token;
   return (

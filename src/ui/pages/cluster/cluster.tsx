@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import type { Live } from "../../data/live.ts";
 import { diagnosis, serverMembers, servers } from "../../data/sources/cluster.ts";
+import type { Route } from "../../model/address.ts";
 import type { Diagnosis } from "../../model/cluster/diagnosis.ts";
 import { healthOfCluster, viewOfDiagnosis, type ClusterView } from "../../model/cluster/servers.ts";
 import { useCluster, useIsLocalDatacenter } from "../../parts/hooks/use-cluster.ts";
@@ -23,8 +24,32 @@ const Mirrors = lazy(async () => (await import("../mirrors/mirrors.tsx")).Mirror
 const Security = lazy(async () => (await import("./safeguards.tsx")).Security);
 const Certificates = lazy(async () => (await import("./safeguards.tsx")).Certificates);
 
-export function Page(): JSX.Element {
+export function Page({ route }: { readonly route: Route }): JSX.Element {
   usePageStyle(style);
+  return route.page === "backups" ? <Backups /> : <Cluster />;
+}
+
+function Backups(): JSX.Element {
+  const words = useText(text);
+  return (
+    <div class="cluster is-current">
+      <PageTitle title={words.backups} />
+      <div class="stats">
+        <BackupCard />
+      </div>
+      <section>
+        <p>
+          {words.schedule} <code>proconsul snapshot agent</code>
+        </p>
+        <p>
+          {words.restore} <code>proconsul snapshot restore FILE</code>
+        </p>
+      </section>
+    </div>
+  );
+}
+
+function Cluster(): JSX.Element {
   const words = useText(text);
   const { live } = useUi();
   const isLocal = useIsLocalDatacenter();

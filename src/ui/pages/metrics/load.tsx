@@ -2,9 +2,11 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { groupings, readLoad, type Grouping, type LoadReport } from "../../../client/load/load.ts";
+import type { Route } from "../../model/address.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { Loaded } from "../../parts/loaded.tsx";
 import { usePageStyle } from "../../parts/page-style.ts";
+import { PageTitle } from "../../parts/page-title.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import chartStyle from "../../style/chart.css" with { type: "text" };
 import style from "../../style/load.css" with { type: "text" };
@@ -13,7 +15,20 @@ import { cleanServerMessage } from "../../text/server-message.ts";
 import { CallerTable, SlowTable } from "./load-tables.tsx";
 import { text } from "./load-text.ts";
 
-export function Load(): JSX.Element {
+type List = "callers" | "slow";
+
+export function Page({ route }: { readonly route: Route }): JSX.Element {
+  const only = route.page === "slow" ? "slow" : "callers";
+  return (
+    <>
+      <PageTitle title={useText(text)[only]} />
+      <Load key={only} only={only} />
+    </>
+  );
+}
+
+/** Shows both lists under headings, or `only` one. */
+export function Load({ only }: { readonly only?: List }): JSX.Element {
   usePageStyle(chartStyle);
   usePageStyle(style);
   const words = useText(text);
@@ -31,10 +46,12 @@ export function Load(): JSX.Element {
   return (
     <section class="load">
       <div class="toolbar">
-        <h2>{words.callers}</h2>
-        <p class="chart-note">{words.callersNote}</p>
+        {only === undefined ? <h2>{words.callers}</h2> : null}
+        <p class="chart-note">{only === "slow" ? "" : words.callersNote}</p>
         <Picker name="scope" choices={["servers", "local"]} chosen={isLocal ? "local" : "servers"} />
-        <Picker name="by" choices={["all", ...groupings]} chosen={grouping ?? "all"} />
+        {only === "slow" ? null : (
+          <Picker name="by" choices={["all", ...groupings]} chosen={grouping ?? "all"} />
+        )}
         <button
           type="button"
           onClick={() => setPaused(frozen === undefined ? { live, report: live.value.value } : undefined)}
@@ -45,7 +62,7 @@ export function Load(): JSX.Element {
       {["missing", "absent"].includes(live.freshness.value.problem?.kind ?? "") ? (
         <p class="quiet">{words.unsupported}</p>
       ) : (
-        <Loaded live={live}>{(report) => <Report report={frozen ?? report} by={by} />}</Loaded>
+        <Loaded live={live}>{(report) => <Report report={frozen ?? report} by={by} only={only} />}</Loaded>
       )}
     </section>
   );
@@ -84,7 +101,9 @@ function Picker({
 function Report({
   report,
   by,
+  only,
 }: {
+  readonly only: List | undefined;
   readonly report: LoadReport;
   readonly by: readonly Grouping[];
 }): JSX.Element {
@@ -106,15 +125,19 @@ function Report({
       <p class="load-busy">
         <span class="quiet">{words.busy}</span> {shares.join(" · ")}
       </p>
-      <CallerTable rows={report.Callers} by={by} />
-      <div class="toolbar">
-        <h2>{words.slow}</h2>
-        <p class="chart-note">
-          {thresholds.length === 0 ? "" : words.slowNote(thresholds.join(" / "))}{" "}
-          {off.length === 0 ? "" : words.slowOff(off.join(", "))}
-        </p>
-      </div>
-      <SlowTable rows={report.Slow} />
+      {only === "slow" ? null : <CallerTable rows={report.Callers} by={by} />}
+      {only === "callers" ? null : (
+        <>
+          <div class="toolbar">
+            {only === undefined ? <h2>{words.slow}</h2> : null}
+            <p class="chart-note">
+              {thresholds.length === 0 ? "" : words.slowNote(thresholds.join(" / "))}{" "}
+              {off.length === 0 ? "" : words.slowOff(off.join(", "))}
+            </p>
+          </div>
+          <SlowTable rows={report.Slow} />
+        </>
+      )}
     </>
   );
 }

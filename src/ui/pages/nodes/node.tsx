@@ -2,7 +2,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentForceLeave } from "../../../client/agent/agent.ts";
-import { removeNode } from "../../../client/catalog/removal.ts";
 import type { Check, NodeInfo, Service } from "../../../client/catalog/rows.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { coordinates } from "../../data/sources/coordinates.ts";
@@ -258,6 +257,7 @@ function Removal({
   if (gossip !== undefined && gossip.Status !== "critical") return null;
   const way = gossip === undefined ? "deregister" : "forceLeave";
   const remove = async (): Promise<void> => {
+    const { removeNode } = await import("../../../client/catalog/removal.ts");
     await (way === "deregister" ? removeNode : agentForceLeave)(live.agent, node);
     notices.notify(words[`${way}Done`](node));
     if (way === "deregister") router.go({ page: "nodes" });

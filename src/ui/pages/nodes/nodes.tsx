@@ -8,7 +8,7 @@ import { nodes, nonPassingChecks } from "../../data/sources/health.ts";
 import { importedNodes } from "../../data/sources/peers.ts";
 import { cliCommand, curlCommand } from "../../model/commands.ts";
 import { compareStatuses, statusTerms, type HealthStatus } from "../../model/health/health.ts";
-import { nodeHealthLookup } from "../../model/health/node-health.ts";
+import { drainedCountLookup, nodeHealthLookup } from "../../model/health/node-health.ts";
 import type { SearchFields } from "../../model/search-words.ts";
 import { statusFiltersOf, type StatusFilter } from "../../model/health/status-filter.ts";
 import { Age } from "../../parts/age.tsx";
@@ -40,6 +40,7 @@ function metaOf({ Meta }: NodeSummary): readonly string[] {
 /** A node with its status. */
 interface NodeRow extends NodeSummary {
   readonly health: HealthStatus;
+  readonly drainedCount: number;
 }
 
 const fields: SearchFields<NodeRow> = {
@@ -51,8 +52,8 @@ const fields: SearchFields<NodeRow> = {
 };
 
 const compareNames = (one: NodeSummary, other: NodeSummary): number => (one.Node < other.Node ? -1 : 1);
-const failingCountOf = ({ ChecksCritical, ChecksWarning }: NodeSummary): number =>
-  ChecksCritical + ChecksWarning;
+const failingCountOf = ({ ChecksCritical, ChecksWarning, drainedCount }: NodeRow): number =>
+  Math.max(0, ChecksCritical - drainedCount) + ChecksWarning;
 const compareStates = (one: NodeRow, other: NodeRow): number =>
   compareStatuses(one.health, other.health) || failingCountOf(other) - failingCountOf(one);
 const filtersOf = ({ health, PeerName }: NodeRow): readonly StatusFilter[] =>
@@ -71,9 +72,10 @@ export function Page(): JSX.Element {
   const unhealthy = checks.value.value;
   const rows = useMemo(() => {
     const healthOf = nodeHealthLookup(unhealthy ?? []);
+    const drainedOn = drainedCountLookup(unhealthy ?? []);
     return [own ?? [], imported ?? []].flatMap((some) =>
       some
-        .map((node) => ({ ...node, health: healthOf(node) }))
+        .map((node) => ({ ...node, health: healthOf(node), drainedCount: drainedOn(node) }))
         .filter(search.fits)
         .toSorted((one, other) => compareStates(one, other) || compareNames(one, other)),
     );
@@ -148,6 +150,9 @@ function useColumns(): readonly Column<NodeRow>[] {
       cell: (node) => (
         <>
           <StatusBadge state={node.health} />
+          {node.drainedCount === 0 ? null : (
+            <span class="quiet after">{words.drained(node.drainedCount)}</span>
+          )}
           {failingCountOf(node) === 0 || node.health !== "passing" ? null : (
             <span class="quiet after">{words.failingChecks(failingCountOf(node))}</span>
           )}

@@ -4,13 +4,12 @@ import { useState } from "preact/hooks";
 import type { Override } from "../../../client/overrides/overrides.ts";
 import { overridesOf } from "../../data/sources/overrides.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
-import { findEntry, nodeSubject, subjectOf, type Subject } from "../../model/overrides.ts";
+import { findEntry, nodeSubject, selectionMax, subjectOf, type Subject } from "../../model/overrides.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { Maintenance } from "./maintenance.tsx";
-import { OverrideDialog, type Action } from "./dialogs.tsx";
-import { useSubjectName } from "./terms.tsx";
+import { OverrideDialog, useActionName, type Action } from "./dialogs.tsx";
 import { settingText, text } from "./text.ts";
 
 /** Opens the dialog of an action, or is disabled with the reason. */
@@ -28,14 +27,15 @@ export function ActionButton({
   readonly onOpen: (action: Action) => void;
 }): JSX.Element {
   const words = useText(text);
-  const { verb, kind, subject } = action;
-  const name = useSubjectName(subject);
+  const { verb, kind, subject, selection } = action;
+  const name = useActionName(action);
   const denial = useDisabledReason(
     subject.ServiceID === ""
       ? { Resource: "node", Access: "write", Segment: subject.Node }
       : { Resource: "service", Access: "write", Segment: subject.ServiceName },
   );
-  const reason = useUi().live.connection.value.isStale ? words.leaderless : denial;
+  const excess = (selection?.length ?? 0) > selectionMax ? words.tooMany(selectionMax) : undefined;
+  const reason = useUi().live.connection.value.isStale ? words.leaderless : (denial ?? excess);
   const label = useText(settingText[kind])[verb];
   return (
     <button
@@ -48,7 +48,7 @@ export function ActionButton({
       title={reason}
       onClick={() => onOpen(action)}
     >
-      {label}…
+      {selection === undefined ? label : `${label} ${name}`}…
     </button>
   );
 }
@@ -103,5 +103,38 @@ export function RowButton({
   const records = useLive(overridesOf({ service: subject.ServiceName })).value.value;
   return records === undefined ? null : (
     <ActionButton action={toggleDrain(records, subject, row)} isInTable onOpen={onOpen} />
+  );
+}
+
+/** Drains the selected instances that have no drain of their own, and undrains the others. */
+export function SelectionButtons({
+  service,
+  rows,
+  onOpen,
+}: {
+  readonly service: string;
+  readonly rows: readonly InstanceRow[];
+  readonly onOpen: (action: Action) => void;
+}): JSX.Element | null {
+  const records = useLive(overridesOf({ service })).value.value;
+  if (records === undefined) return null;
+  const byVerb = Map.groupBy(
+    rows.map(({ instance }) => subjectOf(instance)),
+    (subject) => toggleDrain(records, subject).verb,
+  );
+  return (
+    <>
+      {(["set", "end"] as const).map((verb) => {
+        const selection = byVerb.get(verb);
+        const subject = selection?.[0];
+        return subject === undefined ? null : (
+          <ActionButton
+            key={verb}
+            action={{ verb, kind: "Drain", subject, selection, current: undefined }}
+            onOpen={onOpen}
+          />
+        );
+      })}
+    </>
   );
 }

@@ -14,6 +14,7 @@ import { hasCode } from "../../../domain/errors/match.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
 import {
   invalidField,
+  selectionFilter,
   type Draft,
   type Entry,
   type SettingKind,
@@ -33,6 +34,8 @@ export interface Action {
   readonly verb: "set" | "end";
   readonly kind: SettingKind;
   readonly subject: Subject;
+  /** Replaces `subject` with several instances of its service. */
+  readonly selection?: readonly Subject[] | undefined;
   readonly current: Entry | undefined;
   readonly row?: InstanceRow | undefined;
 }
@@ -49,21 +52,38 @@ export function OverrideDialog(props: DialogProps): JSX.Element {
   return props.action.verb === "set" ? <SetDialog {...props} /> : <EndDialog {...props} />;
 }
 
-function targetOf({ Node: node, ServiceID: serviceId, ServiceName: service }: Subject): OverrideTarget {
+export function useActionName({ subject, selection }: Action): string {
+  const words = useText(text);
+  const name = useSubjectName(subject);
+  return selection === undefined ? name : words.selected(selection.length);
+}
+
+function Selection({ action: { selection } }: { readonly action: Action }): JSX.Element | null {
+  const words = useText(text);
+  return selection === undefined ? null : (
+    <p class="mono">{selection.map(({ ServiceID, Node }) => words.instance(ServiceID, Node)).join(", ")}</p>
+  );
+}
+
+function targetOf({ subject, selection }: Action): OverrideTarget {
+  const { Node: node, ServiceID: serviceId, ServiceName: service } = subject;
+  if (selection !== undefined) return { service, filter: selectionFilter(selection) };
   return serviceId === "" ? { node, all: true } : { node, serviceId, service };
 }
 
-function EndDialog({ action: { kind, subject, current }, onClose, onEnded }: DialogProps): JSX.Element {
+function EndDialog({ action, onClose, onEnded }: DialogProps): JSX.Element {
+  const { kind, current } = action;
   const words = useText(settingText[kind]);
   const { live, notices } = useUi();
-  const name = useSubjectName(subject);
+  const name = useActionName(action);
   const end = async (): Promise<void> => {
-    await (kind === "Drain" ? undrain : resetWeight)(live.agent, targetOf(subject));
+    await (kind === "Drain" ? undrain : resetWeight)(live.agent, targetOf(action));
     notices.notify(words.endDone(name));
     onEnded?.();
   };
   return (
     <ConfirmDialog title={words.endTitle(name)} act={words.end} onAct={end} onClose={onClose}>
+      <Selection action={action} />
       <p>{words.endWhat}</p>
       {current === undefined ? null : (
         <div class="banner">
@@ -85,15 +105,15 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
   const labels = useText(settingText[kind]);
   const problems = useText(invalidText);
   const { live, notices } = useUi();
-  const name = useSubjectName(subject);
+  const name = useActionName(action);
   const [draft, setDraft] = useState(draftOf(action));
   const [hasOlderServer, setOlderServer] = useState(false);
   const [isForcing, setForcing] = useState(false);
   const refusal = useRef("");
   const write = async (force: boolean): Promise<void> => {
     const terms = { reason: draft.reason || undefined, duration: draft.duration.trim() || undefined };
-    if (kind === "Drain") await drain(live.agent, targetOf(subject), { ...terms, force });
-    else await setWeight(live.agent, targetOf(subject), { ...terms, weight: Number(draft.weight) });
+    if (kind === "Drain") await drain(live.agent, targetOf(action), { ...terms, force });
+    else await setWeight(live.agent, targetOf(action), { ...terms, weight: Number(draft.weight) });
     notices.notify(labels.setDone(name));
   };
   const submit = async (): Promise<void> => {
@@ -116,6 +136,7 @@ function SetDialog({ action, onClose }: DialogProps): JSX.Element {
       onAct={submit}
       onClose={() => (refusal.current === "" ? onClose() : setForcing(true))}
     >
+      <Selection action={action} />
       <p>{labels.setWhat}</p>
       {subject.ServiceID === "" ? <p>{words.wholeNode}</p> : null}
       {current === undefined ? null : (

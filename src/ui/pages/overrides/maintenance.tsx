@@ -2,7 +2,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { agentMaintenance } from "../../../client/agent/agent.ts";
-import { isDrainCheck } from "../../../domain/overrides/drain-check.ts";
 import { cliCommand } from "../../model/commands.ts";
 import { isGossipCheck, healthOfCheck } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
@@ -35,7 +34,7 @@ export function Maintenance({
   const problemText = useProblemText();
   if (!instance.Checks.some(isGossipCheck)) return null;
   const isOn = instance.Checks.some(
-    (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance" && !isDrainCheck(check),
+    (check) => check.ServiceID !== "" && healthOfCheck(check) === "maintenance",
   );
   if (!isOwn) return canDrain && !isOn ? null : <RemoteCommand row={row} isOn={isOn} />;
   const resume = (): void => {

@@ -1,11 +1,13 @@
 import { overrideLimits } from "../../../domain/overrides/limits.ts";
-import { messages } from "../../text/language.ts";
+import { messages, plural } from "../../text/language.ts";
 
 export const text = messages({
   en: {
     title: "Drains and weights",
     instance: (id: string, node: string) => `${id} on ${node}`,
     node: (node: string) => `all instances on ${node}`,
+    selected: (count: number) => plural(count, "selected instance", "selected instances"),
+    tooMany: (max: number) => `Select at most ${max} instances.`,
     drained: "Drained",
     weighted: (weight: number) => `Weight ${weight}`,
     registered: (weight: number) => `registered weight ${weight}`,
@@ -32,6 +34,8 @@ export const text = messages({
     title: "摘流与权重",
     instance: (id: string, node: string) => `${node} 上的 ${id}`,
     node: (node: string) => `${node} 上的全部实例`,
+    selected: (count: number) => `${count} 个所选实例`,
+    tooMany: (max: number) => `最多选择 ${max} 个实例。`,
     drained: "已摘流",
     weighted: (weight: number) => `权重 ${weight}`,
     registered: (weight: number) => `注册权重 ${weight}`,

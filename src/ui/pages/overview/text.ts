@@ -5,6 +5,7 @@ function englishSentence(summary: Summary): string {
   const { serviceCount, warnedCount } = summary;
   if (warnedCount > 0) return `No failures, ${plural(warnedCount, "warning", "warnings")}`;
   if (summary.maintenanceCount > 0) return `No failures, ${summary.maintenanceCount} in maintenance`;
+  if (summary.drainedCount > 0) return `No failures, ${summary.drainedCount} drained`;
   if (summary.isPartial) return seenByToken(serviceCount);
   if (serviceCount === 0) return "No services registered yet";
   return serviceCount === 1
@@ -22,6 +23,7 @@ function chineseSentence(summary: Summary): string {
   const { serviceCount, warnedCount } = summary;
   if (warnedCount > 0) return `没有异常，${warnedCount} 个警告`;
   if (summary.maintenanceCount > 0) return `没有异常，${summary.maintenanceCount} 项维护中`;
+  if (summary.drainedCount > 0) return `没有异常，${summary.drainedCount} 个实例已摘流`;
   if (summary.isPartial) {
     return serviceCount === 0 ? "此令牌看不到任何服务" : `此令牌可见的 ${serviceCount} 个服务均无异常`;
   }
@@ -48,6 +50,7 @@ export const text = messages({
     critical: "failing",
     warning: "warning",
     maintenance: "in maintenance",
+    drained: "drained",
     noneFailing: "none failing",
     services: (count: number) => plural(count, "service", "services"),
 
@@ -82,6 +85,7 @@ export const text = messages({
     critical: "异常",
     warning: "警告",
     maintenance: "维护中",
+    drained: "已摘流",
     noneFailing: "无异常",
     services: (count: number) => `${count} 个服务`,
 

@@ -29,8 +29,8 @@ export function Tiles({
   );
 }
 
-const problems = ["down", "degraded", "critical", "warning", "maintenance"] as const;
-const segments = ["down", "degraded", "critical", "warning", "maintenance", "passing", "unknown"] as const;
+const problems = ["down", "degraded", "critical", "warning", "maintenance", "drained"] as const;
+const segments = [...problems, "passing", "unknown"] as const;
 
 function Tile({
   title,

@@ -1,10 +1,14 @@
-/** Bar above the instances of a failing service: what the failing ones share, and actions on several. */
+/** Bar above the instances of a service: what the failing ones share, and actions on several. */
 import type { JSX } from "preact";
 import { commonTraits } from "../../model/health/common-traits.ts";
 import { isFailing } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
 import { useText } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
+import { lazy } from "../../parts/lazy.ts";
+import type { Action } from "../overrides/dialogs.tsx";
+
+const SelectionButtons = lazy(async () => (await import("../overrides/buttons.tsx")).SelectionButtons);
 
 const text = messages({
   en: {
@@ -15,6 +19,7 @@ const text = messages({
     meta: "have the metadata",
     others: (count: number, total: number) => `(${count} of the other ${total})`,
     selectFailing: (count: number) => `Select ${count} failing`,
+    selectAll: (count: number) => `Select all ${count}`,
     clear: "Clear selection",
     remove: (count: number) => `Deregister ${count} selected…`,
   },
@@ -26,6 +31,7 @@ const text = messages({
     meta: "都有元数据",
     others: (count: number, total: number) => `（其余 ${total} 个中有 ${count} 个）`,
     selectFailing: (count: number) => `选择 ${count} 个异常实例`,
+    selectAll: (count: number) => `全选 ${count} 个`,
     clear: "取消选择",
     remove: (count: number) => `注销所选的 ${count} 个…`,
   },
@@ -35,21 +41,24 @@ const traitsMax = 2;
 
 export function FailingInstances({
   rows,
-  failing,
+  shown,
   selected,
   onSelect,
   onRemove,
+  onDrain,
 }: {
   readonly rows: readonly InstanceRow[];
-  /** Failing and selected instances that match the filters. Hidden ones are never removed. */
-  readonly failing: readonly InstanceRow[];
+  /** Instances that match the filters. Hidden ones are never removed or drained. */
+  readonly shown: readonly InstanceRow[];
   readonly selected: readonly InstanceRow[];
   readonly onSelect: (rows: readonly InstanceRow[]) => void;
   readonly onRemove: (rows: readonly InstanceRow[]) => void;
-}): JSX.Element | null {
+  readonly onDrain: (action: Action) => void;
+}): JSX.Element {
   const words = useText(text);
   const failingCount = rows.filter(({ health }) => isFailing(health)).length;
-  if (failingCount < 2 && selected.length === 0) return null;
+  const failing = shown.filter(({ health }) => isFailing(health));
+  const service = selected[0]?.instance.Service.Service;
   return (
     <div class="toolbar failing-instances">
       <p>
@@ -63,13 +72,19 @@ export function FailingInstances({
             </span>
           ))}
       </p>
+      {failing.length < 2 || selected.length > 0 ? null : (
+        <button type="button" onClick={() => onSelect(failing)}>
+          {words.selectFailing(failing.length)}
+        </button>
+      )}
       <button
         type="button"
-        disabled={selected.length + failing.length === 0}
-        onClick={() => onSelect(selected.length === 0 ? failing : [])}
+        disabled={shown.length === 0}
+        onClick={() => onSelect(selected.length === 0 ? shown : [])}
       >
-        {selected.length === 0 ? words.selectFailing(failing.length) : words.clear}
+        {selected.length === 0 ? words.selectAll(shown.length) : words.clear}
       </button>
+      {service === undefined ? null : <SelectionButtons service={service} rows={selected} onOpen={onDrain} />}
       {selected.length === 0 ? null : (
         <button type="button" class="danger" onClick={() => onRemove(selected)}>
           {words.remove(selected.length)}

@@ -50,7 +50,7 @@ export function InstanceList({
   const [removed, setRemoved] = useState<readonly InstanceRow[]>();
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [action, setAction] = useState<Action>();
-  const maySelect = peer === "" && rows.length > 1 && rows.some(isDead);
+  const maySelect = peer === "" && rows.length > 1;
   const columns = [...useColumns()];
   if (peer === "") columns.push(actionColumn(words, (row) => setRemoved([row]), setAction));
   if (maySelect) columns.push(selectionColumn(words, selected, setSelected));
@@ -76,7 +76,8 @@ export function InstanceList({
         <FailingInstances
           rows={rows}
           selected={shown.filter((row) => selected.has(idOf(row)))}
-          failing={shown.filter(isDead)}
+          shown={shown}
+          onDrain={setAction}
           onSelect={(some) => setSelected(new Set(some.map(idOf)))}
           onRemove={setRemoved}
         />

@@ -1,7 +1,7 @@
 /** Warnings for actions that leave a service without instances. */
 import type { JSX } from "preact";
 import { instancesOf, services } from "../../data/sources/health.ts";
-import { isFailing } from "../../model/health/health.ts";
+import { isFailing, isPlanned } from "../../model/health/health.ts";
 import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts";
 import { useLive } from "../hooks/use-live.ts";
 import { useText } from "../ui.ts";
@@ -20,7 +20,7 @@ const text = messages({
   },
 });
 
-const serves = ({ health }: InstanceRow): boolean => !isFailing(health) && health !== "maintenance";
+const serves = ({ health }: InstanceRow): boolean => !isFailing(health) && !isPlanned(health);
 
 /** Warns if the service loses its last instance, or its last healthy one. */
 export function LastInstanceWarning({

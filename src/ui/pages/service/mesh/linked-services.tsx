@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { LinkedService } from "../../../../client/mesh/rows.ts";
 import { services } from "../../../data/sources/health.ts";
 import { linkedServicesOf } from "../../../data/sources/mesh.ts";
-import { compareStatuses, worstOf, type HealthStatus } from "../../../model/health/health.ts";
+import { compareStatuses, type HealthStatus } from "../../../model/health/health.ts";
 import { compareNames } from "../../../model/names.ts";
 import { DataTable, type Column } from "../../../parts/data-table.tsx";
 import { Loaded } from "../../../parts/loaded.tsx";
@@ -13,6 +13,7 @@ import { useLive } from "../../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { messages } from "../../../text/language.ts";
 import { serviceHref } from "../../../parts/service-href.ts";
+import { useStatus } from "./use-status.ts";
 
 const text = messages({
   en: {
@@ -48,11 +49,10 @@ export function LinkedServices({ gateway }: { readonly gateway: string }): JSX.E
   const live = useLive(linkedServicesOf(gateway));
   const { inside, outside } = useKindColumns();
   const summaries = useLive(services).value.value ?? [];
+  const statusOf = useStatus();
   const stateOf = ({ Service }: LinkedService): HealthStatus => {
     const found = summaries.find(({ Name }) => Name === Service.Name);
-    if (found === undefined) return "unknown";
-    const { ChecksCritical: critical, ChecksWarning: warning, ChecksPassing: passing } = found;
-    return worstOf({ critical, warning, passing });
+    return found === undefined ? "unknown" : statusOf(found);
   };
   const state: Column<LinkedService> = {
     name: "state",

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Neighbour, Topology as Neighbours } from "../../../../client/mesh/rows.ts";
 import { topologyOf } from "../../../data/sources/mesh.ts";
-import { compareStatuses, worstOf } from "../../../model/health/health.ts";
+import { compareStatuses, type HealthStatus } from "../../../model/health/health.ts";
 import {
   countInstances,
   groupInstances,
@@ -22,6 +22,7 @@ import { renderShare } from "../../../text/counts.ts";
 import { renderCount } from "../../../text/language.ts";
 import { usePeeredNeighbours } from "./peered-neighbours.tsx";
 import { IntentionToggle } from "./intention-toggle.tsx";
+import { useStatus } from "./use-status.ts";
 import { text } from "./topology-text.ts";
 import { serviceHref } from "../../../parts/service-href.ts";
 
@@ -119,6 +120,7 @@ function Side({
 }): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
+  const worst = useStatus();
   const rows = all.toSorted(
     (one, other) => compareStatuses(worst(one), worst(other)) || compareNames(one.Name, other.Name),
   );
@@ -136,7 +138,13 @@ function Side({
     <ul class="neighbours">
       {shown.map((row) => (
         <li key={`${row.Datacenter} ${row.Name}`}>
-          <Card row={row} side={side} service={service} disabledReason={disabledReasonOf(row)} />
+          <Card
+            row={row}
+            health={worst(row)}
+            side={side}
+            service={service}
+            disabledReason={disabledReasonOf(row)}
+          />
         </li>
       ))}
       {more}
@@ -160,10 +168,6 @@ function Side({
   );
 }
 
-function worst({ ChecksCritical, ChecksWarning, ChecksPassing }: Neighbour): ReturnType<typeof worstOf> {
-  return worstOf({ critical: ChecksCritical, warning: ChecksWarning, passing: ChecksPassing });
-}
-
 const reasons = {
   "proxy-registration": "declared",
   "routing-config": "routed",
@@ -177,7 +181,9 @@ function Card({
   side,
   service,
   disabledReason,
+  health,
 }: {
+  readonly health: HealthStatus;
   readonly row: Neighbour;
   readonly side: "callers" | "called";
   readonly service: string;
@@ -196,7 +202,7 @@ function Card({
       <div class="neighbour-name">
         <a href={serviceHref(router, Name, { datacenter: Datacenter, tab: "topology" })}>{Name}</a>
         {isHere ? null : <span class="tag after">{Datacenter}</span>}
-        <StatusBadge state={worst(row)} />
+        <StatusBadge state={health} />
       </div>
       <IntentionToggle ends={ends} intention={Intention} disabledReason={disabledReason} />
       {reason === undefined ? null : <span class="quiet">{words[reason]}</span>}
