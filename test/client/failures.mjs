@@ -1,7 +1,7 @@
 /** Checks how the bundle judges failures. Usage: RUNTIME failures.mjs SDK_FOLDER [vm] */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { openAsBlob, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { constants, createSecureServer } from "node:http2";
 import { createRequire } from "node:module";
@@ -97,6 +97,33 @@ const checks = {
     ]) {
       for (let count = 0; count < 6; count += 1) await assert.rejects(service.fetch("/", init()));
       assert.notEqual(service.pick(), service.pick(), String(init));
+    }
+  },
+  async "a streamed body arrives whole, or not at all"() {
+    const echo = (request, response) =>
+      request.toArray().then(
+        (parts) => response.end(parts.join("")),
+        () => {},
+      );
+    const service = await discover([await serve(echo), await serve(echo)]);
+    const post = async (body) => (await service.fetch("/", { method: "POST", duplex: "half", body })).text();
+    async function* buffers() {
+      yield Uint8Array.of(65).buffer;
+    }
+    assert.equal(await post(buffers()), "A");
+    assert.equal(await post(new Blob(["B"]).stream()), "B");
+    const [web, node, path] = [new Blob(["a"]).stream(), Readable.from(["a"]), `${folder}/upload`];
+    await web.pipeTo(new WritableStream());
+    await node.toArray();
+    writeFileSync(path, "a");
+    const file = await openAsBlob(path);
+    rmSync(path);
+    for (const body of "Bun" in globalThis ? [web, file] : [web, file, node]) {
+      for (let count = 0; count < 3; count += 1) {
+        await assert.rejects(post(body));
+        service.pick();
+      }
+      assert.notEqual(service.pick(), service.pick());
     }
   },
   async "a shared signal aborts a body, and keeps no finished request"() {

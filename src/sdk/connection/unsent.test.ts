@@ -14,7 +14,7 @@ const cases: readonly (readonly [string, Error, "unsent" | "broken" | undefined]
   ["a failed lookup", coded("EAI_AGAIN", "getaddrinfo"), "unsent"],
   ["an untrusted certificate", coded("DEPTH_ZERO_SELF_SIGNED_CERT"), "unsent"],
   ["a port without TLS in Node", coded("ERR_SSL_WRONG_VERSION_NUMBER"), "unsent"],
-  ["a port without TLS in Bun", coded("EPROTO", "", "EPROTO: The TLS handshake failed."), "unsent"],
+  ["a bad TLS record in Bun", coded("EPROTO", "", "EPROTO: The TLS handshake failed."), "broken"],
   ["a damaged TLS record", coded("ERR_SSL_DECRYPTION_FAILED_OR_BAD_RECORD_MAC"), "broken"],
   ["a handshake in Deno", deno("client error (Connect): tls handshake eof"), "unsent"],
   ["a closed connection in Deno", deno("client error (SendRequest): connection closed"), "broken"],

@@ -7,8 +7,8 @@ import { causesOf, systemErrorOf } from "../failures.ts";
 const unsentCalls = /^(?:connect|getaddrinfo)$/u;
 const unsentCodes = /^(?:ENOTFOUND|UND_ERR_CONNECT_TIMEOUT)$/u;
 const handshakeCodes = /CERT|^UNABLE_TO_VERIFY_|^ERR_SSL_\w*(?:WRONG_VERSION|HANDSHAKE_FAILURE|PROTOCOL)/u;
-const unsentTexts =
-  /client error \(Connect\)|tcp connect error|before secure TLS connection|TLS handshake failed/u;
+/** Bun's "TLS handshake failed" proves nothing: it also reports a bad record after the request. */
+const unsentTexts = /client error \(Connect\)|tcp connect error|before secure TLS connection/u;
 
 /** Reports whether a failure happened before the server could have received anything. */
 export function isUnsent(error: unknown): boolean {

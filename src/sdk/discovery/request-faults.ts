@@ -16,9 +16,15 @@ export function isRequestFault(error: unknown, init: RequestInit): boolean {
   const bodyError: unknown = Reflect.get(new Object(init.body), "errored");
   return (
     !isValid(init) ||
-    causes.some((cause) => cause === bodyError) ||
+    causes.some((cause) => cause === bodyError || isUnreadableBody(cause)) ||
     causes.map(detailsOf).some(({ code, text }) => argumentCodes.test(code) || refusedResponse.test(text))
   );
+}
+
+/** Recognizes a used Node stream, and a file that is missing or has changed. */
+function isUnreadableBody(error: Error): boolean {
+  const { syscall, text } = detailsOf(error);
+  return error.name === "NotReadableError" || syscall === "open" || text.includes("disturbed or locked");
 }
 
 function isValid(init: RequestInit): boolean {
@@ -33,7 +39,7 @@ function isValid(init: RequestInit): boolean {
   }
 }
 
-/** Returns a copy whose streamed body calls `onError` if its source fails. Throws `TypeError` for a locked stream. */
+/** Returns a copy whose streamed body calls `onError` if its source fails. Throws `TypeError` for a used stream. */
 export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   const source: unknown = init.body;
   // node-fetch needs a Node stream as it is.
@@ -43,12 +49,14 @@ export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   const body = new ReadableStream<Uint8Array>(
     {
       pull: async (controller) => {
-        const { done, value } = await reader.read().catch((error: unknown) => {
+        try {
+          const { done, value } = await reader.read();
+          if (done === true || value === undefined) controller.close();
+          else controller.enqueue(toBytes(value));
+        } catch (error) {
           onError();
           throw error;
-        });
-        if (done === true || value === undefined) controller.close();
-        else controller.enqueue(typeof value === "string" ? new TextEncoder().encode(value) : value);
+        }
       },
       cancel: (reason) => reader.cancel(reason),
     },
@@ -57,13 +65,24 @@ export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   return { ...init, body };
 }
 
+type Chunk = ArrayBufferView | ArrayBuffer | string;
+
+function toBytes(chunk: Chunk): Uint8Array {
+  if (typeof chunk === "string") return new TextEncoder().encode(chunk);
+  if (ArrayBuffer.isView(chunk)) return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength);
+  if (typeof chunk.byteLength === "number" || Array.isArray(chunk)) return new Uint8Array(chunk);
+  throw new TypeError("fetch: a streamed body must yield bytes or text");
+}
+
 interface Reader {
-  read(): Promise<{ readonly done?: boolean; readonly value?: Uint8Array | string | undefined }>;
+  read(): Promise<{ readonly done?: boolean; readonly value?: Chunk | undefined }>;
   cancel(reason: unknown): Promise<void>;
 }
 
 function readerOf(source: object): Reader {
+  // Only `Response` tells that a stream has been read. Its remainder must not pass for the whole body.
+  if (source instanceof ReadableStream) void new Response(source);
   if ("getReader" in source) return (source as { getReader(): Reader }).getReader();
-  const iterator = (source as AsyncIterable<Uint8Array | string, undefined>)[Symbol.asyncIterator]();
+  const iterator = (source as AsyncIterable<Chunk, undefined>)[Symbol.asyncIterator]();
   return { read: async () => await iterator.next(), cancel: async () => void (await iterator.return?.()) };
 }
