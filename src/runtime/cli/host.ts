@@ -49,6 +49,7 @@ import { goFileErrorMessage } from "../data/go-file-errors.ts";
 import { isSpecialFile } from "../data/special-file.ts";
 import { syncAll, syncDirectory } from "../data/sync.ts";
 import { defaultShell, isWindows, withSlashes } from "../windows/system.ts";
+import { cFunctions } from "../host/c-library.ts";
 
 /** Dependencies supplied by the composition root. */
 export interface CliDeps {
@@ -166,10 +167,21 @@ function onInterrupt(fn: (signal: InterruptSignal) => void): Disposable {
   return onSignals(Object.fromEntries(watched.map((name) => [name, () => fn(name)])));
 }
 
+const jobControl = cFunctions({
+  tcgetpgrp: { args: ["i32"], returns: "i32" },
+  getpgrp: { args: [], returns: "i32" },
+});
+
+/** A background process, as under `timeout`, is stopped if it reads its terminal or changes the mode. */
+function isInForeground(): boolean {
+  const c = jobControl();
+  return c === undefined ? isWindows : c.tcgetpgrp(0) === c.getpgrp();
+}
+
 /** In raw mode, Ctrl-C, Ctrl-\ and Ctrl-Z arrive as bytes instead of signals. */
 function onQuitKey(fn: () => void): Disposable {
   const { stdin } = process;
-  if (!stdin.isTTY) return { [Symbol.dispose]: () => undefined };
+  if (!stdin.isTTY || !isInForeground()) return { [Symbol.dispose]: () => undefined };
   const onData = (typed: Buffer): void => {
     if (["q", "\u0003", "\u001C"].some((key) => typed.includes(key))) fn();
     else if (typed.includes("\u001A") && !isWindows) {
