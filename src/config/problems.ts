@@ -5,9 +5,12 @@ import { withoutUrlSecrets } from "../lib/text/secret-text.ts";
 /** An invalid configuration. The message lists all errors, worded as in Consul. */
 export class ConfigError extends ProconsulError {
   readonly code = "config";
+  /** A remedy for the command line of `agent`. */
+  readonly advice: string | undefined;
 
-  constructor(message: string, options?: ErrorOptions) {
+  constructor(message: string, options?: ErrorOptions & { readonly advice?: string | undefined }) {
     super(withoutUrlSecrets(message), options);
+    this.advice = options?.advice;
   }
 }
 
@@ -21,9 +24,11 @@ export class Problems {
   readonly #problems = new Set<string>();
   readonly #warnings: string[] = [];
   #listed = false;
+  #advice: string | undefined;
 
   /** Records an error that Consul prints on its own. */
-  stop(problem: string): void {
+  stop(problem: string, advice?: string): void {
+    this.#advice ??= advice;
     this.#problems.add(problem);
   }
 
@@ -51,6 +56,6 @@ export class Problems {
     const [first, ...others] = this.#problems;
     if (first === undefined) return;
     const alone = others.length === 0 && !this.#listed;
-    throw new ConfigError(alone ? first : renderMultiError([first, ...others]));
+    throw new ConfigError(alone ? first : renderMultiError([first, ...others]), { advice: this.#advice });
   }
 }

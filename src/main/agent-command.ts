@@ -13,6 +13,7 @@ import { scriptCheckWarnings } from "../config/exposure.ts";
 import { ignoredKeyWarnings } from "../config/keys/ignored-keys.ts";
 import { autoConfigSettings } from "../config/auto-config-settings.ts";
 import { loadAgentConfig, type LoadedConfig } from "../config/load.ts";
+import { ConfigError } from "../config/problems.ts";
 import { restartWarnings } from "../config/reload.ts";
 import { leavesAtRestart } from "../config/restart/leave.ts";
 import type { SettingTree } from "../config/settings.ts";
@@ -88,6 +89,7 @@ export async function runAgent(argv: readonly string[], host: CliHost): Promise<
       );
     } else if (error instanceof ProconsulError) host.stderr.write(`==> ${error.message}\n`);
     else throw error;
+    if (error instanceof ConfigError && error.advice !== undefined) host.stderr.write(`${error.advice}\n`);
     return 1;
   }
   try {

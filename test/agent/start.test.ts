@@ -112,3 +112,8 @@ test("a mistyped flag gives a one-line error", () => {
   const line = "flag provided but not defined: -bootstrap-expct; did you mean -bootstrap-expect?\n";
   expect([status, stdout, stderr]).toEqual([1, "", line]);
 });
+
+test("a missing data directory gets a remedy", () => {
+  const { stderr } = spawnSync(program, ["agent"], { encoding: "utf8" });
+  expect(stderr).toMatch(/^==> data_dir cannot be empty\nPass -data-dir.* -dev .*\n$/u);
+});
