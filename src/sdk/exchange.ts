@@ -102,8 +102,8 @@ export class Exchange {
   }
 
   /** Names a call for error messages. */
-  call(name: string): Call {
-    return { name, host: this.agents.hosts };
+  call(name: string, { token }: CallDefaults = {}): Call {
+    return { name, host: this.agents.hosts, emptyTokenFile: () => this.#credentials.emptyFile(token) };
   }
 
   /** Returns the delay before a retry; `count` starts at 0. */
@@ -130,6 +130,11 @@ export class Exchange {
     return options.timeoutMs ?? this.#defaults.timeoutMs ?? callMs;
   }
 
+  /** Returns the datacenter that a call asks; "" for the agent's own. */
+  datacenter(options: CallDefaults): string {
+    return options.datacenter ?? this.#defaults.datacenter ?? "";
+  }
+
   consistency(options: CallDefaults): { readonly stale: boolean; readonly consistent: boolean } {
     const mode = options.consistency ?? this.#defaults.consistency;
     return { stale: mode === "stale", consistent: mode === "consistent" };
@@ -154,6 +159,7 @@ export class Exchange {
    */
   client(options: SendOptions, deadline?: AbortSignal): HttpClient {
     const defaults = this.#defaults;
+    const datacenter = this.datacenter(options);
     const { endpoint, pathPrefix } = this.agents.current.address;
     const transport: HttpTransport = {
       send: async (request) => {
@@ -174,7 +180,7 @@ export class Exchange {
       endpoint,
       pathPrefix,
       token: "",
-      datacenter: options.datacenter ?? defaults.datacenter,
+      datacenter: datacenter === "" ? undefined : datacenter,
       namespace: options.namespace ?? defaults.namespace,
       partition: defaults.partition,
       renderFailure: renderExchangeFailure,
@@ -265,7 +271,7 @@ export class Exchange {
       watchChanges(
         {
           clock: this.loopClock,
-          call: this.call(watched.name),
+          call: this.call(watched.name, options),
           retry: this.retryPolicy(),
           queries: this.#queries,
         },
@@ -277,7 +283,8 @@ export class Exchange {
 
   /** Streams cover only the agent's datacenter, and a stale read may lack the change that a stream has announced. */
   #streamTopic(name: string | undefined, options: WatchOptions): StreamTopic | undefined {
-    const { token, namespace, datacenter = this.#defaults.datacenter ?? "" } = options;
+    const { token, namespace } = options;
+    const datacenter = this.datacenter(options);
     if (name === undefined || datacenter !== "" || this.consistency(options).stale) return undefined;
     const caller = JSON.stringify([this.caller(token), token, namespace]);
     return { name, caller, client: this.client({ token, namespace, datacenter }) };
@@ -353,7 +360,7 @@ export class Exchange {
       return result;
     } catch (error) {
       signal.throwIfAborted();
-      const call = { ...this.call(name), idempotencyKey: delivery?.pendingKey };
+      const call = { ...this.call(name, options), idempotencyKey: delivery?.pendingKey };
       if (this.lifetime.isClosed) throw closedError(call.idempotencyKey);
       throw deadline.signal.aborted ? timeoutError(call, timeMs, error) : toConsulError(error, call);
     }

@@ -12,6 +12,8 @@ export interface Call {
   readonly name: string;
   /** The agent's `host:port`, or a list of them. */
   readonly host: string;
+  /** Returns the path of an empty token file, which explains a denial. */
+  readonly emptyTokenFile?: () => string | undefined;
   /** The key of a write whose outcome is unknown. */
   readonly idempotencyKey?: string | undefined;
 }
@@ -29,7 +31,8 @@ export function toConsulError(error: unknown, call: Call): unknown {
 }
 
 /** Builds the public error for an internal one. */
-export function consulErrorOf(error: ProconsulError, { name, host, idempotencyKey }: Call): ConsulError {
+export function consulErrorOf(error: ProconsulError, call: Call): ConsulError {
+  const { name, host, idempotencyKey } = call;
   // A lock error wraps the failed request as its cause.
   const causes = causesOf(error);
   if (causes.some((cause) => cause instanceof ClientClosedError)) return closedError(idempotencyKey);
@@ -41,8 +44,10 @@ export function consulErrorOf(error: ProconsulError, { name, host, idempotencyKe
     // The internal errors in between only repeat the message.
     cause: causes.find((cause) => !(cause instanceof ProconsulError)) ?? error,
   };
+  const emptyFile = details.answer?.status === 403 ? call.emptyTokenFile?.() : undefined;
+  const hint = emptyFile === undefined ? "" : `; token file ${emptyFile} is empty`;
   if (problem?.kind !== "silent")
-    return new ConsulError(`${name}: ${error.message}`, { ...details, code: codeOf(problem) });
+    return new ConsulError(`${name}: ${error.message}${hint}`, { ...details, code: codeOf(problem) });
   const code = systemErrorOf(error);
   const reason = code === undefined ? `${causes.at(-1)?.message} (${host})` : `${code} ${host}`;
   return new ConsulError(`${name}: ${reason}`, { ...details, code: code ?? "NETWORK_ERROR" });

@@ -9,9 +9,9 @@ export function instancesCall(service: string, { tag, filter, peer }: InstanceOp
   return { method: "GET", path: "/v1/health/service/{service}" satisfies RoutePath, parameters };
 }
 
-/** Converts the response to `instancesCall`. */
-export function toInstances(rows: unknown, options: InstanceOptions): Instance[] {
-  const { port: portName, scheme = "http", datacenter = "", peer = "" } = options;
+/** Converts the response to `instancesCall` from `datacenter`. A restored node may still name another one. */
+export function toInstances(rows: unknown, options: InstanceOptions, datacenter: string): Instance[] {
+  const { port: portName, scheme = "http", peer = "" } = options;
   return ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
     if (Node === null || Service === null) return [];
     const named = Service.Ports ?? [];
@@ -24,7 +24,7 @@ export function toInstances(rows: unknown, options: InstanceOptions): Instance[]
       id: Service.ID,
       node: Node.Node,
       namespace: Service.Namespace ?? "default",
-      datacenter: datacenter === "" || peer !== "" ? Node.Datacenter : datacenter,
+      datacenter: peer === "" ? datacenter : Node.Datacenter,
       ...(peer === "" ? {} : { peer }),
       address,
       port,

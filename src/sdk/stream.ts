@@ -17,7 +17,7 @@ export async function* streamRows(
 ): AsyncGenerator<StreamEvent, void, void> {
   const { after } = settings;
   const client = exchange.client(settings);
-  const call = exchange.call("GET /v1/stream");
+  const call = exchange.call("GET /v1/stream", settings);
   let hasRows = after !== undefined && after !== "";
   const read = function* ({ event, data, id }: ServerEvent): Generator<StreamEvent> {
     if (data === "") return;

@@ -126,6 +126,47 @@ const checks = {
       assert.notEqual(service.pick(), service.pick());
     }
   },
+  async "a blob's stream has the headers that fetch gives it"() {
+    const port = await serve(({ headers }, response) =>
+      response.end(`${headers["content-length"]} ${headers["content-type"]}`),
+    );
+    const init = () => ({
+      method: "POST",
+      duplex: "half",
+      body: new Blob(["abc"], { type: "a/b" }).stream(),
+    });
+    const expected = await (await fetch(`http://127.0.0.1:${port}`, init())).text();
+    assert.equal(await (await (await discover([port])).fetch("/", init())).text(), expected);
+  },
+  async "a reset during an upload counts against the instance"() {
+    const service = await discover([await serve(({ socket }) => socket.destroy()), healthy]);
+    for (let count = 0; count < 3; count += 1) {
+      const body = new ReadableStream({ start: (stream) => stream.enqueue(new Uint8Array(1)) });
+      await assert.rejects(service.fetch("/", { method: "POST", duplex: "half", body }));
+      service.pick();
+    }
+    assert.deepEqual([service.pick().port, service.pick().port], [healthy, healthy]);
+  },
+  async "a redirect to another scheme counts against no instance"() {
+    const port = await serve((_, response) => response.writeHead(302, { Location: "app://x" }).end());
+    const service = await discover([port, healthy]);
+    for (let count = 0; count < 4; count += 1) {
+      await assert.rejects(service.fetch("/"));
+      service.pick();
+    }
+  },
+  async "a denial names an empty token file"() {
+    const tokenFile = `${folder}/token`;
+    writeFileSync(tokenFile, "\n");
+    const { kv } = new Consul({
+      tokenFile,
+      fetch: async () => new Response("Permission denied", { status: 403 }),
+    });
+    await assert.rejects(kv.get("a"), ({ message }) => message.endsWith(`token file ${tokenFile} is empty`));
+    await assert.rejects(kv.get("a", { token: "own" }), /denied\)$/u);
+    writeFileSync(tokenFile, "filled");
+    await assert.rejects(kv.get("a"), /denied\)$/u);
+  },
   async "a shared signal aborts a body, and keeps no finished request"() {
     if ("Bun" in globalThis) return;
     const caller = new AbortController();
@@ -164,13 +205,15 @@ const checks = {
   },
   async "Retry-After delays a retry, or ends a call that cannot wait"() {
     const times = [];
-    const delays = ["1", new Date(Date.now() + 3_600_000).toUTCString()];
+    const delays = ["1", new Date(Date.now() + 3_600_000).toUTCString(), "Sun Nov  6 08:49:37 2994"];
     const consul = await clientOf((_, response) => {
       times.push(performance.now());
       response.writeHead(429, { "Retry-After": delays.shift() ?? "0" }).end();
     });
     await assert.rejects(consul.kv.get("a"), { code: "RATE_LIMITED" });
     assert.ok(times.length === 2 && times[1] - times[0] >= 1_000);
+    await assert.rejects(consul.kv.get("a"), { code: "RATE_LIMITED" });
+    assert.equal(times.length, 3);
   },
 };
 

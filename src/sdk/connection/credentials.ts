@@ -15,6 +15,7 @@ const cacheMs = 1_000;
 export class Credentials {
   readonly #options: ConsulOptions;
   #cached: { readonly token: string; readonly readMs: number } | undefined;
+  #emptyPath: string | undefined;
 
   constructor(options: ConsulOptions) {
     this.#options = options;
@@ -34,6 +35,11 @@ export class Credentials {
   /** Like the token of `headers`, but bypasses the cache. */
   reload(callToken: string | undefined): string {
     return callToken ?? this.#defaultToken(0);
+  }
+
+  /** Returns the path of the token file if it has been empty at every read. */
+  emptyFile(callToken: string | undefined): string | undefined {
+    return callToken === undefined && this.#cached === undefined ? this.#emptyPath : undefined;
   }
 
   #defaultToken(ageMsMax = cacheMs): string {
@@ -57,7 +63,10 @@ export class Credentials {
           ? new ClientUseError(`token file ${path}: ${cause.message}`)
           : cause;
     }
-    if (token === "" && last === undefined) return "";
+    if (token === "" && last === undefined) {
+      this.#emptyPath = path;
+      return "";
+    }
     this.#cached = { token: token === "" ? (last?.token ?? "") : token, readMs };
     return this.#cached.token;
   }

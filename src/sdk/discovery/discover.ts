@@ -26,7 +26,10 @@ export async function discover(
   const { value } = await waitForAgent(exchange, { ...options, signal: scope.signal }, (limits) =>
     exchange.request(instancesCall(name, options), { ...options, ...limits }),
   );
-  return new ServiceDiscovery({ exchange, name, options, failover }, toInstances(value, options));
+  return new ServiceDiscovery(
+    { exchange, name, options, failover },
+    toInstances(value, options, exchange.datacenter(options)),
+  );
 }
 
 interface Source {
@@ -118,7 +121,8 @@ class ServiceDiscovery implements Discovery {
     while (!signal.aborted) {
       try {
         const changes = exchange.watch(instancesCall(name, options), { ...options, signal, onError });
-        for await (const rows of changes) this.#update(toInstances(rows, options));
+        for await (const rows of changes)
+          this.#update(toInstances(rows, options, exchange.datacenter(options)));
       } catch (error) {
         if (!(error instanceof ConsulError)) throw error;
         onError(error);

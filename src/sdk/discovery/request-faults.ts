@@ -8,6 +8,8 @@ import { hasStreamedBody } from "./redirect.ts";
 const argumentCodes = /^(?:ERR_INVALID_ARG|UND_ERR_(?:INVALID_ARG|NOT_SUPPORTED|REQ_CONTENT_LENGTH))/u;
 /** The instance responded, and the request's `redirect` or `integrity` refuses the response. */
 const refusedResponse = /redirect(?:ed)? (?:count|mode|too many)|unexpected ?redirect|integrity mismatch/iu;
+/** The instance redirected to a scheme that `fetch` does not follow. */
+const refusedScheme = /UnsupportedRedirectProtocol|scheme must be a HTTP/u;
 
 /** Validates only after a rejection, so that a call that succeeds builds no second `Request`. */
 export function isRequestFault(error: unknown, init: RequestInit): boolean {
@@ -16,9 +18,24 @@ export function isRequestFault(error: unknown, init: RequestInit): boolean {
   const bodyError: unknown = Reflect.get(new Object(init.body), "errored");
   return (
     !isValid(init) ||
+    (isBunStream(init.body) && hasFailed(init.body)) ||
     causes.some((cause) => cause === bodyError || isUnreadableBody(cause)) ||
-    causes.map(detailsOf).some(({ code, text }) => argumentCodes.test(code) || refusedResponse.test(text))
+    causes
+      .map(detailsOf)
+      .some(
+        ({ code, text }) =>
+          argumentCodes.test(code) || refusedResponse.test(text) || refusedScheme.test(text),
+      )
   );
+}
+
+/** Bun takes the length and type from a blob's stream, which a wrapper would hide. */
+function isBunStream(body: unknown): body is ReadableStream {
+  return "Bun" in globalThis && body instanceof ReadableStream;
+}
+
+function hasFailed(stream: ReadableStream): boolean {
+  return Reflect.get(stream, Symbol.for("nodejs.stream.errored")) === true;
 }
 
 /** Recognizes a used Node stream, and a file that is missing or has changed. */
@@ -45,6 +62,9 @@ export function watchBody(init: RequestInit, onError: () => void): RequestInit {
   // node-fetch needs a Node stream as it is.
   if (!hasStreamedBody(init) || typeof source !== "object" || source === null || "pipe" in source)
     return { ...init };
+  // Only `Response` tells that a stream has been read. Its remainder must not pass for the whole body.
+  if (source instanceof ReadableStream) void new Response(source);
+  if (isBunStream(source)) return { ...init };
   const reader = readerOf(source);
   const body = new ReadableStream<Uint8Array>(
     {
@@ -80,8 +100,6 @@ interface Reader {
 }
 
 function readerOf(source: object): Reader {
-  // Only `Response` tells that a stream has been read. Its remainder must not pass for the whole body.
-  if (source instanceof ReadableStream) void new Response(source);
   if ("getReader" in source) return (source as { getReader(): Reader }).getReader();
   const iterator = (source as AsyncIterable<Chunk, undefined>)[Symbol.asyncIterator]();
   return { read: async () => await iterator.next(), cancel: async () => void (await iterator.return?.()) };

@@ -40,7 +40,7 @@ export async function acquire(
   const { lifetime } = exchange;
   using scope = lifetime.scope({ stage: "work" }, options);
   const { signal } = scope;
-  const call = exchange.call(wanted.name);
+  const call = exchange.call(wanted.name, options);
   signal.throwIfAborted();
   try {
     const lock = wanted.open(sharedOptions(exchange, call, options));

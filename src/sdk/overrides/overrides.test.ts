@@ -42,14 +42,14 @@ test("the fields of an instance do not narrow a service", async () => {
 test("a call on an instance reaches no namesake", async () => {
   const queries: string[] = [];
   const row = {
-    Node: { Node: "n", Address: "a", Datacenter: "dc2" },
+    Node: { Node: "n", Address: "a", Datacenter: "before-restore" },
     Service: { ID: "web", Address: "", Namespace: "staging" },
   };
   const fetch = (url: string): Promise<Response> => {
     if (url.includes("/v1/override")) queries.push(new URL(url).search);
     return Promise.resolve(Response.json([row]));
   };
-  const consul = new Consul({ fetch });
+  const consul = new Consul({ fetch, datacenter: "dc2" });
   const instance = must((await consul.instances("web"))[0], "an instance is listed");
   const imported = must((await consul.instances("web", { peer: "east" }))[0], "an instance is listed");
   const { overrides } = new Consul({ fetch, namespace: "other", datacenter: "dc1" });
@@ -63,4 +63,9 @@ test("a call on an instance reaches no namesake", async () => {
   }
   expect(queries).toHaveLength(5);
   for (const query of queries) expect(query).toMatch(/dc=dc2.*ns=staging/u);
+  for (const datacenter of [undefined, "dc3"]) {
+    const [listed] = await new Consul({ fetch }).instances("web", { datacenter });
+    await overrides.setWeight(must(listed, "an instance is listed"), 2);
+    expect(new URLSearchParams(queries.at(-1)).get("dc")).toBe(datacenter ?? null);
+  }
 });

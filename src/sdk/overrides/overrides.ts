@@ -68,7 +68,8 @@ function scopedTo(target: Target, options: CallOptions): CallOptions {
   const scoped = { ...options };
   for (const name of ["namespace", "datacenter"] as const) {
     const [actual, requested] = [target[name], options[name]];
-    if (!actual) continue;
+    // The agent's own datacenter has no known name that an option could contradict.
+    if (actual === undefined || (actual === "" && requested)) continue;
     if (requested && requested.toLowerCase() !== actual.toLowerCase())
       throw new TypeError(`overrides: ${target.id} is in the ${name} ${actual}, not ${requested}`);
     scoped[name] = actual;

@@ -85,7 +85,7 @@ export function startWorker<T>(
 ): QueueWorker {
   const { concurrency = 1, maxAttempts, maxStalls, jobTimeoutMs, onError } = options;
   checkArguments(handler, options);
-  const call = exchange.call(`queue.work ${prefix}`);
+  const call = exchange.call(`queue.work ${prefix}`, options);
   const report = reporterOf(options);
   const handle = async (job: Job): Promise<JobEnd> => {
     const { item } = job;
