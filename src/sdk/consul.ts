@@ -116,7 +116,7 @@ export class Consul implements AsyncDisposable {
     return toInstances(
       (await this.#exchange.request(instancesCall(service, options), options)).value,
       options,
-      this.#exchange.datacenter(options),
+      this.#exchange,
     );
   }
 

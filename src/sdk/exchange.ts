@@ -78,6 +78,8 @@ const waitSpread = 1 + waitJitterShare;
 const decoder = new TextDecoder();
 
 export class Exchange {
+  /** Instances listed in the agent's own datacenter. A restored node may still name another one. */
+  readonly localInstances: WeakSet<object> = new WeakSet();
   readonly agents: AgentPool;
   readonly lifetime: Lifetime = new Lifetime(clock);
   /** Clock of the loops that retry without end, such as watches and workers. */

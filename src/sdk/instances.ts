@@ -3,16 +3,18 @@ import type { RoutePath } from "../client/http/route.ts";
 import type { RouteCall } from "./route-call.ts";
 import type { CheckServiceNode } from "./routes.schema.ts";
 import type { Instance, InstanceOptions } from "./service-types.ts";
+import type { Exchange } from "./exchange.ts";
 
 export function instancesCall(service: string, { tag, filter, peer }: InstanceOptions): RouteCall {
   const parameters = { service, passing: true, tag, filter, peer };
   return { method: "GET", path: "/v1/health/service/{service}" satisfies RoutePath, parameters };
 }
 
-/** Converts the response to `instancesCall` from `datacenter`. A restored node may still name another one. */
-export function toInstances(rows: unknown, options: InstanceOptions, datacenter: string): Instance[] {
+/** Converts the response to `instancesCall`. */
+export function toInstances(rows: unknown, options: InstanceOptions, exchange: Exchange): Instance[] {
+  const datacenter = exchange.datacenter(options);
   const { port: portName, scheme = "http", peer = "" } = options;
-  return ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
+  const instances = ((rows ?? []) as readonly CheckServiceNode[]).flatMap(({ Node, Service }) => {
     if (Node === null || Service === null) return [];
     const named = Service.Ports ?? [];
     const port =
@@ -24,7 +26,7 @@ export function toInstances(rows: unknown, options: InstanceOptions, datacenter:
       id: Service.ID,
       node: Node.Node,
       namespace: Service.Namespace ?? "default",
-      datacenter: peer === "" ? datacenter : Node.Datacenter,
+      datacenter: peer === "" && datacenter !== "" ? datacenter : Node.Datacenter,
       ...(peer === "" ? {} : { peer }),
       address,
       port,
@@ -35,4 +37,6 @@ export function toInstances(rows: unknown, options: InstanceOptions, datacenter:
       weight: Service.Weights?.Passing ?? 1,
     };
   });
+  if (datacenter === "") for (const one of instances) exchange.localInstances.add(one);
+  return instances;
 }

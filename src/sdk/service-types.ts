@@ -116,7 +116,7 @@ export interface Instance {
   readonly node: string;
   /** Namespace in which it was found. */
   readonly namespace?: string;
-  /** Datacenter that was asked; "" for the agent's own. For an instance from a peer, that of its node. */
+  /** Datacenter that was asked, or else that of its node. */
   readonly datacenter?: string;
   /** Cluster peer from which it is imported, if any. */
   readonly peer?: string;

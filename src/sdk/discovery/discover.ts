@@ -26,10 +26,7 @@ export async function discover(
   const { value } = await waitForAgent(exchange, { ...options, signal: scope.signal }, (limits) =>
     exchange.request(instancesCall(name, options), { ...options, ...limits }),
   );
-  return new ServiceDiscovery(
-    { exchange, name, options, failover },
-    toInstances(value, options, exchange.datacenter(options)),
-  );
+  return new ServiceDiscovery({ exchange, name, options, failover }, toInstances(value, options, exchange));
 }
 
 interface Source {
@@ -121,8 +118,7 @@ class ServiceDiscovery implements Discovery {
     while (!signal.aborted) {
       try {
         const changes = exchange.watch(instancesCall(name, options), { ...options, signal, onError });
-        for await (const rows of changes)
-          this.#update(toInstances(rows, options, exchange.datacenter(options)));
+        for await (const rows of changes) this.#update(toInstances(rows, options, exchange));
       } catch (error) {
         if (!(error instanceof ConsulError)) throw error;
         onError(error);

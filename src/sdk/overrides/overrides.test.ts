@@ -64,8 +64,10 @@ test("a call on an instance reaches no namesake", async () => {
   expect(queries).toHaveLength(5);
   for (const query of queries) expect(query).toMatch(/dc=dc2.*ns=staging/u);
   for (const datacenter of [undefined, "dc3"]) {
-    const [listed] = await new Consul({ fetch }).instances("web", { datacenter });
-    await overrides.setWeight(must(listed, "an instance is listed"), 2);
+    const own = new Consul({ fetch });
+    const [listed] = await own.instances("web", { datacenter });
+    expect(listed?.datacenter).toBe(datacenter ?? "before-restore");
+    await own.overrides.setWeight(must(listed, "an instance is listed"), 2);
     expect(new URLSearchParams(queries.at(-1)).get("dc")).toBe(datacenter ?? null);
   }
 });

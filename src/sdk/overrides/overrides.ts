@@ -32,7 +32,8 @@ export function openOverrides(exchange: Exchange): Overrides {
     fields = callFields,
   ): Promise<Override[]> => {
     checkFields(options, fields, "overrides: unknown option");
-    const { value } = await exchange.request(call, scopedTo(target, options));
+    const local = exchange.localInstances.has(target) ? { datacenter: "" } : undefined;
+    const { value } = await exchange.request(call, { ...scopedTo(target, options), ...local });
     // Consul without its UI responds with an empty 404.
     if (value === undefined)
       throw new ConsulError("overrides: the agent must run Proconsul 0.5 or newer", {
@@ -68,8 +69,7 @@ function scopedTo(target: Target, options: CallOptions): CallOptions {
   const scoped = { ...options };
   for (const name of ["namespace", "datacenter"] as const) {
     const [actual, requested] = [target[name], options[name]];
-    // The agent's own datacenter has no known name that an option could contradict.
-    if (actual === undefined || (actual === "" && requested)) continue;
+    if (!actual) continue;
     if (requested && requested.toLowerCase() !== actual.toLowerCase())
       throw new TypeError(`overrides: ${target.id} is in the ${name} ${actual}, not ${requested}`);
     scoped[name] = actual;
