@@ -55,6 +55,9 @@ export class SystemProcessTree implements ProcessTree {
         stopped.add(pid);
       }
     }
+    // A fork that was under way can end after the last scan. The kernel gives a group's signal to that child too.
+    const { pid: group } = this.#child;
+    if (this.#options.hasOwnGroup && group !== undefined && stopped.size > 0) sendSignal(-group, "SIGKILL");
     for (const pid of stopped) sendSignal(pid, "SIGKILL");
   }
 
