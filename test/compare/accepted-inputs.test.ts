@@ -56,7 +56,7 @@ test("every read takes an unclear flag as true, and ignores the flags of other r
   expect(world.problems().filter((one) => String(one).startsWith("?recurse"))).toHaveLength(1);
 });
 
-test("only flags that destroy data refuse an unclear value", async () => {
+test("only flags that destroy data or release the CA's key refuse an unclear value", async () => {
   const world = await Caller.open();
   const refusing = entries.flatMap(({ line, destructiveFlags }) =>
     destructiveFlags.map((name) => `${line}?${name}`),
@@ -64,6 +64,7 @@ test("only flags that destroy data refuse an unclear value", async () => {
   expect(refusing.toSorted()).toEqual([
     "DELETE kv/a?recurse",
     "DELETE queue/dead/a?recurse",
+    "POST operator/invitations?server",
     "PUT agent/leave?force",
     "PUT kv-history/purge?recurse",
     "PUT override/drain?force",

@@ -265,6 +265,7 @@ export function commandReads(ids: Ids, name: string): Readonly<Record<string, re
 
 /** Commands that write, run programs, work on files, or print only the state of agents and Raft. */
 export const otherCommands = words(`
+  cluster init, cluster join,
   acl auth-method create, acl auth-method delete, acl auth-method update, acl binding-rule create,
   acl binding-rule delete, acl binding-rule update, acl bootstrap, acl policy create,
   acl policy delete, acl policy update, acl record start, acl record stop, acl role create,

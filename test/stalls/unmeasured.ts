@@ -48,6 +48,7 @@ export const bounded: Readonly<Record<string, readonly string[]>> = {
     "GET /api/multicluster/v2/exportedservices/{name}",
   ],
   "has a fixed limit on its rows": [
+    "* operator/invitation*",
     "GET mirrors/feeds",
     "PUT barrier/{key}",
     "* event/*",
@@ -161,6 +162,7 @@ export const withoutLargeRows: Readonly<Record<string, readonly string[]>> = {
     "GET internal/ui/oidc-auth-methods",
   ],
   "has rows of names and numbers, or with a small size limit": [
+    "* operator/invitations",
     "GET status/*",
     "GET catalog/datacenters",
     "GET coordinate/*",

@@ -43,7 +43,8 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
     snapshot agent, watch`,
   ),
   "works with this machine or its files": names(
-    `connect redirect-traffic, debug, keygen, login, migrate check, operator recover apply, operator recover inspect,
+    `cluster init, cluster join,
+    connect redirect-traffic, debug, keygen, login, migrate check, operator recover apply, operator recover inspect,
     operator recover plan, operator recover salvage, operator upgrade check, snapshot decode, snapshot diff,
     snapshot inspect, snapshot save, tls ca create, tls cert create, troubleshoot ports, troubleshoot proxy,
     troubleshoot upstreams, validate, version`,
