@@ -44,6 +44,8 @@ export type ConsensusRole = "follower" | "candidate" | "leader" | "shutdown";
 
 export interface ConsensusStatus {
   readonly role: ConsensusRole;
+  /** Absent until one is committed, and with an external log. */
+  readonly clusterId?: string | undefined;
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -132,6 +134,8 @@ export interface Consensus {
   lacksRoom?(bytes: number): boolean;
   /** Reports whether this server has no space left beyond the room for an election and a compaction. */
   isReserveSpent?(): boolean;
+  /** Replicates a cluster ID, by default a random one. No peer may have another. Rejects like `propose`. */
+  proposeClusterId?(id?: string): Promise<void>;
   /** Resolves when everything committed before the call is applied here. */
   barrier(): Promise<void>;
   /** Resolves once a quorum has confirmed, after the call, that this server is still the leader. */

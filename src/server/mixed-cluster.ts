@@ -63,6 +63,7 @@ export function delegateConsensus(consensus: Consensus): Consensus {
     demoteServer: (id) => consensus.demoteServer(id),
     transferLeadership: (id) => consensus.transferLeadership(id),
     snapshot: (pack) => consensus.snapshot(pack),
+    proposeClusterId: async (id) => consensus.proposeClusterId?.(id),
     compactLog: async (throughIndex) => consensus.compactLog?.(throughIndex),
     restore: (state, lastIndex, check) => consensus.restore(state, lastIndex, check),
     close: () => consensus.close(),

@@ -16,6 +16,7 @@ import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
+import { areOtherClusters, describeLog } from "../../domain/cluster-id.ts";
 
 /** Exceeds what lost servers may have written unseen, so that no index that clients hold is used twice. */
 const indexLeap = 10_000_000;
@@ -119,7 +120,7 @@ export function recoveryFiles(plan: RecoveryPlan): { readonly peers: string; rea
   return { peers: `${JSON.stringify(peers, null, 2)}\n`, marker: `${JSON.stringify(marker, null, 2)}\n` };
 }
 
-function checkSurvivors(survivors: readonly DataReport[]): void {
+function checkSurvivors(survivors: PlanInput["reports"]): void {
   const [source] = survivors;
   if (source === undefined) refuse("A plan needs the data directory or report of at least one server.");
   const idsOf = ({ ID, Configuration }: DataReport): string[] => [ID, ...Configuration.map((one) => one.ID)];
@@ -132,6 +133,12 @@ function checkSurvivors(survivors: readonly DataReport[]): void {
       refuse(`The server ${one.ID} needs a valid RPC address: add -address=${one.ID}=HOST:PORT.`);
     if (survivors.some((other) => other !== one && other.Address === one.Address))
       refuse(`Two survivors have the address ${one.Address}. Correct one with -address=ID=HOST:PORT.`);
+    const foreign = survivors.find((other) => areOtherClusters(other.ClusterID, one.ClusterID));
+    if (foreign !== undefined)
+      refuse(
+        `The servers belong to different clusters: ${[one, foreign].map(({ ID, ClusterID, LastIndex }) => `${ID} has ${describeLog(ClusterID, LastIndex)}`).join("; ")}. ` +
+          "Give only the reports of the cluster to keep, and move the other raft directories aside.",
+      );
     if (!idsOf(one).some((id) => idsOf(source).includes(id)))
       refuse(
         `The servers ${source.ID} and ${one.ID} belong to different clusters: they have no member in common.`,

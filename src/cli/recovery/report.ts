@@ -15,9 +15,10 @@ export const toDataReport = objectOf({
 });
 export type DataReport = Read<typeof toDataReport>;
 
-/** A report with the servers in its catalog, which give the names that `operator diagnose` prints. Plans omit them. */
+/** A report with its cluster ID, and the servers in its catalog under the names that `diagnose` prints. Plans omit both. */
 export const toNamedReport = objectOf({
   ...toDataReport.members,
+  ClusterID: text,
   Servers: listOf(objectOf({ ID: text, Name: text, Address: text })),
 });
 export type NamedReport = Read<typeof toNamedReport>;

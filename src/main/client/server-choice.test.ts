@@ -75,7 +75,13 @@ async function agentOf(...names: readonly string[]) {
     const service = testService([
       testMethod(statusRaftStats, async () => {
         polled.push(name);
-        return { LastContact: `${local.contactSeconds}s`, LastTerm: 1, LastIndex: local.index, Voters: null };
+        return {
+          LastContact: `${local.contactSeconds}s`,
+          LastTerm: 1,
+          LastIndex: local.index,
+          Voters: null,
+          ClusterID: "",
+        };
       }),
       testMethod(statusLeader, async () =>
         local.fault === "hangs" ? new Promise<never>(() => undefined) : (local.leader ?? ""),

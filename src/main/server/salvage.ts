@@ -84,7 +84,13 @@ async function writeLog(
   snapshot: SnapshotEnd | undefined,
   salvaged: SalvagedLog,
 ): Promise<void> {
-  const initial = { term: term(salvaged.term), votedFor: undefined, repair: firstEntry };
+  const { clusterId } = salvaged;
+  const initial = {
+    term: term(salvaged.term),
+    votedFor: undefined,
+    repair: firstEntry,
+    ...(clusterId && { clusterId }),
+  };
   const store = await openLogStore({ path, codec: entryCodec, log: silentLog, initial });
   try {
     const unchanged = { hardState: undefined, restartAfter: undefined, truncateFrom: undefined };

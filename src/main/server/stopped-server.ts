@@ -52,6 +52,7 @@ async function inspect(dataDir: string): Promise<NamedReport> {
   const pending = pendingRecovery(join(dataDir, "raft"));
   return withCopiedStores(dataDir, async (stores) => ({
     ...dataReportOf(id, await storedLogOf(stores), pending),
+    ClusterID: stores.store.hardState.clusterId ?? "",
     Servers: await storedServers(stores),
   }));
 }

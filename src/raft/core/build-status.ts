@@ -13,6 +13,7 @@ export function statusOf(
   const { log, membership, snapshot } = state;
   return {
     id: state.id,
+    clusterId: state.header.clusterId,
     role,
     term: state.term,
     votedFor: state.votedFor,

@@ -269,9 +269,9 @@ export class RaftCore {
     if (message.term < state.term)
       return state.outbox.reply(inboundId, { ...response, term: state.term, success: false });
     this.#acceptLeader(message);
-    if (isStaleSnapshot(state, message)) {
+    if (isStaleSnapshot(state, message))
       return state.outbox.replyAfterWrite(inboundId, { ...response, term: state.term, success: true });
-    }
+    state.adoptClusterId(message.header.clusterId);
     this.#receiving.set(inboundId, receiving);
     state.outbox.receiveSnapshot({ inboundId, ...receiving });
   }

@@ -30,7 +30,7 @@ import type { InstallSnapshotRequest, RaftRequest, RaftResponse } from "./messag
 
 /** A proposed entry. The core assigns its index and term. */
 export interface Proposal {
-  /** `entryType.command` or `entryType.barrier`. Only the core creates the other types. */
+  /** A command, a barrier or a `clusterIdEntry`. Only the core creates the other types. */
   readonly type: number;
   readonly data: Uint8Array;
   readonly extensions?: Uint8Array;

@@ -3,6 +3,7 @@ import { assert } from "../../lib/assert.ts";
 import type { Brand } from "../../lib/brand.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
+import { isClusterId } from "../../domain/cluster-id.ts";
 
 /** Identity of a Raft server; with protocol version 3 the node's UUID. Never an address. */
 export type ServerId = Brand<string, "ServerId">;
@@ -25,6 +26,17 @@ export interface Entry {
   readonly data: Uint8Array;
   /** go-raftchunking metadata; absent when empty. */
   readonly extensions?: Uint8Array;
+}
+
+/** Returns a no-op that assigns a cluster ID. Consul and earlier releases ignore a no-op's data. */
+export function clusterIdEntry(clusterId: string): Pick<Entry, "type" | "data"> {
+  return { type: entryType.noop, data: new TextEncoder().encode(clusterId) };
+}
+
+/** Returns the cluster ID that an entry assigns, if any. */
+export function clusterIdIn({ type, data }: Entry): string | undefined {
+  const text = type === entryType.noop ? new TextDecoder().decode(data) : undefined;
+  return text !== undefined && isClusterId(text) ? text : undefined;
 }
 
 /** Only a `voter` counts toward quorums. The others just receive the log (learners). `staging` is never written. */
@@ -82,6 +94,8 @@ export interface HardState {
    * log is known to have reached, here or on a leader; 0 if none is known. See `repair.ts`.
    */
   readonly repair?: LogEnd;
+  /** Never changes once it is set (R21). */
+  readonly clusterId?: string;
 }
 
 /**

@@ -36,6 +36,7 @@ export function acceptEntries(state: RaftState, inboundId: number, message: Appe
   const reply = appendResponse(state, { lastLog, success: matches });
   // A heartbeat acknowledges no entries and must not wait for the disk, or a slow disk would end the leader lease.
   const acksEntries = matches && message.prevLogIndex + message.entries.length > 0;
+  if (acksEntries && !state.isDiskStuck) state.adoptClusterId(message.header.clusterId);
   if ((acksEntries && state.rules.replyWaitsForDisk()) || state.hardStateIsDirty) {
     // Fail now. Responses are ordered, so holding this one would block the leader's connection.
     if (state.isDiskStuck)

@@ -12,7 +12,7 @@
 import { assert, must } from "../../lib/assert.ts";
 import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Proposal } from "./effects.ts";
-import { entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
+import { clusterIdEntry, entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { changedConfiguration, recoveredConfigurationIndex } from "./membership.ts";
 import type { RaftResponse } from "./messages.ts";
@@ -59,7 +59,12 @@ export class LeaderState {
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
     this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
     this.#termStart = logIndex(state.log.lastIndex + 1);
-    this.#append({ type: entryType.noop, data: nothing });
+    // A lone server has no peer to ask for an ID, and so has one before it acknowledges any write.
+    const isAlone = state.membership.latest.configuration.servers.length === 1;
+    const clusterId = isAlone && state.lacksClusterId ? state.newClusterId : undefined;
+    this.#append(
+      clusterId === undefined ? { type: entryType.noop, data: nothing } : clusterIdEntry(clusterId),
+    );
   }
 
   /**
@@ -70,6 +75,8 @@ export class LeaderState {
     const { log, commitIndex, options, outbox, term } = this.#state;
     const refusal = this.#refusalReason();
     if (refusal !== undefined) return outbox.refuse(proposalId, refusal);
+    if (entries[0]?.type === entryType.noop && !this.#state.lacksClusterId)
+      return outbox.refuse(proposalId, "changeInvalid");
     const uncommitted = log.lastIndex - commitIndex;
     if (uncommitted + entries.length > options.uncommittedEntriesMax)
       return outbox.refuse(proposalId, "overloaded");
@@ -190,6 +197,7 @@ export class LeaderState {
     assert(leader?.id === id, "a leader reports itself as the leader (R2)");
     assert(log.lastIndex >= this.#termStart, "a leader's log ends in its term (R4)");
     this.#maybeCommit();
+    if (this.#state.header.clusterId === undefined) this.#adoptLoggedClusterId();
     if (membership.committed.index === membership.latest.index && !membership.isVoter(id)) return "removed";
     if (!this.#leaderLeaseHolds()) return "leaseExpired";
     this.#replicateRecoveredConfiguration();
@@ -319,6 +327,16 @@ export class LeaderState {
     if (stored <= commitIndex) return;
     const index = logIndex(stored);
     if (rules.mayCommitByCounting(log.termAt(index), term)) this.#state.commitThrough(index);
+  }
+
+  /**
+   * Takes the last ID in the log, once a commit in this term has settled all earlier ones (R21). Followers take theirs
+   * from the leader: their logs may end at an ID that a rollback has discarded.
+   */
+  #adoptLoggedClusterId(): void {
+    const { loggedClusterId: logged, commitIndex } = this.#state;
+    if (logged !== undefined && commitIndex >= Math.max(logged.index, this.#termStart))
+      this.#state.adoptClusterId(logged.clusterId);
   }
 
   /** Releases the current round's reads once a quorum has acknowledged it and this term's no-op is committed (R8). */

@@ -17,6 +17,7 @@ import { entryType, type Configuration, type Entry } from "./entry.ts";
 import { isValidConfiguration } from "./membership.ts";
 import type {
   AppendEntriesRequest,
+  Header,
   InstallSnapshotRequest,
   RaftRequest,
   RaftResponse,
@@ -24,6 +25,7 @@ import type {
   RequestVoteRequest,
 } from "./messages.ts";
 import type { RaftState } from "./state.ts";
+import { describeLog, isClusterId } from "../../domain/cluster-id.ts";
 
 /** Maximum term. No server campaigns beyond it, so terms remain exact integers. */
 export const termMax = 2 ** 52;
@@ -36,6 +38,8 @@ type FromLeader = AppendEntriesRequest | InstallSnapshotRequest;
 
 /** Returns a description of the protocol violation in a request, or undefined if it is valid. */
 export function requestProblem(state: RaftState, message: RaftRequest): string | undefined {
+  const problem = clusterProblem(state, message.header);
+  if (problem !== undefined) return problem;
   switch (message.kind) {
     case "appendEntries":
       return termProblem(state, message.term) ?? appendProblem(state, message);
@@ -59,9 +63,19 @@ export function requestProblem(state: RaftState, message: RaftRequest): string |
 
 /** Like `requestProblem`, for a response. */
 export function responseProblem(state: RaftState, message: RaftResponse): string | undefined {
-  if (!("term" in message)) return undefined;
+  const problem = clusterProblem(state, message.header);
+  if (problem !== undefined || !("term" in message)) return problem;
   // A server that has not seen any term responds with 0.
   return message.term === 0 ? undefined : termProblem(state, message.term);
+}
+
+/** Rejects a message from another cluster (R21), as etcd's rafthttp does. */
+function clusterProblem({ header, rules, log }: RaftState, { clusterId }: Header): string | undefined {
+  if (clusterId === undefined || clusterId === header.clusterId) return undefined;
+  if (!isClusterId(clusterId)) return "a malformed cluster ID";
+  return rules.areOtherClusters(clusterId, header.clusterId)
+    ? `the sender has cluster ID ${clusterId}, and the receiver ${describeLog(header.clusterId, log.lastIndex)}: run "proconsul operator diagnose"`
+    : undefined;
 }
 
 /** Revalidates a snapshot once its data has arrived, because the log may have advanced meanwhile. */

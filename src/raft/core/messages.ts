@@ -18,6 +18,8 @@ export interface Header {
   readonly protocolVersion: number;
   readonly id?: ServerId;
   readonly address?: string;
+  /** Absent from Consul, from earlier releases, and until the cluster has one. */
+  readonly clusterId?: string;
 }
 
 /** Replicates entries. Without entries it is a heartbeat or a commit index update. */

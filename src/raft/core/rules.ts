@@ -10,6 +10,7 @@ import type { MonotonicMs } from "../../lib/clock.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Entry, LogEnd, ServerId, Server } from "./entry.ts";
 import { majority, reachedByMajority } from "./quorum.ts";
+import { areOtherClusters } from "../../domain/cluster-id.ts";
 
 /** Each comment states the rule and the failure that it prevents. */
 export interface Rules {
@@ -26,6 +27,8 @@ export interface Rules {
    * response may have been lost.
    */
   mayVote(votedFor: string | undefined, candidate: string): boolean;
+  /** Raft assumes one history, so servers with different cluster IDs exchange nothing (R21). */
+  areOtherClusters(a: string | undefined, b: string | undefined): boolean;
   /** §3.4, §3.8: returns the vote to persist. A server that forgot it in a restart could vote twice in one term. */
   voteToPersist(candidate: string): string | undefined;
   /** §3.4: a candidate needs a quorum of the voters. Grants from other servers do not count. */
@@ -100,6 +103,7 @@ export const defaultRules: Rules = Object.freeze({
   isUpToDate: (candidate, localEnd) =>
     candidate.term !== localEnd.term ? candidate.term > localEnd.term : candidate.index >= localEnd.index,
   mayVote: (votedFor, candidate) => votedFor === undefined || votedFor === candidate,
+  areOtherClusters,
   voteToPersist: (candidate) => candidate,
   electionIsWon: (granted, voters) =>
     voters.filter((id) => granted.has(id)).length >= majority(voters.length),

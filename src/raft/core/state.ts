@@ -10,10 +10,12 @@ import { logIndex, term, type LogIndex, type Term } from "../../domain/log-index
 import type { Rng } from "../../lib/rng.ts";
 import type { Leader } from "./effects.ts";
 import {
+  clusterIdIn,
   entryType,
   type ConfigurationCodec,
   type Entry,
   type HardState,
+  type LogEnd,
   type ServerId,
   type SnapshotMetadata,
 } from "./entry.ts";
@@ -29,17 +31,21 @@ import type { RaftStart } from "./status.ts";
 const scanBytesMax = 1_048_576;
 const repairIdMax = 2 ** 32 - 1;
 
+interface ClusterIdAssignment extends LogEnd {
+  readonly clusterId: string;
+}
+
 export class RaftState {
   readonly id: ServerId;
   readonly address: string;
   /** See `RaftStart`. */
   readonly wasMember: boolean;
+  readonly newClusterId: string | undefined;
   readonly options: RaftOptions;
   readonly rules: Rules;
   readonly rng: Rng;
   readonly codec: ConfigurationCodec;
   readonly commandProblem: (entry: Entry) => string | undefined;
-  readonly header: Header;
   readonly log: RaftLog;
   readonly membership: Membership;
   readonly outbox = new Outbox();
@@ -58,6 +64,9 @@ export class RaftState {
   isDiskShort = false;
   /** True while a write has stalled. */
   isDiskHung = false;
+  #header: Header;
+  /** The last entry that assigned a cluster ID. The log may have dropped it since. */
+  #assignment: ClusterIdAssignment | undefined;
   #term: Term;
   #votedFor: string | undefined;
   #repair: Repair | undefined;
@@ -74,7 +83,9 @@ export class RaftState {
     this.rng = start.rng;
     this.codec = start.codec;
     this.commandProblem = start.commandProblem ?? (() => undefined);
-    this.header = { protocolVersion, id: start.id, address: start.address };
+    this.newClusterId = start.newClusterId;
+    const { clusterId } = start.hardState;
+    this.#header = { protocolVersion, id: start.id, address: start.address, ...(clusterId && { clusterId }) };
     this.nowMs = start.nowMs;
     this.lastHeardMs = start.nowMs;
     this.trailingLogs = start.options.trailingLogs;
@@ -91,7 +102,7 @@ export class RaftState {
       configuration: start.snapshot?.configuration ?? { servers: [] },
       index: start.snapshot?.configurationIndex ?? logIndex(0),
     });
-    this.#scanConfigurations();
+    this.#scanLog();
     // Without a term, the server is new, or has lost everything.
     const lostEnd =
       start.hardState.repair ?? (this.#term === 0 ? { index: logIndex(0), term: term(0) } : undefined);
@@ -103,6 +114,18 @@ export class RaftState {
   /** True if the disk accepts no writes. The server then neither votes, campaigns nor stores entries. */
   get isDiskStuck(): boolean {
     return this.isDiskFull || this.isDiskHung;
+  }
+  get header(): Header {
+    return this.#header;
+  }
+  /** The last cluster ID in the log, committed or not. */
+  get loggedClusterId(): ClusterIdAssignment | undefined {
+    const last = this.#assignment;
+    return last !== undefined && this.log.termAt(last.index) === last.term ? last : undefined;
+  }
+  /** True if no cluster ID is stored or pending. Only then may a leader append one. */
+  get lacksClusterId(): boolean {
+    return this.#header.clusterId === undefined && this.loggedClusterId === undefined;
   }
   get term(): Term {
     return this.#term;
@@ -136,6 +159,13 @@ export class RaftState {
     this.#hardStateIsDirty = true;
   }
 
+  /** Takes a committed cluster ID, unless this server has one (R21). Persisted with the next write. */
+  adoptClusterId(clusterId: string | undefined): void {
+    if (clusterId === undefined || this.#header.clusterId !== undefined) return;
+    this.#header = { ...this.#header, clusterId };
+    this.#hardStateIsDirty = true;
+  }
+
   /** Records how far the log of a repair's leader reaches. Persisted with the first of its entries. */
   followRepair(message: AppendEntriesRequest): void {
     if (this.#repair?.follow(message) === true) this.#hardStateIsDirty = true;
@@ -153,7 +183,8 @@ export class RaftState {
     if (!this.#hardStateIsDirty) return undefined;
     this.#hardStateIsDirty = false;
     const votedFor = this.#votedFor === undefined ? undefined : this.rules.voteToPersist(this.#votedFor);
-    const hardState = { term: this.#term, votedFor };
+    const { clusterId } = this.#header;
+    const hardState = { term: this.#term, votedFor, ...(clusterId && { clusterId }) };
     return this.#repair === undefined ? hardState : { ...hardState, repair: this.#repair.lostEnd };
   }
 
@@ -165,8 +196,7 @@ export class RaftState {
   append(entry: Entry): void {
     assert(!this.rules.isNewerTerm(entry.term, this.#term), "no entry is from a future term (R1)");
     this.log.append(entry);
-    if (entry.type !== entryType.configuration) return;
-    this.membership.append({ configuration: this.codec.decode(entry.data), index: entry.index });
+    this.#track(entry);
   }
 
   /** Truncates the log and rolls back a configuration in the removed suffix. Never removes committed entries (R6). */
@@ -224,16 +254,22 @@ export class RaftState {
     return ms + this.rng.below(ms);
   }
 
-  /** Rebuilds the membership from the log at startup. O(entries after the snapshot). */
-  #scanConfigurations(): void {
+  /** Records an entry's configuration or cluster ID. */
+  #track(entry: Entry): void {
+    const { index, type, data } = entry;
+    if (type === entryType.configuration)
+      this.membership.append({ configuration: this.codec.decode(data), index });
+    const clusterId = clusterIdIn(entry);
+    if (clusterId !== undefined) this.#assignment = { index, term: entry.term, clusterId };
+  }
+
+  /** Tracks the stored entries at startup. O(entries after the snapshot). */
+  #scanLog(): void {
     const known = this.membership.latest.index;
     let from = logIndex(Math.max(this.log.firstIndex, known + 1, this.#commitIndex + 1));
     while (from <= this.log.lastIndex) {
       const entries = this.log.entries(from, this.log.lastIndex, scanBytesMax);
-      for (const entry of entries) {
-        if (entry.type !== entryType.configuration) continue;
-        this.membership.append({ configuration: this.codec.decode(entry.data), index: entry.index });
-      }
+      for (const entry of entries) this.#track(entry);
       from = logIndex(must(entries.at(-1), "a read of a present entry returns it").index + 1);
     }
   }

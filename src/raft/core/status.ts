@@ -34,6 +34,8 @@ export interface RaftStart {
   readonly snapshot: SnapshotMetadata | undefined;
   /** Something outside the stores shows that this server has had a log, even if they are empty. */
   readonly wasMember?: boolean | undefined;
+  /** A random ID, for a cluster that has none and consists of this server. */
+  readonly newClusterId?: string | undefined;
   readonly nowMs: MonotonicMs;
   /** Overrides `defaultRules`. Only for mutation tests of the simulator. */
   readonly rules?: Rules;
@@ -42,6 +44,7 @@ export interface RaftStart {
 /** Status of a core between two steps. */
 export interface RaftStatus {
   readonly id: ServerId;
+  readonly clusterId: string | undefined;
   readonly role: Role;
   readonly term: Term;
   readonly votedFor: string | undefined;

@@ -46,6 +46,7 @@ function isSame(a: AppendEntriesRequest, b: AppendEntriesRequest): boolean {
     a.entries.length === b.entries.length &&
     a.entries.at(-1) === b.entries.at(-1) &&
     a.term === b.term &&
+    a.header.clusterId === b.header.clusterId &&
     a.repairId === b.repairId &&
     a.leaderCommit === b.leaderCommit &&
     a.prevLogTerm === b.prevLogTerm

@@ -23,7 +23,7 @@ import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { isDamage, StorageError } from "../../lib/errors/storage-error.ts";
 import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
-import { entryType, serverId, type SnapshotMetadata } from "../core/entry.ts";
+import { clusterIdEntry, entryType, serverId, type SnapshotMetadata } from "../core/entry.ts";
 import { checkOptions, type RaftOptions } from "../core/options.ts";
 import type { RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
@@ -37,6 +37,7 @@ import { prepareNewest } from "./restore-newest.ts";
 import { Headroom } from "./space/headroom.ts";
 import { readSnapshot, type SnapshotMeta } from "./snapshot-store.ts";
 import { fromServers, toServers, CurrentServers } from "./status/servers.ts";
+import { newClusterId } from "../../domain/cluster-id.ts";
 
 /** Retry interval for a configuration change that is blocked by a pending one. */
 const changeRetryMs = 20;
@@ -139,6 +140,7 @@ export class RaftNode implements Consensus {
     const nowMs = this.#deps.clock.monotonicMs();
     return {
       role: this.#driver.isStopped ? "shutdown" : status.role,
+      clusterId: status.clusterId,
       term: status.term,
       lastIndex: status.lastIndex,
       lastTerm: status.lastTerm,
@@ -190,6 +192,10 @@ export class RaftNode implements Consensus {
     if (command.length <= chunkBytes)
       return this.#propose([{ type: entryType.command, data: command }], decoded);
     return this.#propose(this.#pieces(command), decoded);
+  }
+
+  async proposeClusterId(id = newClusterId(this.#deps.rng)): Promise<void> {
+    await this.#propose([clusterIdEntry(id)]);
   }
 
   async barrier(): Promise<void> {
@@ -451,6 +457,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
     hardState: store.hardState,
     snapshot,
     wasMember: options.wasMember,
+    newClusterId: newClusterId(deps.rng.fork("cluster-id")),
     nowMs: clock.monotonicMs(),
   });
   // Only now, since the core has read the whole log: damage must leave the state machine empty.

@@ -131,9 +131,8 @@ export async function recoverCluster(deps: RecoveryDeps, configuration: Configur
     machine.snapshot(),
   );
   // Also ends a repair, since the operator has chosen this log.
-  const { term: ownTerm, votedFor } = store.hardState;
-  const hardState =
-    end.term > ownTerm ? { term: end.term, votedFor: undefined } : { term: ownTerm, votedFor };
+  const { repair: _, ...stored } = store.hardState;
+  const hardState = end.term > stored.term ? { ...stored, term: end.term, votedFor: undefined } : stored;
   // Discard the whole log, because a configuration entry in it would override the new one.
   await store.commit({
     changes: [{ hardState, restartAfter: end.index, truncateFrom: undefined, entries: [] }],

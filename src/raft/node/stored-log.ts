@@ -18,6 +18,7 @@ export interface Stores {
 
 /** The position and membership that a stopped server would start with. */
 export interface StoredLog {
+  readonly clusterId: string | undefined;
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -46,6 +47,7 @@ export async function storedLogOf(stores: Stores): Promise<StoredLog> {
   const hasTail = continuesSnapshot(store, snapshot);
   const configuration = await lastConfiguration(stores);
   return {
+    clusterId: store.hardState.clusterId,
     term: Math.max(store.hardState.term, snapshot?.term ?? 0),
     lastIndex: hasTail ? store.lastIndex : snapshotIndex,
     lastTerm: hasTail

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DataDirError, writeSmallFile } from "./data-dir.ts";
 
 /** The format that this release writes. */
-export const dataFormat = 16;
+export const dataFormat = 17;
 
 /** Throws `DataDirError` if `file` belongs to a later release. */
 export function refuseNewerFormat(format: number, file: string): void {

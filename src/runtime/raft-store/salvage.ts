@@ -15,6 +15,7 @@ import { SegmentedLog } from "./segments/segmented-log.ts";
 export interface SalvagedLog {
   /** The highest term that the readable parts show. */
   readonly term: number;
+  readonly clusterId: string | undefined;
   /** Contiguous from the snapshot on. */
   readonly entries: readonly Entry[];
 }
@@ -30,16 +31,18 @@ export function salvageLog(path: string, snapshot: SnapshotEnd | undefined, code
   const folder = diskFolder(path);
   const entries: Entry[] = [];
   let highestTerm: number = after.term;
+  let clusterId: string | undefined;
   try {
     const isOld = folder.sizeOf(manifestName) === 0 && folder.sizeOf(tableName) > 0 && !hasStub(folder);
     using log: ReadableLog = isOld ? new LmdbLog(folder, codec, 0) : openSegments(folder, codec);
     highestTerm = Math.max(highestTerm, log.state.hardState.term);
+    ({ clusterId } = log.state.hardState);
     if (log.state.firstIndex <= after.index + 1)
       for (const entry of log.entriesFrom(after.index + 1)) entries.push(entry);
   } catch (error) {
     if (!isDamage(error)) throw error;
   }
-  return { term: highestTerm, entries };
+  return { term: highestTerm, clusterId, entries };
 }
 
 function openSegments(folder: LogFolder, codec: EntryCodec): ReadableLog {

@@ -30,6 +30,7 @@ import { mirrorRoutine } from "../mirrors/routine.ts";
 import { itemDelays } from "../queues/delays.ts";
 import { overrideExpiry } from "../overrides/expiry.ts";
 import { invitationReaper } from "../joining/reaper.ts";
+import { clusterIdAssignment } from "./cluster-id.ts";
 
 export interface StateMaintenanceDeps {
   readonly context: RootContext;
@@ -56,6 +57,7 @@ export class StateMaintenance {
   readonly #removal: LeaderRoutine;
   readonly #invitations: Routine;
   readonly #steps: LeaderRoutine;
+  readonly #clusterId: LeaderRoutine;
   readonly #recording: LeaderRoutine;
 
   constructor(deps: StateMaintenanceDeps) {
@@ -69,6 +71,7 @@ export class StateMaintenance {
     this.#removal = namespaceRemoval(context, log);
     this.#invitations = invitationReaper(deps.context, deps.log);
     this.#steps = clockSteps(context, deps);
+    this.#clusterId = clusterIdAssignment(context, deps);
     this.#recording = healthRecording(context, log);
   }
 
@@ -79,6 +82,7 @@ export class StateMaintenance {
     this.#release.start();
     this.#removal.start();
     this.#steps.start();
+    this.#clusterId.start();
     this.#invitations.start();
     this.#recording.start();
     const { context, log } = this.#deps;
@@ -99,6 +103,7 @@ export class StateMaintenance {
     this.#release.stop();
     this.#removal.stop();
     this.#steps.stop();
+    this.#clusterId.stop();
     this.#invitations.stop();
     this.#recording.stop();
     this.#deps.gc.stop();

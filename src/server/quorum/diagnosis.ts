@@ -20,6 +20,7 @@ import { finding } from "./finding.ts";
 import { externalLogFindings, leaderlessFindings } from "./leaderless-findings.ts";
 import { serverFindings } from "./server-findings.ts";
 import { survey, type SurveyDeps } from "./survey.ts";
+import { findClusterMismatch, withoutOtherClusters } from "./other-clusters.ts";
 
 /** Includes the time that a server needs to ping the others. */
 const surveyTimeoutMs = 4_000;
@@ -41,13 +42,16 @@ export function diagnose(
   servers: readonly SurveyedServer[],
   clientCertificates: readonly ReportedCertificate[] = [],
 ): QuorumDiagnosis {
-  const facts = clusterFacts(servers);
+  const mismatch = findClusterMismatch(servers);
+  const facts = clusterFacts(
+    mismatch === undefined ? servers : withoutOtherClusters(servers, mismatch.largest),
+  );
   const { leader, voters, responding } = facts;
   const isExternal = responding.some(({ Report }) => Report.ExternalLog !== "");
   const quorum = voters.length === 0 ? 0 : isExternal ? 1 : quorumOf(voters.length);
   const problems = voterProblems(facts);
   const healthy = leader === undefined ? [] : voters.filter((one) => !problems.has(one));
-  const findings = [
+  const found = [
     ...(leader === undefined ? (isExternal ? externalLogFindings : leaderlessFindings)(facts) : []),
     ...serverFindings(facts),
     ...clockSkewFindings(facts),
@@ -64,6 +68,8 @@ export function diagnose(
         }),
       ),
   ].toSorted((a, b) => severities.indexOf(a.Severity) - severities.indexOf(b.Severity));
+  // The other remedies assume one cluster, and could discard the wrong log.
+  const findings = mismatch === undefined ? found : [mismatch.finding];
   const worst = findings[0]?.Severity ?? "info";
   const isDown = leader === undefined || worst === "critical";
   const names = (some: readonly SurveyedServer[]): string[] => some.map(({ Name }) => Name);

@@ -62,6 +62,22 @@ const withNonVoter = (ids: string, ID: string): Partial<ServerReport> => ({
 });
 
 describe("diagnose", () => {
+  test("a peer with another cluster ID is the only finding, and no healthy voter", () => {
+    const ours = { ClusterID: "x" };
+    const found = diagnose([up("a", ours), up("b", ours), up("c", { ClusterID: "y", LastIndex: 950 })]);
+    expect(found).toMatchObject({ Status: "critical", Leader: "a", FailureTolerance: 0 });
+    expect(found.Findings).toMatchObject([
+      {
+        Kind: "two-clusters",
+        Fact: expect.stringContaining(
+          "b has cluster ID x, last index 900; c has cluster ID y, last index 950.",
+        ),
+        Remedy: expect.stringContaining("move their raft directories aside"),
+      },
+    ]);
+    expect(diagnose([up("a", ours), up("b", ours), up("c")]).Status).toBe("passing");
+  });
+
   const Recovery = RecoveryMarker.make({ Source: "a", Index: 800, Lost: ["c"] });
   test.each<[string, string, SurveyedServer[]]>([
     ["passing", "", [up("a"), up("b"), up("c")]],

@@ -12,6 +12,7 @@ import {
 } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
 import { predatesRecovery } from "./recovery-marker.ts";
+import { twoClustersFinding } from "./other-clusters.ts";
 
 export function serverFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   return [
@@ -66,13 +67,7 @@ function membershipFindings({
     (leader === undefined &&
       configured.some((a) => configured.some((b) => !votersOf(a).some((id) => votersOf(b).includes(id)))));
   if (isSplit)
-    return [
-      finding("critical", "two-clusters", {
-        fact: `The servers form separate clusters. The voters are ${text}.`,
-        remedy:
-          "Choose the cluster to keep, and save a snapshot of the other. Stop the other's servers, remove their raft directories, and start them without -bootstrap or -bootstrap-expect.",
-      }),
-    ];
+    return [twoClustersFinding(configured, `The servers form separate clusters. The voters are ${text}.`)];
   // A leader sends nothing to a server that it has removed.
   const peers = configured.filter(
     ({ ID }) => leader === undefined || configuration.some((one) => one.ID === ID),

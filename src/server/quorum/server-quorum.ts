@@ -36,6 +36,7 @@ import {
 import type { Scope } from "../../state/store/scope.ts";
 import type { ReplicationGuard } from "../federation/guard/guard.ts";
 import type { JoiningHost } from "../../ports/joining.ts";
+import { withoutOtherClusters } from "./other-clusters.ts";
 
 /** Quorum operations of an agent. They need no leader, and never reject. */
 export interface QuorumService {
@@ -117,9 +118,13 @@ export class ServerQuorum implements QuorumService {
     this.#overdueUntilMs = this.#deps.clock.monotonicMs() + forMs;
   }
 
-  /** Asks all servers for their reports. Never rejects. */
-  survey(): Promise<readonly SurveyedServer[]> {
-    return survey(this.#deps, { localReport: this.#report(), timeoutMs: responseTimeoutMs });
+  /** Asks all servers for their reports. Those of another cluster count as unresponsive. Never rejects. */
+  async survey(): Promise<readonly SurveyedServer[]> {
+    const localReport = this.#report();
+    return withoutOtherClusters(
+      await survey(this.#deps, { localReport, timeoutMs: responseTimeoutMs }),
+      localReport,
+    );
   }
 
   async #probedReport(): Promise<ServerReport> {
@@ -146,6 +151,7 @@ export class ServerQuorum implements QuorumService {
     const status = consensus.status();
     return ServerReport.make({
       ID: ownId,
+      ClusterID: status.clusterId ?? "",
       Role: status.role,
       Term: status.term,
       VotedFor: status.votedFor ?? "",

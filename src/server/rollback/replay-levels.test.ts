@@ -61,6 +61,7 @@ const commandsOf: Record<Feature, readonly Uint8Array[] | string> = {
   logCompaction: "writes system metadata",
   origins: "never enters the log",
   originNodes: "never enters the log",
+  clusterId: "a no-op, whose data older servers ignore",
   patches: "never enters the log",
   load: "never enters the log",
   streamChunks: "never enters the log",

@@ -12,6 +12,7 @@ export function raftStatsOf(status: ConsensusStatus): RaftStats {
     LastTerm: status.lastTerm,
     LastIndex: status.lastIndex,
     Voters: status.servers.flatMap(({ id, voter }) => (voter ? [id] : [])),
+    ClusterID: status.clusterId ?? "",
   };
 }
 

@@ -60,6 +60,7 @@ export const features = {
   streamChunks:       { level: 13, audience: "servers",      unknownPeers: "pass",  text: "A snapshot in chunks" },
   originNodes:        { level: 14, audience: "servers",      unknownPeers: "pass",  text: "The node of a request" },
   patches:            { level: 14, audience: "servers",      unknownPeers: "pass",  text: "A patch of a list" },
+  clusterId:          { level: 15, audience: "peers",        unknownPeers: "block", text: "A cluster ID" },
 
   namespaces:         { level: 7,  audience: "servers",      unknownPeers: "block", marker: "namespace",         text: "A namespace" },
   coordination:       { level: 7,  audience: "until-logged", unknownPeers: "block", marker: "coordination",      text: codes.coordinationUnsupported.text },

@@ -16,6 +16,8 @@ export const RaftStats = struct("RaftStats", {
   LastIndex: uint,
   /** A Proconsul extension: the IDs of the voters in its configuration. */
   Voters: field(list(str), { omitEmptyJson: true, omitEmptyWire: true }),
+  /** A Proconsul extension. */
+  ClusterID: field(str, { omitEmptyJson: true, omitEmptyWire: true }),
 });
 export type RaftStats = Infer<typeof RaftStats>;
 

@@ -41,6 +41,7 @@ export const ServerReportRequest = struct("ServerReportRequest", { Probe: bool }
 /** One server's own view of the cluster. */
 export const ServerReport = struct("ServerReport", {
   ID: str,
+  ClusterID: str,
   Role: str,
   Term: uint,
   VotedFor: str,

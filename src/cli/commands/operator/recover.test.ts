@@ -89,6 +89,14 @@ describe("plan", () => {
     ["-lost names b", [a, b], ["-lost=b", "-lost=c"]],
     ["still running at 10.0.0.1:8302", [a, b], ["-lost=c"], { openPorts: [8302] }],
     ["different clusters", [b, outsider], []],
+    [
+      "a has cluster ID x, last index",
+      [
+        { ...a, ClusterID: "x" },
+        { ...b, ClusterID: "y" },
+      ],
+      ["-lost=c"],
+    ],
     ["given twice", [b, b], []],
     ["has no Raft data", [b, report("c", { LastIndex: 0 })], []],
     ["Two survivors have the address", [a, b], ["-address=a=10.0.0.1:8301"]],
@@ -115,7 +123,7 @@ describe("apply", () => {
       files: { "plan.json": edit((await plan([a, b], ["-lost=c"])).stdout) },
       stdin: "yes\n",
       openStoppedServer: async () => ({
-        report: { ...local, Servers: [] },
+        report: { ...local, ClusterID: "", Servers: [] },
         backUp: async () => String(steps.push("copy")),
         schedule: async ({ peers }) => void steps.push(peers),
         [Symbol.dispose]: () => undefined,

@@ -101,7 +101,13 @@ export interface TestStart {
   readonly members?: readonly string[];
   /** Terms of the entries after the configuration's, which is entry 1 of term 1. */
   readonly terms?: readonly number[];
-  readonly hardState?: { readonly term: number; readonly votedFor?: string; readonly repair?: LogEnd };
+  readonly hardState?: {
+    readonly term: number;
+    readonly votedFor?: string;
+    readonly repair?: LogEnd;
+    readonly clusterId?: string;
+  };
+  readonly newClusterId?: string;
   readonly wasMember?: boolean;
   readonly snapshot?: SnapshotMetadata;
   /** An existing log, used instead of `members` and `terms`. */
@@ -135,9 +141,9 @@ export class TestServer {
     this.log = start.log ?? logOf(start);
     const lastTerm = this.log.termAt(this.log.lastIndex) ?? start.snapshot?.term ?? 0;
     this.hardState = {
+      ...start.hardState,
       term: term(start.hardState?.term ?? lastTerm),
       votedFor: start.hardState?.votedFor,
-      ...(start.hardState?.repair === undefined ? {} : { repair: start.hardState.repair }),
     };
     this.core = new RaftCore({
       id: this.id,
@@ -150,6 +156,7 @@ export class TestServer {
       hardState: this.hardState,
       snapshot: start.snapshot,
       wasMember: start.wasMember,
+      newClusterId: start.newClusterId,
       nowMs: monotonicMs(0),
     });
     this.effects = this.step();

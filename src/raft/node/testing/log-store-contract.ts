@@ -117,6 +117,18 @@ function keeping(makeFixture: MakeFixture): void {
     await store.close();
   });
 
+  test("the cluster ID is stored beside a repair", async () => {
+    await using fixture = await makeFixture();
+    let store = await fixture.open();
+    const repair = { index: logIndex(7), term: term(2) };
+    const hardState = { term: term(2), votedFor: "a", clusterId: "0123456789abcdef", repair };
+    await store.commit({ changes: [change({ hardState })] });
+    await store.close();
+    store = await fixture.open();
+    expect(store.hardState).toEqual(hardState);
+    await store.close();
+  });
+
   test("reads stop at the limit of bytes, but give at least one", async () => {
     await using fixture = await makeFixture();
     const store = await fixture.open();

@@ -18,9 +18,17 @@ const fixMap = { empty: 0x80, full: 0x8f } as const;
 export function takeWithChecksum(writer: MsgpackWriter, mapStart: number): Uint8Array {
   const map = writer.view(mapStart);
   const header = map[0] ?? 0;
-  assert(header >= fixMap.empty && header < fixMap.full, "a message is a map of fewer than 15 fields");
-  map[0] = header + 1;
-  const sum = crc32(map);
+  assert(header >= fixMap.empty && header <= fixMap.full, "a message is a map of at most 15 fields");
+  if (header < fixMap.full) map[0] = header + 1;
+  else {
+    // The sixteenth field needs a longer map header.
+    const message = writer.view().slice();
+    writer.rewind();
+    writer.raw(message.subarray(0, mapStart));
+    writer.mapHeader(16);
+    writer.raw(message.subarray(mapStart + 1));
+  }
+  const sum = crc32(header < fixMap.full ? map : writer.view(mapStart));
   writer.raw(fieldStart);
   for (let shift = 24; shift >= 0; shift -= 8) writer.byte(sum >>> shift);
   return writer.take();

@@ -5,8 +5,8 @@
  * Peers before raft 1.3.7 do not know `ID` and `Addr`. Both are omitted when empty, and messages that those peers need
  * also carry `Leader` or `Candidate`.
  *
- * `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum (`message-checksum.ts`) are
- * additions, which Consul ignores.
+ * `ClusterID`, `RepairID`, `LacksRoom`, `Provisional`, `StateCRC`, `LogChecksums` and the checksum
+ * (`message-checksum.ts`) are additions, which Consul ignores.
  *
  * Source: protocol/raft.md §1, §2.
  */
@@ -84,6 +84,7 @@ const entriesCodec: Codec<readonly Entry[] | null> = {
 
 const header = {
   Addr: field(byteText, { omitEmptyWire: true }),
+  ClusterID: field(str, { omitEmptyWire: true }),
   ID: field(byteText, { omitEmptyWire: true }),
   ProtocolVersion: int,
 } as const;
@@ -247,6 +248,7 @@ function toAppend(message: AppendEntriesRequest, head: HeaderStruct): Infer<type
     message.prevLogIndex === 0 && message.leaderCommit === 0 && message.entries.length === 0;
   return {
     Addr: head.Addr,
+    ClusterID: head.ClusterID,
     ID: head.ID,
     ProtocolVersion: head.ProtocolVersion,
     Entries: isHeartbeat ? null : message.entries,
@@ -351,6 +353,7 @@ function writeResponse(writer: MsgpackWriter, message: RaftResponse): void {
     case "appendEntriesResponse":
       return appendResponse.encode(writer, {
         Addr: head.Addr,
+        ClusterID: head.ClusterID,
         ID: head.ID,
         ProtocolVersion: head.ProtocolVersion,
         LacksRoom: message.lacksRoom === true,
@@ -437,14 +440,21 @@ function readResponse(kind: RaftRequest["kind"], reader: MsgpackReader): RaftRes
 }
 
 function toHeader(value: Header): HeaderStruct {
-  return { Addr: value.address ?? "", ID: value.id ?? "", ProtocolVersion: value.protocolVersion };
+  return {
+    Addr: value.address ?? "",
+    ClusterID: value.clusterId ?? "",
+    ID: value.id ?? "",
+    ProtocolVersion: value.protocolVersion,
+  };
 }
 
-function fromHeader({ Addr, ID, ProtocolVersion }: HeaderStruct): Header {
-  if (ID !== "" && Addr !== "") return { protocolVersion: ProtocolVersion, id: serverId(ID), address: Addr };
+function fromHeader({ Addr, ClusterID, ID, ProtocolVersion }: HeaderStruct): Header {
+  if (ID !== "" && Addr !== "" && ClusterID !== "")
+    return { protocolVersion: ProtocolVersion, id: serverId(ID), address: Addr, clusterId: ClusterID };
   return {
     protocolVersion: ProtocolVersion,
     ...(ID === "" ? {} : { id: serverId(ID) }),
     ...(Addr === "" ? {} : { address: Addr }),
+    ...(ClusterID === "" ? {} : { clusterId: ClusterID }),
   };
 }

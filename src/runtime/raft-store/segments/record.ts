@@ -11,7 +11,7 @@
 import { MsgpackWriter } from "../../../wire/msgpack/writer.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { logIndex, term, type LogIndex } from "../../../domain/log-index.ts";
-import type { Entry, HardState, LogEnd } from "../../../raft/core/entry.ts";
+import type { Entry, HardState } from "../../../raft/core/entry.ts";
 import type { EntryCodec, LogChange, LogCommit } from "../../../raft/node/log-store.ts";
 import { crc32 } from "../../../lib/bytes/native-crc32.ts";
 
@@ -33,6 +33,7 @@ const kinds = {
   entry: 4,
   compactThrough: 5,
   repair: 6,
+  clusterId: 7,
 } as const;
 
 const utf8 = new TextEncoder();
@@ -106,6 +107,11 @@ export class RecordWriter {
     this.#output.byte(state.votedFor === undefined ? 0 : 1);
     this.#uint32(vote.length);
     this.#output.raw(vote);
+    if (state.clusterId !== undefined) {
+      const id = utf8.encode(state.clusterId);
+      this.#index(kinds.clusterId, id.length);
+      this.#output.raw(id);
+    }
     if (state.repair === undefined) return;
     this.#index(kinds.repair, state.repair.index);
     this.#uint64(state.repair.term);
@@ -209,7 +215,10 @@ class OperationReader {
     this.#endEntries();
     const value = this.#uint64();
     if (kind === kinds.hardState) this.#push({ hardState: { term: term(value), votedFor: this.#vote() } });
-    else if (kind === kinds.repair) this.#addRepair({ index: logIndex(value), term: term(this.#uint64()) });
+    else if (kind === kinds.repair)
+      this.#addToHardState({ repair: { index: logIndex(value), term: term(this.#uint64()) } });
+    else if (kind === kinds.clusterId)
+      this.#addToHardState({ clusterId: fromUtf8.decode(this.#take(value)) });
     else if (kind === kinds.restartAfter) this.#push({ restartAfter: logIndex(value) });
     else if (kind === kinds.truncateFrom) this.#push({ truncateFrom: logIndex(value) });
     else if (kind === kinds.compactThrough) this.#compactThrough = logIndex(value);
@@ -239,10 +248,10 @@ class OperationReader {
   }
 
   /** Completes the hard state of the previous operation. */
-  #addRepair(repair: LogEnd): void {
+  #addToHardState(fields: Pick<HardState, "repair" | "clusterId">): void {
     const hardState = this.#changes.pop()?.hardState;
-    if (hardState === undefined) throw new DecodeError("raft journal: a repair without a term");
-    this.#push({ hardState: { ...hardState, repair } });
+    if (hardState === undefined) throw new DecodeError("raft journal: a repair or cluster ID without a term");
+    this.#push({ hardState: { ...hardState, ...fields } });
   }
 
   #vote(): string | undefined {

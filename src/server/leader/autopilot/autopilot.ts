@@ -11,7 +11,7 @@ import type { Log } from "../../../lib/log.ts";
 import type { MemberPool } from "../../../ports/members.ts";
 import type { Metrics } from "../../../lib/metrics.ts";
 import { getAutopilotConfig } from "../../../state/cluster/autopilot.ts";
-import type { ServerInfo } from "../../../wire/gossip/agent-tags.ts";
+import { featureLevelOf, type ServerInfo } from "../../../wire/gossip/agent-tags.ts";
 import type { AutopilotConfig } from "../../../wire/structs/operator.ts";
 import type { RaftStats } from "../../../wire/rpc/status-methods.ts";
 import { toAutopilotSettings } from "./autopilot-config.ts";
@@ -32,6 +32,9 @@ import { raftStatsOf, toLogStats } from "../../telemetry/raft-stats.ts";
 import { StatsFetcher } from "./server-stats-fetcher.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import type { GatedConsensus } from "../../../fsm/propose.ts";
+import { areOtherClusters, describeLog, twoClustersRemedy } from "../../../domain/cluster-id.ts";
+import { hostPort } from "../../../lib/net.ts";
+import { features } from "../../../wire/gossip/features.ts";
 
 /** Interval of dead server cleanup. Source: Consul. */
 const reconcileIntervalMs = 10_000;
@@ -91,7 +94,7 @@ export class Autopilot implements Disposable {
   /** Starts monitoring. Changes nothing until `enableReconciliation`. */
   constructor(deps: AutopilotDeps) {
     this.#deps = deps;
-    this.#fetcher = new StatsFetcher(deps);
+    this.#fetcher = new StatsFetcher({ ...deps, raftStats: (server) => this.#ownClusterStats(server) });
     void this.#update();
     this.#updateLater();
   }
@@ -177,24 +180,48 @@ export class Autopilot implements Disposable {
   }
 
   /**
-   * Prevents accidental cluster merges, which would lose acknowledged writes. A new server whose leader is outside our
-   * configuration belongs to another cluster. An unresponsive server is accepted.
+   * Prevents accidental cluster merges, which would lose acknowledged writes. A new server belongs to another cluster if
+   * it has another cluster ID, or a leader outside our configuration. Only one that can have no ID need not respond.
    */
   async #refuseOtherCluster({ id, address }: Pick<ConsensusServer, "id" | "address">): Promise<void> {
     const { consensus, pool } = this.#deps;
     const { servers } = consensus.status();
-    const info = serverById(pool, id)?.info;
+    const server = serverById(pool, id);
     // With an external log, gossip admits only servers of the same log.
-    if (info === undefined || servers.some((one) => one.id === id) || !serversFormQuorum(consensus.status()))
+    if (
+      server === undefined ||
+      servers.some((one) => one.id === id) ||
+      !serversFormQuorum(consensus.status())
+    )
       return;
+    const { info, member } = server;
+    if (featureLevelOf(member) >= features.clusterId.level) await this.#ownClusterStats(info);
     const { leader, peers } = await this.#deps.membershipOf(info).catch(() => unknownMembership);
     const isOurs = (other: string): boolean => servers.some((one) => one.address === other);
     // A server alone in its configuration is, or soon will be, its own leader.
     const isAlone = peers.length === 1 && peers[0] === address;
     if (!isAlone && (leader === "" || isOurs(leader))) return;
-    throw new JoinRefusedError(
-      `server ${info.name} at ${address} belongs to another cluster, whose leader is ${leader === "" ? address : leader}: ` +
-        "to bring it into this one, stop it, remove its data directory and start it without -bootstrap-expect",
+    throw this.#otherClusterError(
+      `server ${info.name} at ${address} belongs to another cluster, whose leader is ${leader === "" ? address : leader}`,
+      await this.#deps.raftStats(info),
+    );
+  }
+
+  /** Rejects for a server with another cluster ID, so that it is neither added, healthy nor promoted. */
+  async #ownClusterStats(server: ServerInfo): Promise<RaftStats> {
+    const stats = await this.#deps.raftStats(server);
+    if (areOtherClusters(stats.ClusterID, this.#deps.consensus.status().clusterId))
+      throw this.#otherClusterError(
+        `server ${server.name} at ${hostPort(server.rpc)} belongs to another cluster`,
+        stats,
+      );
+    return stats;
+  }
+
+  #otherClusterError(fact: string, { ClusterID, LastIndex }: RaftStats): JoinRefusedError {
+    const { clusterId, lastIndex } = this.#deps.consensus.status();
+    return new JoinRefusedError(
+      `${fact}: it has ${describeLog(ClusterID, LastIndex)}, and this server has ${describeLog(clusterId, lastIndex)}. ${twoClustersRemedy}`,
     );
   }
 

@@ -11,7 +11,7 @@ import { testPool } from "../../testing/kit.ts";
 
 const info = must(parseServer(testPool.localMember()), "the test's member is a server");
 const server = (id: string): ServerInfo => ({ ...info, id, name: `node-${id}` });
-const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7, Voters: null };
+const response: RaftStats = { LastContact: "12.5ms", LastTerm: 3, LastIndex: 7, Voters: null, ClusterID: "" };
 
 test("timely responses count, and a hanging server is queried only once", async () => {
   const clock = new ManualClock();
@@ -57,6 +57,7 @@ test("last contact is formatted as a Go duration", () => {
     LastTerm: 2,
     LastIndex: 9,
     Voters: [],
+    ClusterID: "",
   });
   expect(toLogStats({ ...response, LastContact: "never" }).lastContactMs).toBe(0);
   expect(toLogStats({ ...response, LastContact: "0" }).lastContactMs).toBe(0);

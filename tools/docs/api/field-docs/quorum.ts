@@ -28,6 +28,7 @@ ReadReplica: True if the server never votes.
 Error: Reason why the server did not respond.
 Partial: True if the server reports only its leader, peers and log position.
 Report: The server's own view; null if it did not respond.
+ClusterID: Random ID of the server's Raft log; empty until the cluster has one.
 Role: 'leader', 'follower' or 'candidate'; empty if unknown.
 Term: Current Raft term.
 VotedFor: Address of the candidate that got the server's vote in this term.

@@ -1,0 +1,26 @@
+/** The random ID of a cluster's Raft log: 16 hexadecimal digits, as in etcd. See docs/internals/cluster-id.md. */
+import { toHex } from "../lib/bytes/hex-text.ts";
+import type { Rng } from "../lib/rng.ts";
+
+export function newClusterId(rng: Rng): string {
+  return toHex(rng.bytes(8));
+}
+
+export function isClusterId(text: string): boolean {
+  return /^[\da-f]{16}$/u.test(text);
+}
+
+/** Reports whether two servers belong to different clusters. One without an ID may belong to any. */
+export function areOtherClusters(a = "", b = ""): boolean {
+  return a !== b && a !== "" && b !== "";
+}
+
+/** Describes a log in a message about two clusters. */
+export function describeLog(clusterId: string | undefined, lastIndex: number): string {
+  return `${clusterId ? `cluster ID ${clusterId}` : "no cluster ID"}, last index ${lastIndex}`;
+}
+
+/** Takes no side, since neither the longer log nor the one with a leader need hold the wanted data. */
+export const twoClustersRemedy =
+  'Choose the cluster to keep, and run "proconsul snapshot save -stale FILE" on a server of each. ' +
+  "Then stop all servers of the other cluster, move their raft directories aside, and start them without -bootstrap or -bootstrap-expect.";
