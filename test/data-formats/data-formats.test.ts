@@ -11,7 +11,7 @@
  * 10^12, and its term to 167. Format 12 adds a snapshot with checksums, and a key before and after it.
  * Format 13 adds two claimed items of `saved/`. The first was overwritten, and the session of the second has ended.
  * Format 14 adds three items of `next/`: one was acknowledged with a receipt, and one is claimed after a stall.
- * Format 15 adds a weight override of `db`.
+ * Format 15 adds a weight override of `db`, and format 16 an invitation, which has expired, and a key after it.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
@@ -132,7 +132,7 @@ async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
   return Number(acquired.headers.get("x-proconsul-index"));
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15])(
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16])(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
@@ -152,6 +152,8 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15])(
       ]);
     if (format >= 14) await expectAdvance(agent);
     if (format >= 15) expect(await read(agent, "/v1/overrides")).toMatchObject([{ Weight: { Value: 7 } }]);
+    if (format >= 16) expect(await read(agent, "/v1/kv/invited?raw")).toBe(true);
+    expect(JSON.stringify(await read(agent, "/v1/agent/diagnose"))).toMatch(/"ClusterID":"[\da-f]{16}"/u);
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
     expect(versions).toMatchObject([{ Value: btoa("new") }, { Value: btoa("value 21") }]);
